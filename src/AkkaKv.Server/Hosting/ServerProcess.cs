@@ -52,6 +52,7 @@ internal sealed class ServerProcess
         log.LogInformation("Server {Id} starts with its data in {Directory}", options.ServerId, options.DataDirectory);
         // The engine's transport would keep a pool of 16 MiB for a few small messages a second. It can be told in no other way.
         Environment.SetEnvironmentVariable("io.netty.allocator.type", "unpooled");
+        ShortPauses.Begin();
         try
         {
             _store.Open();
