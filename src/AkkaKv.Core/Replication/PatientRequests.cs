@@ -8,12 +8,22 @@ namespace AkkaKv.Core.Replication;
 /// </summary>
 internal sealed class PatientRequests
 {
+    /// <summary>Who keeps others waiting for so long at a time has to rest afterwards.</summary>
+    public static readonly TimeSpan LongTime = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>After one that was under way for longer, perhaps through a failover: all that wait must have their turn in time.</summary>
+    private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(150);
+
     private readonly Queue<PendingRequest> _waiting = new();
 
     /// <summary>How many are under way that are likely to take long: one at a time.</summary>
     private int _works;
     private Instant _restsUntil = new(long.MinValue / 2);
     private bool _hasRested;
+
+    /// <summary>When the one began that was just answered; null when its rest is settled.</summary>
+    private Instant? _answeredBegan;
+    private bool _haveOthersWritten;
 
     /// <summary>How many wait.</summary>
     public int Count => _waiting.Count;
@@ -35,7 +45,9 @@ internal sealed class PatientRequests
     public bool TryBegin(Instant now, [NotNullWhen(true)] out PendingRequest? request)
     {
         request = null;
+        RestForOthers(now);
         if (now < _restsUntil || !MayBegin || !_waiting.TryDequeue(out request)) return false;
+        request.Began = now;
         Bytes += request.Length;
         _works += request.Request.GivesWay ? 1 : 0;
         _hasRested = false;
@@ -47,7 +59,11 @@ internal sealed class PatientRequests
     {
         Bytes -= request.Length;
         _works -= request.Request.GivesWay ? 1 : 0;
+        _answeredBegan = request.Began;
     }
+
+    /// <summary>A client's request was applied that did not come from this line.</summary>
+    public void OnOtherWrite() => _haveOthersWritten = true;
 
     /// <summary>The next one does not begin before that. It rests once: where all takes long, it would have no turn.</summary>
     public void Rest(Instant until)
@@ -69,6 +85,19 @@ internal sealed class PatientRequests
 
         return taken;
     }
+
+    /// <summary>
+    /// Those who waited behind a long request have networks and disks to themselves for as long. Otherwise each of them would get one write
+    /// through for each long one. Who writes alone does not rest.
+    /// </summary>
+    private void RestForOthers(Instant now)
+    {
+        if (_answeredBegan is not { } began) return;
+        var took = now - began;
+        var until = now + (took < RestMax ? took : RestMax);
+        if (_haveOthersWritten && took >= LongTime && _restsUntil < until) (_restsUntil, _hasRested) = (until, true);
+        (_answeredBegan, _haveOthersWritten) = (null, false);
+    }
 }
 
 /// <summary>What a client has submitted and not been told of.</summary>
@@ -82,6 +111,9 @@ internal sealed class PendingRequest(ClientRequest request, Instant deadline)
 
     /// <summary>It gives way to others.</summary>
     public bool IsPatient => Request.GivesWay || Length > Limits.ShortRequestBytesMax;
+
+    /// <summary>When it had its turn, if it gives way.</summary>
+    public Instant Began { get; set; }
 
     public bool Sent { get; set; }
 

@@ -12,9 +12,6 @@ public sealed partial class Replica
     /// </summary>
     private const int TailShare = 8;
 
-    /// <summary>Who makes the servers work for so long at a time has to rest afterwards.</summary>
-    private static readonly TimeSpan LongApplication = TimeSpan.FromMilliseconds(10);
-
     /// <summary>The log agrees with this epoch's leader up to here: on disk.</summary>
     private LogIndex _verified;
 
@@ -184,7 +181,7 @@ public sealed partial class Replica
 
         var now = _clock.Now;
         _settings.Times.Apply.Add(began, now);
-        if (LongApplication <= now - began) _forwarder.Rest(now, now - began);
+        if (PatientRequests.LongTime <= now - began) _forwarder.Rest(now, now - began);
         _log.Trim(Commit, _settings.LogTailBytes / TailShare);
         if (isFarBehind) _pace.Done(_clock.Now, Commit, _announced);
         _reads.OnApplied(_state);

@@ -152,6 +152,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
             return;
         }
 
+        if (sessionId != _session || _pending[sequence] is { IsPatient: false }) _patient.OnOtherWrite();
         if (sessionId != _session) return;
         switch (outcome)
         {

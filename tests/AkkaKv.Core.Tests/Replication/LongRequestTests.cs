@@ -45,6 +45,34 @@ public sealed class LongRequestTests
         Assert.Equal(ReplyStatus.Committed, value.Status);
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Long_values_leave_half_of_the_time_to_others_if_there_are_any(int? slotOfOther)
+    {
+        var cluster = StartedCluster();
+        cluster.Latency = TimeSpan.FromMilliseconds(10);
+        var one = MillisecondsOf(1);
+        var five = MillisecondsOf(5);
+        if (slotOfOther is null) Assert.InRange(five, 4 * one, 6 * one);
+        else Assert.InRange(five, 7 * one, 14 * one);
+
+        int MillisecondsOf(int count)
+        {
+            var values = Enumerable.Range(0, count).Select(_ => cluster.Put(1, "long", Long)).ToList();
+            var milliseconds = 0;
+            for (; values[^1].Status is null; milliseconds++)
+            {
+                if (slotOfOther is { } slot && milliseconds % 20 == 10) cluster.Put(slot, "short", "v");
+                cluster.Run(1);
+            }
+
+            Assert.All(values, static value => Assert.Equal(ReplyStatus.Committed, value.Status));
+            return milliseconds;
+        }
+    }
+
     [Fact]
     public void Long_values_that_wait_are_answered_in_time_when_there_is_no_leader()
     {
