@@ -1,10 +1,9 @@
 using System.Diagnostics;
-using System.Globalization;
 
 namespace AkkaKv.Benchmarks.Commands;
 
 /// <summary>
-/// Syncs a small file of its own beside the servers' data, fifty times a second, and notes when that took long: what stands still then
+/// Syncs a small file of its own beside the servers' data, fifty times a second, and tells how long that took: what stands still then
 /// is the disk, whoever asks it. The file has its full length from the start, like a log, so the file system has nothing else to write.
 /// </summary>
 internal sealed class DiskProbe : IDisposable
@@ -13,18 +12,16 @@ internal sealed class DiskProbe : IDisposable
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
-    private readonly ClusterWatch _watch;
-    private readonly TimeSpan _bound;
+    private readonly Action<TimeSpan> _synced;
     private readonly FileStream _file;
     private readonly ManualResetEventSlim _stop = new();
     private readonly Thread _thread;
 
-    /// <param name="watch">Where it is noted.</param>
     /// <param name="directory">Where the file is made; nobody else removes it before this is disposed of.</param>
-    /// <param name="bound">What takes longer is noted.</param>
-    public DiskProbe(ClusterWatch watch, string directory, TimeSpan bound)
+    /// <param name="synced">Is told what each sync took, on the probe's thread.</param>
+    public DiskProbe(string directory, Action<TimeSpan> synced)
     {
-        (_watch, _bound) = (watch, bound);
+        _synced = synced;
         _file = new FileStream(Path.Combine(directory, "probe"), FileMode.Create, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
         _file.Write(new byte[FileBytes]);
         _file.Flush(flushToDisk: true);
@@ -50,12 +47,7 @@ internal sealed class DiskProbe : IDisposable
 
             // That .NET says nothing of a failed fsync does not matter here: nothing is kept, only timed.
             RandomAccess.FlushToDisk(_file.SafeFileHandle);
-            var took = Stopwatch.GetElapsedTime(began);
-            if (took > _bound)
-            {
-                _watch.Note(string.Create(
-                    CultureInfo.InvariantCulture, $"the disk took {took.TotalMilliseconds:F0} ms for a sync of another file, until now"));
-            }
+            _synced(Stopwatch.GetElapsedTime(began));
         }
     }
 }

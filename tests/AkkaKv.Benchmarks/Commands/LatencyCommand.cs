@@ -29,6 +29,9 @@ internal static class LatencyCommand
 
     private static readonly TimeSpan KillShadow = TimeSpan.FromSeconds(1);
 
+    /// <summary>What happened so long before or after a stall may explain it.</summary>
+    private static readonly TimeSpan Near = TimeSpan.FromSeconds(1);
+
     private enum Moment
     {
         Other,
@@ -78,7 +81,11 @@ internal static class LatencyCommand
 
         var before = await FiguresAsync(cluster).ConfigureAwait(false);
         await using var watch = new ClusterWatch(cluster);
-        using var probe = new DiskProbe(watch, cluster.Root, options.StallBound / 2);
+        using var probe = new DiskProbe(cluster.Root, took =>
+        {
+            if (took > options.StallBound / 2)
+                watch.Note($"the disk took {(int)took.TotalMilliseconds} ms for a sync of another file, until now");
+        });
         var fault = isKilling ? KillAndRestartAsync(cluster, victim, options, watch) : Task.FromResult(Fault.None);
         var result = await LoadRun.RunAsync(options, data, () => cluster.Wire(data)).ConfigureAwait(false);
         var report = Report(result, most, watch, await fault.ConfigureAwait(false))
@@ -124,7 +131,7 @@ internal static class LatencyCommand
         text.WriteLine();
         var lines = result.Stalls
             .Select(stall => (At: stall.From, Text: Text(stall)))
-            .Concat(result.Stalls.Count == 0 ? [] : watch.Events);
+            .Concat(watch.Events.Where(each => result.Stalls.Any(stall => each.At >= stall.From - Near && each.At <= stall.To + Near)));
         foreach (var (at, line) in lines.OrderBy(line => line.At))
             text.WriteLine($"- {at.TotalSeconds:F3} s: {line}");
         text.WriteLine();

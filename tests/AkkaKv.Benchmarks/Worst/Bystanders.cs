@@ -1,12 +1,16 @@
-using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using AkkaKv.Benchmarks.Commands;
+using AkkaKv.Benchmarks.Targets;
 
 namespace AkkaKv.Benchmarks.Worst;
 
-/// <summary>Clients that do nothing wrong: at every server one reads and one writes a small value every few milliseconds.</summary>
+/// <summary>
+/// Clients that do nothing wrong: at every server one reads and one writes a small value every few milliseconds. One more asks the disk
+/// alone: no write can be quicker than that.
+/// </summary>
 internal sealed class Bystanders : IDisposable
 {
     private const int PauseMilliseconds = 4;
@@ -14,11 +18,14 @@ internal sealed class Bystanders : IDisposable
     private readonly List<Thread> _threads = [];
     private readonly Waits _reads = new();
     private readonly Waits _writes = new();
+    private readonly Waits _syncs = new();
+    private readonly DiskProbe _disk;
     private volatile bool _hasEnded;
 
-    public Bystanders(ImmutableArray<IPEndPoint> servers)
+    public Bystanders(LocalCluster cluster)
     {
-        foreach (var (number, server) in servers.Index())
+        _disk = new DiskProbe(cluster.Root, took => _syncs.Add(took.TotalMilliseconds, isGood: true));
+        foreach (var (number, server) in cluster.Servers.Index())
         {
             Start(server, $"*3\r\n$3\r\nSET\r\n$7\r\nothers{number}\r\n$1\r\n1\r\n", "+OK\r\n", _writes);
             Start(server, $"*2\r\n$3\r\nGET\r\n$7\r\nothers{number}\r\n", "$1\r\n1\r\n", _reads);
@@ -26,16 +33,17 @@ internal sealed class Bystanders : IDisposable
     }
 
     /// <summary>How long they had to wait since this was asked last, in milliseconds, and how often they were refused.</summary>
-    public (List<double> Reads, List<double> Writes, int Refused) Take()
+    public (List<double> Reads, List<double> Writes, List<double> Syncs, int Refused) Take()
     {
         var (reads, writes) = (_reads.Take(), _writes.Take());
-        return (reads.Waits, writes.Waits, reads.Refused + writes.Refused);
+        return (reads.Waits, writes.Waits, _syncs.Take().Waits, reads.Refused + writes.Refused);
     }
 
     public void Dispose()
     {
         _hasEnded = true;
         _threads.ForEach(static thread => thread.Join());
+        _disk.Dispose();
     }
 
     /// <summary>A thread of its own for each: they must not wait for one another.</summary>

@@ -60,10 +60,10 @@ internal static class WorstCommand
 
         await using var cluster = await LocalCluster.StartAsync(port).ConfigureAwait(false);
         await FillAsync(cluster).ConfigureAwait(false);
-        using var others = new Bystanders(cluster.Servers);
+        using var others = new Bystanders(cluster);
         var table = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
-        Write(table, "| one client asks for | GETs of others: p99, max ms | SETs of others: p99, max ms | refused | memory MB |");
-        Write(table, "|---|--:|--:|--:|--:|");
+        Write(table, "| one client asks for | GETs of others: p50, p99, max ms | their SETs | a bare fsync | refused | memory MB |");
+        Write(table, "|---|--:|--:|--:|--:|--:|");
         foreach (var client in Clients.Where(client => only is null || Array.Exists(only, client.Name.Contains)))
         {
             await Task.Delay(Rest).ConfigureAwait(false);
@@ -72,9 +72,9 @@ internal static class WorstCommand
             var bad = client.RunAsync(cluster.Servers[0], stop.Token);
             var memory = await WatchMemoryAsync(cluster, stop.Token).ConfigureAwait(false);
             await bad.ConfigureAwait(false);
-            var (reads, writes, refused) = others.Take();
+            var (reads, writes, syncs, refused) = others.Take();
             Write(table, FormattableString.Invariant(
-                $"| {client.Name} | {Describe(reads)} | {Describe(writes)} | {refused} | {memory / 1e6:F0} |"));
+                $"| {client.Name} | {Describe(reads)} | {Describe(writes)} | {Describe(syncs)} | {refused} | {memory / 1e6:F0} |"));
         }
 
         documents.Update("worst", _ => $"{table}\n{Machine.Describe()} Version {Machine.Version}.");
@@ -90,7 +90,7 @@ internal static class WorstCommand
     private static string Describe(List<double> waits)
     {
         waits.Sort();
-        return FormattableString.Invariant($"{waits[(int)(waits.Count * 0.99)]:F0}, {waits[^1]:F0}");
+        return FormattableString.Invariant($"{waits[waits.Count / 2]:F0}, {waits[(int)(waits.Count * 0.99)]:F0}, {waits[^1]:F0}");
     }
 
     private static async Task<long> WatchMemoryAsync(LocalCluster cluster, CancellationToken stop)
