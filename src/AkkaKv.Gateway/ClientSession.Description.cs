@@ -14,7 +14,7 @@ internal sealed partial class ClientSession
     public bool IsListener => Client.Subscriptions is { Total: > 0 } || IsMonitor;
 
     /// <summary>What the client has sent and the server has not used.</summary>
-    public long UnusedBytes => _input.UnreadBytes;
+    public long UnusedBytes => _input.UnreadBytes + _ahead.Bytes;
 
     /// <summary>Replies and messages that wait for it.</summary>
     public long WaitingBytes => _unsentBytes + (Client.Messages?.Bytes ?? 0);
@@ -44,7 +44,7 @@ internal sealed partial class ClientSession
     public void Describe(StringBuilder text)
     {
         var (client, transaction, listens, messages) = (Client, Client.Transaction, Client.Subscriptions, Client.Messages);
-        var (unsent, unread) = (_unsentBytes, _input.UnreadBytes);
+        var (unsent, unread) = (_unsentBytes, UnusedBytes);
         var free = Math.Max(0, _input.Bytes - unread);
         var watched = _connection?.Interest ?? 0;
         var interest = ((watched & LibC.In) != 0 ? "r" : "") + ((watched & LibC.Out) != 0 ? "w" : "");

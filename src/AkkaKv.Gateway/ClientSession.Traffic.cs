@@ -86,6 +86,7 @@ internal sealed partial class ClientSession
         }
 
         _sent = 0;
+        _lacksRoom = false;
         Replies.Clear();
         LetLongMessageGo();
         return HoldOrEnd(0);
@@ -101,20 +102,24 @@ internal sealed partial class ClientSession
         {
             _sentInTime = _sent;
             Volatile.Write(ref _tookAt, Loop.Now);
-            Volatile.Write(ref _abortAt, Math.Min(Loop.Now + (long)Gateway.Settings.OutputDeadline.TotalMilliseconds, LoginLimit));
+            SetSendDeadline();
         }
 
         _phase = Phase.Sending;
+        _stuckAt = Loop.Now + StuckAfter;
         StepAside();
         if (HoldOrEnd(Replies.Length - (_long?.Rest.Length ?? 0))) // That is counted once for all who get it.
-            Watch(LibC.Out);
+            ListenWhileSending();
     }
+
+    private void SetSendDeadline() =>
+        Volatile.Write(ref _abortAt, Math.Min(Loop.Now + (long)Gateway.Settings.OutputDeadline.TotalMilliseconds, LoginLimit));
 
     /// <summary>Says how many bytes of replies wait. False when all clients together hold too much, and this one had to go.</summary>
     private bool HoldOrEnd(long replyBytes)
     {
         _unsentBytes = replyBytes;
-        var request = _input.UnreadBytes + _parser.Bytes;
+        var request = UnusedBytes + _parser.Bytes;
         if (TryHold(replyBytes + request + (Client.Transaction?.Bytes ?? 0) + (Client.Subscriptions?.Bytes ?? 0)))
             return true;
         End(null);
@@ -142,7 +147,13 @@ internal sealed partial class ClientSession
         CountTurn();
         if (_isDraining)
             return TryReceiveRest();
-        if (!_isReadable)
+        if (_ahead.Bytes > 0 && _hasReceived)
+        {
+            Queue();
+            return false;
+        }
+
+        if (!_isReadable && _ahead.Bytes == 0)
         {
             WaitForInput();
             return false;
@@ -204,12 +215,19 @@ internal sealed partial class ClientSession
     private int Receive()
     {
         _hasReceived = true;
-        var received = _connection!.Receive(_input.Room());
+        var received = _ahead.Bytes > 0 ? _ahead.Take(_input.Room()) : CountReceived(_connection!.Receive(_input.Room()));
         if (received <= 0)
             return received;
 
         _input.Filled(received);
         ForgetUsers();
+        return received;
+    }
+
+    private int CountReceived(int received)
+    {
+        if (received <= 0)
+            return received;
         BytesReceived += received;
         _loop.Figures.BytesReceived += received;
         Client.LastActive = Loop.Now;

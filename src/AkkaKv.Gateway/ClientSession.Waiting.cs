@@ -1,6 +1,5 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Polling;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
@@ -19,9 +18,6 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
 
     /// <summary>Results of this length are not copied on the loop's thread, which others wait for.</summary>
     private const int CopiedAtOnceMax = 1024 * 1024;
-
-    /// <summary>Input that is taken of who waits for something else than input.</summary>
-    private const int AheadBytesMax = 1024 * 1024;
 
     private bool _wantsStore;
 
@@ -100,21 +96,6 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
             return;
         _calledAt = _looksAt;
         Loop.CallAt(this, _calledAt);
-    }
-
-    /// <summary>
-    /// What the client says while it waits is taken, up to a bound: that it has hung up comes behind that. It has its turn afterwards. A
-    /// pause is over soon, and would gather what all clients say.
-    /// </summary>
-    private void ListenMeanwhile() =>
-        Watch(!_isHeldUp && _input.UnreadBytes < AheadBytesMax ? LibC.In | LibC.PeerEnded : LibC.PeerEnded);
-
-    private void ReadAhead()
-    {
-        if (Receive() is 0 or LibC.Broken)
-            End(null);
-        else if (HoldOrEnd(0))
-            ListenMeanwhile();
     }
 
     private void LookAgain()

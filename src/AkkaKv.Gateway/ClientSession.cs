@@ -8,8 +8,7 @@ namespace AkkaKv.Gateway;
 /// <summary>
 /// One client's connection. It reads what the client sent, answers all complete requests in their order, and sends the replies
 /// with one write. Reads are served on this thread, its event loop's, from the replica's memory; writes that follow each other go to the
-/// replica as one message. While an answer is awaited or replies are not taken, nothing more is read: the bounds of a connection
-/// are those of its buffers.
+/// replica as one message. While an answer is awaited or replies are not taken, nothing more is carried out.
 /// </summary>
 /// <remarks>
 /// It never waits: it does what it can, notes in its phase what it needs to go on, and returns to the loop. At any moment its buffers
@@ -137,7 +136,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
             Post(Signals.Late);
         if (now >= Volatile.Read(ref _giveUpAt))
             _call.GiveUp();
-        if (Volatile.Read(ref _looksAt) - now <= NearTime)
+        if (Volatile.Read(ref _looksAt) - now <= NearTime || (_lacksRoom && Gateway.HasRoomAhead))
             Wake();
     }
 
@@ -157,6 +156,9 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
                 if (TryReceive())
                     Continue();
                 break;
+            case Phase.Sending when ready == LibC.In:
+                ReadWhileSending();
+                break;
             case Phase.Sending:
                 BeginTurn();
                 if (TrySend())
@@ -169,7 +171,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
                 End(null); // Nobody waits any more.
                 break;
             case Phase.Waiting:
-                ReadAhead();
+                ReadWhileWaiting();
                 break;
             case Phase.Asking or Phase.Away or Phase.InLine when (ready & (LibC.Error | LibC.HangUp)) != 0:
                 End(null); // Reset: nobody is left to be told.
@@ -190,6 +192,8 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
             Resume();
         if ((signals & Signals.Woken) != 0 && _phase == Phase.Waiting)
             LookAgain();
+        if ((signals & Signals.Woken) != 0 && _phase == Phase.Sending)
+            ListenWhileSending();
         if ((signals & Signals.Turn) != 0)
             TakeTurn();
         if ((signals & Signals.Message) != 0)
@@ -211,6 +215,8 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
             End(null); // It reads replies later, or never.
         else if (_phase == Phase.Waiting && Loop.Now >= _calledAt)
             LookAgain();
+        else if (_phase == Phase.Sending)
+            ListenWhileSending();
         else if (_isDraining)
             GoOnDraining();
     }
@@ -328,6 +334,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     public void Dispose()
     {
         _input.Dispose();
+        _ahead.Dispose();
         _replies?.Dispose();
         _findings?.Dispose();
     }

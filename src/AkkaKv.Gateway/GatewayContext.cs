@@ -167,6 +167,9 @@ internal sealed class GatewayContext
     /// <summary>Bytes that are held for clients, see <see cref="MayHold"/>.</summary>
     public long HeldBytes => Volatile.Read(ref _heldBytes);
 
+    /// <summary>Requests that cannot be used yet may be taken in: up to half of the bound, and the other half stays for replies.</summary>
+    public bool HasRoomAhead => HeldBytes < Settings.OutputBytesMax / 2;
+
     /// <summary>Where clients reach the server beside the leader; null while no leader is known.</summary>
     public string? LeaderEndpoint =>
         View.Status.Leader is { } leader && leader.Slot < Settings.ClientEndpoints.Length ? Settings.ClientEndpoints[leader.Slot] : null;

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
@@ -18,6 +19,7 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
 
     private SecureConnection? _connection;
     private bool _isOver;
+    private string? _refusal;
 
     public ClientLoop ClientLoop => loop;
 
@@ -32,7 +34,12 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
     }
 
     /// <summary>Sends it away, also when it has been greeted and is not served yet. Callable from any thread.</summary>
-    public void End() => Post(Ended);
+    /// <param name="refusal">What is said to one that has been greeted, as it is on the wire.</param>
+    public void End(string? refusal = null)
+    {
+        _refusal = refusal;
+        Post(Ended);
+    }
 
     /// <inheritdoc/>
     public override void OnSignals(int signals)
@@ -46,6 +53,12 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
 
         if ((signals & Ended) == 0)
             return;
+        if (_refusal is not null)
+        {
+            _connection?.Send(Encoding.ASCII.GetBytes(_refusal));
+            _connection?.EndSending();
+        }
+
         _connection?.Dispose();
         Finish(null);
     }

@@ -179,7 +179,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             return;
         }
 
-        // Who speaks TLS would not understand a refusal, and is no client yet.
+        // Who speaks TLS would not understand a refusal before he is greeted.
         var isSecure = _gateway.Settings.Certificate is not null;
         if (!isSecure && _admission.Refusal(EndOf(accepted.Socket)) is { } refusal)
         {
@@ -205,6 +205,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private void Prepare(Socket socket)
     {
         socket.NoDelay = true;
+        LibC.LimitUnsent(socket);
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, _gateway.KeepAliveSeconds > 0);
         if (_gateway.KeepAliveSeconds > 0)
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, _gateway.KeepAliveSeconds);
@@ -214,14 +215,15 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         if (!_newcomers.Remove(greeted.Newcomer) || greeted.Caller is null)
             return; // It was sent away, or has left.
-        if (!ActorRefs.Nobody.Equals(_drainedTo) && _admission.Refusal(greeted.Caller.Remote) is null)
+        var refusal = _admission.Refusal(greeted.Caller.Remote);
+        if (refusal is null && !ActorRefs.Nobody.Equals(_drainedTo))
         {
             Serve(greeted.Newcomer.ClientLoop, greeted.Caller);
             return;
         }
 
         _gateway.Figures.CountRejection();
-        greeted.Newcomer.End();
+        greeted.Newcomer.End(refusal);
     }
 
     private void Serve(ClientLoop loop, Caller caller)

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
@@ -35,6 +36,24 @@ public static unsafe partial class LibC
     private const int More = 0x8000;
     private const int NoSignal = 0x4000; // A client that is gone is an error of the call, not a signal that ends the process.
     private const int CloseOnExec = 0x80000;
+
+    /// <summary>
+    /// Has Linux take no more than 256 KiB that it cannot send yet (TCP_NOTSENT_LOWAT). Else it takes 4 MiB for each peer that does not
+    /// read: memory that no limit of ours counts, and time to fill it. What is under way on a long link is not bounded by it.
+    /// </summary>
+    public static void LimitUnsent(Socket socket)
+    {
+        const int NotSentLowWater = 25;
+        try
+        {
+            if (OperatingSystem.IsLinux())
+                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, NotSentLowWater, BitConverter.GetBytes(256 * 1024));
+        }
+        catch (SocketException)
+        {
+            // What only pretends to be Linux may not know it, and works without.
+        }
+    }
 
     /// <summary>Takes what has arrived.</summary>
     /// <returns>How many bytes; 0 at the end of the stream.</returns>

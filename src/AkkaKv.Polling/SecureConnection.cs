@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
@@ -26,7 +27,7 @@ public sealed class SecureConnection : Connection
     private Task? _greeting;
 
     /// <summary>Completes when there is something to receive, or never will be.</summary>
-    private Task<int> _arrival = Task.FromResult(0);
+    private ValueTask<int> _arrival;
     private bool _isStepping;
     private bool _isOpen;
     private bool _isBroken;
@@ -94,13 +95,14 @@ public sealed class SecureConnection : Connection
         var piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
         try
         {
-            _arrival.GetAwaiter().GetResult();
+            (var arrival, _arrival) = (_arrival, default);
+            arrival.GetAwaiter().GetResult();
             var reading = _secure.ReadAsync(piece.AsMemory(0, Math.Min(room.Length, PieceBytes)));
             var received = reading.IsCompleted ? reading.Result : throw new InvalidOperationException("What is there must be waited for.");
             piece.AsSpan(0, received).CopyTo(room);
             _hasEnded = received == 0;
             if (!_hasEnded)
-                _arrival = _secure.ReadAsync(Memory<byte>.Empty).AsTask();
+                AwaitArrival();
             return received;
         }
         catch (IOException)
@@ -185,6 +187,9 @@ public sealed class SecureConnection : Connection
         _wire.Loop.CallAt(_wire, _wire.Loop.Now + LastPatience);
     }
 
+    [SuppressMessage("Reliability", "CA2012", Justification = "Receive takes its result, once. A task would be garbage of each request.")]
+    private void AwaitArrival() => _arrival = _secure.ReadAsync(Memory<byte>.Empty);
+
     private void Close()
     {
         _isBroken = true;
@@ -256,7 +261,7 @@ public sealed class SecureConnection : Connection
         _isBroken = !_greeting.IsCompletedSuccessfully;
         _ = _greeting.Exception; // Seen.
         if (!_isBroken)
-            _arrival = _secure.ReadAsync(Memory<byte>.Empty).AsTask();
+            AwaitArrival();
         WatchWire();
         Tell(_isBroken ? LibC.Error | LibC.HangUp : 0);
     }

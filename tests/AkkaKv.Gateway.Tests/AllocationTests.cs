@@ -2,6 +2,9 @@ using System.Text;
 
 namespace AkkaKv.Gateway.Tests;
 
+/// <summary>They run alone: other tests would take buffers from the pool that the whole process shares.</summary>
+[CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
+[Collection(nameof(AllocationTests))]
 public sealed class AllocationTests
 {
     /// <summary>From the socket to the socket: parser, command table, lookup, replies, and the loop's waits between the rounds.</summary>
@@ -19,7 +22,7 @@ public sealed class AllocationTests
         Run(Rounds); // Buffers find their sizes.
         Assert.NotEqual(0, fixture.Replica.AllocatedByReader);
 
-        // A collection in another test may just have emptied the pool of buffers: that is seen once, an allocation each time always.
+        // A collection may just have emptied the pool of buffers: that is seen once, an allocation each time always.
         var allocated = Enumerable.Range(0, 3).Select(_ =>
         {
             var before = fixture.Replica.AllocatedByReader;

@@ -49,7 +49,7 @@ public sealed class DrainingTests
         using var fixture = new GatewayFixture(settings => settings with { PartingGrace = RawClient.Patience });
         var busy = new CountdownEvent(24);
         var clients = Enumerable.Range(0, busy.InitialCount).Select(number => Task.Factory.StartNew(
-            () => IncrementUntilTheEnd(fixture.Endpoint, $"n{number}", busy), TaskCreationOptions.LongRunning)).ToArray();
+            () => IncrementUntilTheEnd(fixture, $"n{number}", busy), TaskCreationOptions.LongRunning)).ToArray();
         Assert.True(busy.Wait(RawClient.Patience));
 
         await fixture.Gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(RawClient.Patience), RawClient.Patience);
@@ -63,17 +63,17 @@ public sealed class DrainingTests
 
     /// <summary>One request after the other, until the server hangs up.</summary>
     /// <returns>How many were answered.</returns>
-    /// <exception cref="System.Net.Sockets.SocketException">The connection was reset.</exception>
-    private static int IncrementUntilTheEnd(System.Net.IPEndPoint endpoint, string key, CountdownEvent busy)
+    /// <exception cref="IOException">The connection was reset.</exception>
+    private static int IncrementUntilTheEnd(GatewayFixture fixture, string key, CountdownEvent busy)
     {
-        using var client = new RawClient(endpoint);
+        using var client = new RawClient(fixture.Endpoint, fixture.Tls());
         var reply = new byte[64];
         for (var answered = 0; ; answered++)
         {
             if (answered == 3)
                 busy.Signal();
             client.Send($"INCR {key}\r\n");
-            if (client.Socket.Receive(reply) == 0)
+            if (client.Receive(reply) == 0)
                 return answered;
         }
     }

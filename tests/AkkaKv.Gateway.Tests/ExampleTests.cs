@@ -35,7 +35,7 @@ public sealed class ExampleTests
         var wrong = new StringBuilder();
         foreach (var (command, lines) in Examples)
         {
-            using var client = new RawClient(fixture.Endpoint);
+            using var client = new RawClient(fixture.Endpoint, fixture.Tls());
             client.Ask("FLUSHALL");
             var said = new StringBuilder();
             foreach (var line in lines.Where(static line => line.StartsWith("> ", StringComparison.Ordinal)))

@@ -16,13 +16,15 @@ internal sealed class GatewayFixture : IDisposable
 {
     private readonly ActorSystem _system = ActorSystem.Create("gateway");
     private readonly List<RawClient> _clients = [];
+    private readonly CertificateFolder? _own;
     private readonly CertificateFolder? _certificates;
 
     /// <param name="change">What is not as usual.</param>
-    /// <param name="certificates">Of who signs certificates: then clients speak TLS. Null for plain TCP.</param>
+    /// <param name="certificates">Of who signs certificates: then clients speak TLS. Null for what <see cref="IsSecure"/> says.</param>
     public GatewayFixture(Func<GatewaySettings, GatewaySettings>? change = null, CertificateFolder? certificates = null)
     {
-        _certificates = certificates;
+        _own = certificates is null && IsSecure ? new CertificateFolder() : null;
+        _certificates = certificates ??= _own;
         var settings = new GatewaySettings
         {
             Endpoint = new IPEndPoint(IPAddress.Loopback, 0),
@@ -37,15 +39,21 @@ internal sealed class GatewayFixture : IDisposable
         Endpoint = Assert.IsType<GatewayMessage.Bound>(bound).Endpoint;
     }
 
+    /// <summary>These tests are built twice; the second time all clients speak TLS.</summary>
+    public static bool IsSecure { get; } = typeof(GatewayFixture).Assembly.GetName().Name == "AkkaKv.Gateway.Tls.Tests";
+
     public FakeReplica Replica { get; } = new();
 
     public IActorRef Gateway { get; }
 
     public IPEndPoint Endpoint { get; }
 
+    /// <summary>How a client speaks TLS with it; null for plain TCP.</summary>
+    public SslClientAuthenticationOptions? Tls() => _certificates?.Client();
+
     public RawClient Connect()
     {
-        var client = new RawClient(Endpoint, _certificates?.Client());
+        var client = new RawClient(Endpoint, Tls());
         _clients.Add(client);
         return client;
     }
@@ -54,7 +62,7 @@ internal sealed class GatewayFixture : IDisposable
     public RawClient Wait(string command, RawClient? client = null)
     {
         client ??= Connect();
-        using var other = new RawClient(Endpoint);
+        using var other = new RawClient(Endpoint, Tls());
         var waiting = Waiting(other);
         client.Send(command + "\r\n");
         Assert.True(SpinWait.SpinUntil(() => Waiting(other) > waiting, RawClient.Patience));
@@ -71,6 +79,7 @@ internal sealed class GatewayFixture : IDisposable
         Replica.StoreGate.Set();
         _clients.ForEach(client => client.Dispose());
         _system.Terminate().Wait(RawClient.Patience);
+        _own?.Dispose();
     }
 }
 
@@ -88,7 +97,8 @@ internal sealed class RawClient : IDisposable
 
     /// <param name="endpoint">Of the gateway.</param>
     /// <param name="tls">How to speak TLS; null for plain TCP.</param>
-    public RawClient(IPEndPoint endpoint, SslClientAuthenticationOptions? tls = null)
+    /// <param name="from">Its own address; null for any.</param>
+    public RawClient(IPEndPoint endpoint, SslClientAuthenticationOptions? tls = null, IPAddress? from = null)
     {
         Socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
         {
@@ -96,6 +106,8 @@ internal sealed class RawClient : IDisposable
             ReceiveTimeout = (int)Patience.TotalMilliseconds,
             SendTimeout = (int)Patience.TotalMilliseconds,
         };
+        if (from is not null)
+            Socket.Bind(new IPEndPoint(from, 0));
         Socket.Connect(endpoint);
         _stream = new NetworkStream(Socket, ownsSocket: true);
         if (tls is null)

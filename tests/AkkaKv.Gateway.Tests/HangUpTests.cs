@@ -3,18 +3,15 @@ using System.Net.Sockets;
 namespace AkkaKv.Gateway.Tests;
 
 /// <summary>Clients end connections in every way there is, at every moment there is, and leave nothing behind.</summary>
-public class HangUpTests
+public sealed class HangUpTests
 {
-    /// <summary>A gateway that is spoken with by the transport of these tests.</summary>
-    private protected virtual GatewayFixture Open(Func<GatewaySettings, GatewaySettings>? change = null) => new(change);
-
     /// <summary>How many connections come and go.</summary>
-    private protected virtual int Thousands => 3000;
+    private static int Thousands => GatewayFixture.IsSecure ? 400 : 3000;
 
     [Fact]
     public void A_client_that_will_send_no_more_gets_all_its_replies()
     {
-        using var fixture = Open();
+        using var fixture = new GatewayFixture();
         fixture.Replica.Gate.Reset();
         var client = fixture.Connect();
         client.Send("SET a 1\r\nGET a\r\nINCR a\r\nMGET a b\r\n");
@@ -28,7 +25,7 @@ public class HangUpTests
     [Fact]
     public void A_client_that_will_send_no_more_gets_replies_that_do_not_fit_the_connection_at_once()
     {
-        using var fixture = Open();
+        using var fixture = new GatewayFixture();
         var client = fixture.Connect();
         Assert.Equal("OK", client.Do("SET", "a", new string('v', 1_000_000)));
         client.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 20)) + "PING\r\n");
@@ -42,7 +39,7 @@ public class HangUpTests
     [Fact]
     public void A_reset_ends_a_session_that_waits_for_input()
     {
-        using var fixture = Open();
+        using var fixture = new GatewayFixture();
         for (var i = 0; i < 20; i++)
         {
             var client = fixture.Connect();
@@ -57,7 +54,7 @@ public class HangUpTests
     [Fact]
     public void A_reset_ends_a_session_that_waits_for_the_replica_at_once()
     {
-        using var fixture = Open();
+        using var fixture = new GatewayFixture();
         fixture.Replica.Gate.Reset();
         for (var i = 0; i < 20; i++)
         {
@@ -76,7 +73,7 @@ public class HangUpTests
     [Fact]
     public void A_reset_ends_a_session_whose_replies_are_not_taken()
     {
-        using var fixture = Open();
+        using var fixture = new GatewayFixture();
         var client = fixture.Connect();
         Assert.Equal("OK", client.Do("SET", "a", new string('v', 1_000_000)));
         client.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 50)));
@@ -88,7 +85,7 @@ public class HangUpTests
     [Fact]
     public void Thousands_of_connections_leave_no_descriptor_behind()
     {
-        using var fixture = Open(settings => settings with { Threads = 2 });
+        using var fixture = new GatewayFixture(settings => settings with { Threads = 2 });
         for (var i = 0; i < 100; i++)
             ComeAndGo(fixture, i);
         WaitUntilAlone(fixture);

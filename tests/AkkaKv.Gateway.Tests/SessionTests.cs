@@ -172,9 +172,9 @@ public class SessionTests
     }
 
     /// <summary>What is said to one client too many.</summary>
-    private protected virtual string Refusal => "-ERR max number of clients reached\r\n";
+    private const string Refusal = "-ERR max number of clients reached\r\n";
 
-    private bool IsServed(GatewayFixture fixture)
+    private static bool IsServed(GatewayFixture fixture)
     {
         using var next = fixture.Connect();
         next.Send("PING\r\nQUIT\r\n");
@@ -216,6 +216,44 @@ public class SessionTests
         deaf.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 100)));
         Assert.True(SpinWait.SpinUntil(() => !reader.Do("CLIENT", "LIST").Contains("id=2 ", StringComparison.Ordinal), RawClient.Patience));
         Assert.Equal("1000000", reader.Do("STRLEN", "a"));
+    }
+
+    /// <summary>As redis-py does it. Requests and replies are each more than the buffers of the connection hold.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_long_pipeline_may_be_sent_whole_before_any_reply_is_read(bool endsSending)
+    {
+        using var fixture = Open();
+        var client = fixture.Connect();
+        var text = new string('v', 10_000);
+        for (var i = 1; i <= 5_000; i++)
+            client.Send($"*2\r\n$4\r\nECHO\r\n$10005\r\n{i:D5}{text}\r\n{(i % 50 == 0 ? "INCR n\r\n" : "")}");
+        if (endsSending)
+            client.EndSending();
+        for (var i = 1; i <= 5_000; i++)
+            client.Expect($"$10005\r\n{i:D5}{text}\r\n{(i % 50 == 0 ? $":{i / 50}\r\n" : "")}");
+        Assert.Equal(endsSending ? "" : "PONG", endsSending ? client.ReadToEnd() : client.Do("PING"));
+    }
+
+    [Fact]
+    public async Task A_pipeline_beyond_the_bound_is_held_back_until_replies_are_read()
+    {
+        const int Half = 4 * 1024 * 1024;
+        using var fixture = Open(settings => settings with { OutputBytesMax = 2 * Half });
+        var (client, other) = (fixture.Connect(), fixture.Connect());
+        var (id, text) = (client.Do("CLIENT", "ID"), new string('v', 10_000));
+        var wire = string.Concat(Enumerable.Repeat($"*2\r\n$4\r\nECHO\r\n$10000\r\n{text}\r\n", 3_000));
+        var sending = Task.Factory.StartNew(() => client.Send(wire), TaskCreationOptions.LongRunning);
+        Assert.True(SpinWait.SpinUntil(() => Gathered() > Half * 3 / 4, RawClient.Patience));
+        for (var i = 0; i < 300; i++)
+            Assert.InRange(Gathered(), 0, Half * 9 / 8);
+
+        for (var i = 0; i < 3_000; i++)
+            client.Expect($"$10000\r\n{text}\r\n");
+        await sending.WaitAsync(RawClient.Patience);
+
+        int Gathered() => int.Parse(other.Do("CLIENT", "LIST", "ID", id).Split(" qbuf=")[1].Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
     /// <summary>The whole takes longer than the deadline, each quarter of a megabyte far less.</summary>

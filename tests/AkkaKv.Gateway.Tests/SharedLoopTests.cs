@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Sockets;
 using System.Text;
 using AkkaKv.Resp;
 
@@ -50,8 +49,8 @@ public sealed class SharedLoopTests
         var greedy = fixture.Connect();
         var requests = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("GET none\r\n", 10_000)));
         using var over = new CancellationTokenSource();
-        var sending = Task.Factory.StartNew(() => Flood(greedy.Socket, requests, over.Token), TaskCreationOptions.LongRunning);
-        var receiving = Task.Factory.StartNew(() => Drown(greedy.Socket), TaskCreationOptions.LongRunning);
+        var sending = Task.Factory.StartNew(() => Flood(greedy, requests, over.Token), TaskCreationOptions.LongRunning);
+        var receiving = Task.Factory.StartNew(() => Drown(greedy), TaskCreationOptions.LongRunning);
 
         var other = fixture.Connect();
         for (var i = 0; i < 300; i++)
@@ -59,7 +58,7 @@ public sealed class SharedLoopTests
 
         await over.CancelAsync();
         await sending.WaitAsync(RawClient.Patience);
-        greedy.Socket.Shutdown(SocketShutdown.Send);
+        greedy.EndSending();
         Assert.Equal(await sending * "$-1\r\n".Length / "GET none\r\n".Length, await receiving.WaitAsync(RawClient.Patience));
     }
 
@@ -71,6 +70,7 @@ public sealed class SharedLoopTests
         var other = fixture.Connect();
         Assert.Equal("OK", other.Do("SET", "k", "v"));
         var slow = fixture.Connect();
+        Assert.Equal("PONG", slow.Do("PING")); // With it comes the rest of what TLS has to say.
         fixture.Replica.StoreGate.Reset();
         slow.Send("MGET" + string.Concat(Enumerable.Repeat(" k", 100)) + "\r\nPING\r\n");
         for (var i = 0; i < 100; i++)
@@ -181,13 +181,12 @@ public sealed class SharedLoopTests
         Assert.True(SpinWait.SpinUntil(() => client.Do("CLIENT", "LIST").Count(letter => letter == '\n') == 1, RawClient.Patience));
 
     /// <returns>How many bytes were sent, always whole pieces.</returns>
-    private static long Flood(Socket socket, byte[] requests, CancellationToken over)
+    private static long Flood(RawClient client, byte[] requests, CancellationToken over)
     {
         var sent = 0L;
         while (!over.IsCancellationRequested)
         {
-            for (var rest = requests.AsSpan(); !rest.IsEmpty;)
-                rest = rest[socket.Send(rest)..];
+            client.Send(requests);
             sent += requests.Length;
         }
 
@@ -195,11 +194,11 @@ public sealed class SharedLoopTests
     }
 
     /// <returns>How many bytes were received until the end.</returns>
-    private static long Drown(Socket socket)
+    private static long Drown(RawClient client)
     {
         var received = 0L;
         var chunk = new byte[256 * 1024];
-        while (socket.Receive(chunk) is > 0 and var count)
+        while (client.Receive(chunk) is > 0 and var count)
             received += count;
         return received;
     }

@@ -64,17 +64,14 @@ public sealed class StrangerTests
     {
         using var fixture = new GatewayFixture(settings => settings with { Users = Users });
         var (stranger, admin) = (fixture.Connect(), fixture.Connect());
-        stranger.Socket.Blocking = false;
-        stranger.Socket.ReceiveBufferSize = 4096;
-        var wire = System.Text.Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("PING\r\n", 2000)));
-        Assert.True(SpinWait.SpinUntil(
-            () =>
-            {
-                stranger.Socket.Send(wire, SocketFlags.None, out var error);
-                return error == SocketError.WouldBlock;
-            },
-            RawClient.Patience));
         Assert.Equal("OK", admin.Do("AUTH", "secret"));
+        (stranger.Socket.SendTimeout, stranger.Socket.ReceiveBufferSize) = (300, 4096);
+        var wire = string.Concat(Enumerable.Repeat("PING\r\n", 2000));
+        Assert.Throws<IOException>(() =>
+        {
+            for (var i = 0; i < 5_000; i++)
+                stranger.Send(wire);
+        });
         Assert.InRange(Figure(admin, stranger, "obl"), 1, 2000);
         Assert.InRange(Figure(admin, stranger, "tot-mem"), 1, 100_000);
     }
@@ -114,12 +111,8 @@ public sealed class StrangerTests
             Assert.Equal("PONG", fixture.Connect().Do("PING"));
         Assert.Equal("-ERR max number of clients of this address reached\r\n", fixture.Connect().ReadToEnd());
 
-        using var other = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        other.ReceiveTimeout = (int)RawClient.Patience.TotalMilliseconds;
-        other.Bind(new IPEndPoint(IPAddress.Parse("127.0.0.2"), 0));
-        other.Connect(fixture.Endpoint);
-        other.Send("PING\r\n"u8);
-        Assert.Equal(7, other.Receive(new byte[16]));
+        using var other = new RawClient(fixture.Endpoint, fixture.Tls(), IPAddress.Parse("127.0.0.2"));
+        Assert.Equal("PONG", other.Do("PING"));
     }
 
     [Fact]
@@ -129,7 +122,7 @@ public sealed class StrangerTests
         Assert.True(SpinWait.SpinUntil(
             () =>
             {
-                using var client = new RawClient(fixture.Endpoint);
+                using var client = new RawClient(fixture.Endpoint, fixture.Tls());
                 client.Send("PING\r\nQUIT\r\n");
                 return client.ReadToEnd().StartsWith("+PONG", StringComparison.Ordinal);
             },
@@ -137,7 +130,7 @@ public sealed class StrangerTests
         Assert.True(SpinWait.SpinUntil(
             () =>
             {
-                using var client = new RawClient(fixture.Endpoint);
+                using var client = new RawClient(fixture.Endpoint, fixture.Tls());
                 client.Send("PING\r\nQUIT\r\n");
                 return client.ReadToEnd().StartsWith("+PONG", StringComparison.Ordinal);
             },

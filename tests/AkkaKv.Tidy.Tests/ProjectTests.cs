@@ -42,7 +42,7 @@ public sealed partial class ProjectTests
         ["AkkaKv.Polling"] = ["AkkaKv.Polling.Tests"],
         ["AkkaKv.Storage"] = ["AkkaKv.Storage.Tests"],
         ["AkkaKv.Actors"] = ["AkkaKv.Actors.Tests"],
-        ["AkkaKv.Gateway"] = ["AkkaKv.Gateway.Tests"],
+        ["AkkaKv.Gateway"] = ["AkkaKv.Gateway.Tests", "AkkaKv.Gateway.Tls.Tests"],
         ["AkkaKv.Cli"] = ["AkkaKv.Cli.Tests"],
         ["AkkaKv.Hosting"] = ["AkkaKv.Hosting.Tests"],
         ["AkkaKv.Server"] = ["AkkaKv.Server.Tests"],
