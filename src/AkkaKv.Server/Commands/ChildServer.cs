@@ -9,14 +9,18 @@ internal sealed class ChildServer(ServerEndpoint server, string config, string d
     /// <summary>Set for children: one whose standard input ends has lost its parent, and stops.</summary>
     public const string SupervisedVariable = "AKKAKV_SUPERVISED";
 
+    /// <summary>The line by which a child tells its parent that it serves reads and writes.</summary>
+    public const string ReadyLine = "ready";
+
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Process? _process;
 
     public ServerEndpoint Server { get; } = server;
 
     public string DataDirectory { get; } = dataDirectory;
 
-    /// <summary>Some run of it has served clients.</summary>
-    public bool WasReady { get; set; }
+    /// <summary>Completes when some run of it serves clients.</summary>
+    public Task Ready => _ready.Task;
 
     /// <summary>Starts the process; each line that it writes goes to <paramref name="output"/>.</summary>
     public void Start(Action<string> output)
@@ -38,7 +42,9 @@ internal sealed class ChildServer(ServerEndpoint server, string config, string d
         _process = Process.Start(start) ?? throw new InvalidOperationException("The process did not start.");
         DataReceivedEventHandler print = (_, line) =>
         {
-            if (line.Data is { Length: > 0 } text)
+            if (line.Data == ReadyLine)
+                _ready.TrySetResult();
+            else if (line.Data is { Length: > 0 } text)
                 output(text);
         };
         _process.OutputDataReceived += print;

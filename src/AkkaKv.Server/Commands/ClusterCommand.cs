@@ -14,7 +14,6 @@ internal static class ClusterCommand
 {
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan RestartDelay = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Three servers of this machine.</summary>
     public static string ShippedFile { get; } = Path.Combine(AppContext.BaseDirectory, "hocon", "cluster.conf");
@@ -69,13 +68,13 @@ internal static class ClusterCommand
             {
                 var code = await child.WaitForExitAsync(stop.Token).ConfigureAwait(false);
                 // Damaged data will not mend itself, and the others go on without.
-                if (code == ExitCode.DamagedData || (code == ExitCode.BadConfiguration && child.WasReady))
+                if (code == ExitCode.DamagedData || (code == ExitCode.BadConfiguration && child.Ready.IsCompleted))
                 {
                     output.WriteLine($"{name} ended with exit code {code} and is not started again");
                     return code;
                 }
 
-                if (code is ExitCode.RuntimeFailure or ExitCode.BadConfiguration && !child.WasReady)
+                if (code is ExitCode.RuntimeFailure or ExitCode.BadConfiguration && !child.Ready.IsCompleted)
                 {
                     output.WriteLine($"{name} failed before it was ready; all servers are stopped");
                     await stop.CancelAsync().ConfigureAwait(false);
@@ -96,10 +95,9 @@ internal static class ClusterCommand
 
     private static async Task AnnounceReadyAsync(List<ChildServer> children, TextWriter output, CancellationToken stop)
     {
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(2) };
         try
         {
-            await Task.WhenAll(children.Select(child => AnnounceReadyAsync(child, http, output, stop))).ConfigureAwait(false);
+            await Task.WhenAll(children.Select(child => AnnounceReadyAsync(child, output, stop))).ConfigureAwait(false);
             var first = children[0].Server;
             output.WriteLine(
                 $"All servers are ready. Clients may connect to any of them, for example redis-cli -p {first.ClientPort}. "
@@ -111,23 +109,17 @@ internal static class ClusterCommand
         }
     }
 
-    private static async Task AnnounceReadyAsync(ChildServer child, HttpClient http, TextWriter output, CancellationToken stop)
+    private static async Task AnnounceReadyAsync(ChildServer child, TextWriter output, CancellationToken stop)
     {
         var server = child.Server;
-        var address = new Uri($"http://{server.HttpPlace}/readyz");
-        while (!await IsReadyAsync(http, address, stop).ConfigureAwait(false))
-            await Task.Delay(PollInterval, stop).ConfigureAwait(false);
-        child.WasReady = true;
-        output.WriteLine(
-            $"server {server.Id} is ready: clients at {server.Place(server.ClientPort)}, "
-            + $"status at http://{server.HttpPlace}/");
+        await child.Ready.WaitAsync(stop).ConfigureAwait(false);
+        var status = server.HttpPort == 0 ? "" : $", status at http://{server.HttpPlace}/";
+        output.WriteLine($"server {server.Id} is ready: clients at {server.Place(server.ClientPort)}{status}");
     }
 
-    /// <summary>Looked at first, because whoever has the ports might answer for the servers that cannot start.</summary>
+    /// <summary>Looked at first: servers that can start might join whoever has the ports of the others.</summary>
     private static string? FirstPortProblem(KeyValueStoreOptions settings)
     {
-        if (settings.Servers.FirstOrDefault(static server => server.HttpPort == 0) is { } silent)
-            return $"server {silent.Id} has no http-port; `cluster` asks there whether it is ready";
         var places = settings.Servers.SelectMany(server => server.Ports, (server, port) => (server, port));
         foreach (var (server, port) in places)
         {
@@ -151,23 +143,5 @@ internal static class ClusterCommand
         }
 
         return null;
-    }
-
-    private static async Task<bool> IsReadyAsync(HttpClient http, Uri address, CancellationToken stop)
-    {
-        try
-        {
-            using var response = await http.GetAsync(address, stop).ConfigureAwait(false);
-            return response.IsSuccessStatusCode;
-        }
-        catch (HttpRequestException)
-        {
-            return false;
-        }
-        catch (TaskCanceledException) when (!stop.IsCancellationRequested)
-        {
-            // It took too long to answer.
-            return false;
-        }
     }
 }

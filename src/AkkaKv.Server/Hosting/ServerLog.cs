@@ -12,6 +12,7 @@ internal static class ServerLog
         logging.SetMinimumLevel(LogLevel.Information);
         // The framework's own coming and going is no event of this server.
         logging.AddFilter("Microsoft", LogLevel.Warning);
+        logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None); // At any other level it traces each request.
         // Nor is the engine's, nor a peer that is not there: what it means for the store, the replica and the leader say themselves.
         logging.AddFilter("Akka", LogLevel.Error);
         logging.AddFilter("Akka.Remote.Transport.ProtocolStateActor", LogLevel.None);

@@ -14,6 +14,7 @@ namespace AkkaKv.Server.Hosting;
 internal sealed class ServerProcess
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(20);
 
     private readonly KeyValueStore _store;
     private readonly RecentEvents _events;
@@ -35,13 +36,17 @@ internal sealed class ServerProcess
 
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
-        if (Environment.GetEnvironmentVariable(ChildServer.SupervisedVariable) is not null)
-            StopWithParent(stop);
 
         using var events = new RecentEvents();
         using var loggers = LoggerFactory.Create(log => ServerLog.Configure(log, events));
         using var traces = Traces.Begin(options);
         using var store = new KeyValueStore(options, Die);
+        if (Environment.GetEnvironmentVariable(ChildServer.SupervisedVariable) is not null)
+        {
+            StopWithParent(stop);
+            new Thread(() => TellParentWhenReady(store)) { IsBackground = true, Name = "readiness" }.Start();
+        }
+
         return await new ServerProcess(store, events, loggers).RunAsync(stop.Token).ConfigureAwait(false);
     }
 
@@ -101,6 +106,13 @@ internal sealed class ServerProcess
         };
         Console.Error.WriteLine(text);
         Environment.Exit(code);
+    }
+
+    private static void TellParentWhenReady(KeyValueStore store)
+    {
+        while (!store.View.Status.Ready)
+            Thread.Sleep(BetweenLooks);
+        Console.WriteLine(ChildServer.ReadyLine);
     }
 
     private static void StopWithParent(CancellationTokenSource stop)
