@@ -59,6 +59,9 @@ internal sealed class ClientLoop : EventLoop
     /// <summary>What sessions write replies with.</summary>
     public ReplyPool Replies { get; } = new();
 
+    /// <summary>What sessions look ahead in pipelines with.</summary>
+    public Lookahead Lookahead { get; } = new();
+
     /// <summary>Sessions that have messages to send.</summary>
     public Deliveries Deliveries { get; }
 

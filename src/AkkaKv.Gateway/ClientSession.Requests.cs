@@ -116,7 +116,7 @@ internal sealed partial class ClientSession
                     continue;
                 }
 
-                _current = CommandTable.Find(CurrentArguments) ?? CommandTable.Unknown;
+                _current = FindCommand();
             }
 
             var step = Execute(_current);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using AkkaKv.Core;
+using AkkaKv.Core.Operations;
 using AkkaKv.Polling;
 using AkkaKv.Resp;
 
@@ -35,6 +36,9 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     private bool _isHungUp;
     private volatile bool _isAborted;
     private int _commandsServed;
+
+    /// <summary>Requests that <see cref="Lookahead"/> has seen, and that are still to come.</summary>
+    private int _lookedAhead;
     private Exception? _failure;
 
     /// <param name="loop">Where it will live, once it was told to <see cref="Begin"/>.</param>
@@ -303,6 +307,17 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
                     return;
             }
         }
+    }
+
+    /// <summary>That of the request that was just read. Reads with more behind them look ahead.</summary>
+    private Declaration FindCommand()
+    {
+        var command = CommandTable.Find(CurrentArguments) ?? CommandTable.Unknown;
+        if (_lookedAhead > 0)
+            _lookedAhead--;
+        else if (_input.UnreadBytes > 2 * _currentBytes && command.Is(CommandFlags.ReadOnly) && _run.IsEmpty)
+            _lookedAhead = _loop.Lookahead.Look(_input.Unread, Gateway.View.State, Client.Database) - 1;
+        return command;
     }
 
     private void Queue()

@@ -96,6 +96,9 @@ public sealed class RequestParser(RespLimits limits)
     /// <summary>The request that was just read from <paramref name="input"/>: the span that <see cref="Read"/> was given.</summary>
     public RequestArguments Arguments(ReadOnlySpan<byte> input) => new(_isInline ? _inline : input, _ranges.AsSpan(0, _count));
 
+    /// <summary>Forgets a request that is incomplete or malformed: the next call may get any bytes.</summary>
+    public void Reset() => (_scanned, _started) = (0, false);
+
     /// <summary>Gives back what an unusually long request has taken, unless one is under way: it must not be paid for ever after.</summary>
     public void Release()
     {
@@ -145,6 +148,19 @@ public sealed class RequestParser(RespLimits limits)
     {
         number = 0;
         var rest = input[_scanned..];
+
+        // Nearly all have one digit or two.
+        if (rest is [_, >= (byte)'1' and <= (byte)'9' and var first, var second, var third, var fourth, ..])
+        {
+            var isOne = second == '\r' && third == '\n';
+            if (isOne || (char.IsAsciiDigit((char)second) && third == '\r' && fourth == '\n'))
+            {
+                number = isOne ? first - '0' : (10 * (first - '0')) + second - '0';
+                _scanned += isOne ? 4 : 5;
+                return RequestStatus.Complete;
+            }
+        }
+
         var line = rest[..Math.Min(rest.Length, RespLimits.HeaderBytesMax)];
         var end = line.IndexOf((byte)'\n');
         if (end < 0)
@@ -195,8 +211,7 @@ public sealed class RequestParser(RespLimits limits)
     {
         var consumed = _scanned;
         Debug.Assert(consumed > 0);
-        _scanned = 0;
-        _started = false;
+        Reset();
         return consumed;
     }
 

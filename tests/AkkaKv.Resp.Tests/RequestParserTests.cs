@@ -25,6 +25,22 @@ public sealed class RequestParserTests
 
     [Theory]
     [MemberData(nameof(GoodRequests))]
+    public void A_parser_that_is_reset_knows_nothing_of_what_it_had_begun(string wire, string expected)
+    {
+        var input = Encoding.Latin1.GetBytes(wire);
+        var parser = new RequestParser(new RespLimits());
+        foreach (var begun in new[] { "", "GET a-long-key", "*2\r\n$3\r\nGET\r\n$40\r\nk", "*2\r\n$3\r\nGET\r\n?" })
+        {
+            Assert.NotEqual(RequestStatus.Complete, parser.Read(Encoding.Latin1.GetBytes(begun), out _));
+            parser.Reset();
+
+            Assert.Equal(RequestStatus.Complete, parser.Read(input, out _));
+            Assert.Equal(expected, Join(parser.Arguments(input)));
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(GoodRequests))]
     public void A_request_reads_the_same_whole_at_every_split_and_byte_by_byte(string wire, string expected)
     {
         var input = Encoding.Latin1.GetBytes(wire);

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>
@@ -61,6 +63,30 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
     {
         var shards = Volatile.Read(ref _shards);
         return Volatile.Read(ref shards[ShardOf(hash)])?.Find(key, hash);
+    }
+
+    /// <summary>
+    /// See <see cref="KeyValueState.Prefetch"/>. Each pass goes a step further, and decides nothing by what it is the first to load: so the
+    /// processor has the loads of many keys under way at once.
+    /// </summary>
+    /// <returns>A number without meaning, which keeps the compiler from leaving the loads out.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public ulong Prefetch(ReadOnlySpan<ulong> hashes)
+    {
+        var shards = Volatile.Read(ref _shards);
+        var sum = 0UL;
+        foreach (var hash in hashes) _ = shards[ShardOf(hash)]?.At(hash);
+        foreach (var hash in hashes)
+        {
+            if (shards[ShardOf(hash)] is { } shard) sum += (shard.At(hash)?.Hash ?? 0) + (shard.At(hash + 1)?.Hash ?? 0);
+        }
+
+        foreach (var hash in hashes)
+        {
+            if (shards[ShardOf(hash)]?.At(hash) is { Value: [var first, .., var last] }) sum += (ulong)(first + last);
+        }
+
+        return sum;
     }
 
     /// <summary>See <see cref="KeyValueState.Scan"/>. Callable from any thread.</summary>

@@ -17,6 +17,10 @@ public sealed partial class KeyValueState
     private readonly ReplyWriter _replies = ReplyRun.NewWriter();
     private readonly SessionTable _sessions = new();
 
+    /// <summary>Hashes of the first keys of database 0 that were marked since an entry was applied: they are about to be written.</summary>
+    private readonly ulong[] _upcoming = new ulong[512];
+    private int _upcomingCount;
+
     /// <summary>No command of the entry was executed yet.</summary>
     private bool _isFirst;
 
@@ -119,6 +123,8 @@ public sealed partial class KeyValueState
         Invariant.Holds(!IsHollow);
         Invariant.Holds(entry.Index.Value == _applied + 1);
         Invariant.Holds(entry.Stamp >= Stamp);
+        if (_upcomingCount > 1) _ = _table.Prefetch(_upcoming.AsSpan(0, _upcomingCount));
+        _upcomingCount = 0;
         _databases.Notes.Begin();
         Volatile.Write(ref _sequence, _sequence + 1);
         Volatile.WriteBarrier(); // What is overwritten in place comes after this.
@@ -254,7 +260,13 @@ public sealed partial class KeyValueState
         var keys = command.Operation.Keys;
         if (keys.IsWholeStore) _pending.MarkAll(index);
         var last = keys.LastIn(command.Arguments);
-        for (var i = keys.FirstIn(command.Arguments); i <= last; i += keys.Step) _pending.Mark(_table.Hash(command.Arguments[i]), index);
+        for (var i = keys.FirstIn(command.Arguments); i <= last; i += keys.Step)
+        {
+            var hash = _table.Hash(command.Arguments[i]);
+            _pending.Mark(hash, index);
+            if (command.Database == 0 && _upcomingCount < _upcoming.Length) _upcoming[_upcomingCount++] = hash;
+        }
+
         var target = keys.TargetIn(command.Arguments);
         if (target > 0) _pending.Mark(_table.Hash(command.Arguments[target]), index);
     }

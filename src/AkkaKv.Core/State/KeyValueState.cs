@@ -131,6 +131,19 @@ public sealed partial class KeyValueState
     /// </summary>
     public long MemoryBytes => _databases.MemoryBytes + _sessions.MemoryBytes;
 
+    /// <summary>What stands for a key in <see cref="Prefetch"/>.</summary>
+    public ulong HashOf(ReadOnlySpan<byte> key) => _table.Hash(key);
+
+    /// <summary>
+    /// Gets into the processor's cache what is needed for some keys, and changes nothing. A lookup waits for memory five times in a row,
+    /// which was a third of a pipelined GET; here the keys wait together.
+    /// </summary>
+    public void Prefetch(ReadOnlySpan<ulong> hashes, int database)
+    {
+        foreach (var hash in hashes) _ = _pending.Of(hash);
+        _ = TableOf(database)?.Prefetch(hashes);
+    }
+
     /// <summary>
     /// Reads one key, provided that nothing in the log that touches it is still to be applied. Lock-free and without allocation.
     /// The caller checks its lease before and after.

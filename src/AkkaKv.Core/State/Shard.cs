@@ -2,8 +2,8 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// One part of the table: open addressing with linear probing over an array of references. Some slot is always empty, so every
-/// probe ends. A removed item leaves a tombstone where later items may have been pushed past it. Only the writer calls anything
-/// but <see cref="Find"/>; see <see cref="KeyTable"/> for why readers may look on.
+/// probe ends. A removed item leaves a tombstone where later items may have been pushed past it. Only the writer changes it;
+/// see <see cref="KeyTable"/> for why readers may look on.
 /// </summary>
 internal sealed class Shard
 {
@@ -32,6 +32,13 @@ internal sealed class Shard
             if (item is null) return null;
             if (item.Hash == hash && key.SequenceEqual(item.Key) && !ReferenceEquals(item, Tombstone)) return item;
         }
+    }
+
+    /// <summary>What a probe for a hash meets first, whosever it is. Callable from any thread.</summary>
+    public Item? At(ulong hash)
+    {
+        var slots = Volatile.Read(ref _slots);
+        return Volatile.Read(ref slots[(int)hash & (slots.Length - 1)].Item);
     }
 
     /// <summary>Appends the items to a list. Callable from any thread: it then sees each item as of some moment during the call.</summary>
