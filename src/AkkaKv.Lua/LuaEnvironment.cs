@@ -9,6 +9,8 @@ public sealed class LuaEnvironment
     /// <summary>Tables that runs share are numbered from here, where no run comes.</summary>
     private const int FirstTable = 0x20000000;
 
+    private readonly Lock _freezing = new();
+
     /// <summary>An environment with the libraries of Lua 5.1 and those that Redis has beside them.</summary>
     /// <param name="isLikeRedis">
     /// Scripts cannot write globals, and to read one that is not there is an error. What <c>pcall</c> catches is the text of an error whose
@@ -40,10 +42,13 @@ public sealed class LuaEnvironment
 
     internal void Freeze()
     {
-        if (Globals.IsReadOnly) return;
-        var shared = FirstTable;
-        Globals["_G"] = Globals; // Each run puts its own here.
-        StringMetatable.Freeze(ref shared);
-        Globals.Freeze(ref shared);
+        lock (_freezing)
+        {
+            if (Globals.IsReadOnly) return;
+            var shared = FirstTable;
+            Globals["_G"] = Globals; // Each run puts its own here.
+            StringMetatable.Freeze(ref shared);
+            Globals.Freeze(ref shared);
+        }
     }
 }

@@ -6,6 +6,36 @@ namespace AkkaKv.Lua.Tests;
 public sealed class HostTests
 {
     [Fact]
+    public async Task The_first_machines_of_an_environment_may_be_made_at_the_same_time()
+    {
+        var environments = Enumerable.Range(0, 300).Select(_ => new LuaEnvironment()).ToList();
+        var script = LuaScript.Compile("return tostring(cjson)");
+        using var together = new Barrier(2);
+
+        var names = await Task.WhenAll(Enumerable.Range(0, 2).Select(_ => Task.Run(NamesInAll)));
+
+        Assert.Single(names.SelectMany(some => some).Distinct());
+
+        List<string> NamesInAll()
+        {
+            try
+            {
+                return environments.ConvertAll(environment =>
+                {
+                    together.SignalAndWait();
+                    var machine = new LuaMachine(environment);
+                    machine.Begin(LuaLimits.Default);
+                    return machine.Run(script).Value.ToString();
+                });
+            }
+            finally
+            {
+                together.RemoveParticipant();
+            }
+        }
+    }
+
+    [Fact]
     public void The_example_works()
     {
         var script = LuaScript.Compile("return greeting .. ', world'");
