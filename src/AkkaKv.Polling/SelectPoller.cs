@@ -17,6 +17,10 @@ internal sealed class SelectPoller : Poller
 
     private readonly Dictionary<Socket, (ulong Key, int Interest)> _sockets = [];
     private readonly List<(ulong Key, int Ready)> _events = [];
+    private readonly List<Socket> _readable = [];
+    private readonly List<Socket> _writable = [];
+    private readonly List<Socket> _failed = [];
+    private readonly Dictionary<Socket, int> _ready = [];
     private readonly Socket _wake = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
 
     public SelectPoller()
@@ -34,20 +38,35 @@ internal sealed class SelectPoller : Poller
 
     public override int Wait(int milliseconds)
     {
-        List<Socket> readable = [_wake, .. Interested(LibC.In)];
-        var (writable, failed) = (Interested(LibC.Out).ToList(), Interested(LibC.Out).ToList());
-        var patience = Interested(LibC.PeerEnded).Any() && milliseconds is < 0 or > LookAgainAfter ? LookAgainAfter : milliseconds;
-        Socket.Select(readable, writable, failed, TimeSpan.FromMilliseconds(patience < 0 ? WaitMax : Math.Min(patience, WaitMax)));
-        while (_wake.Available > 0)
-            _wake.Receive(new byte[1]);
+        _readable.Clear();
+        _writable.Clear();
+        _failed.Clear();
+        var patience = milliseconds < 0 ? WaitMax : Math.Min(milliseconds, WaitMax);
+        foreach (var (socket, (_, interest)) in _sockets)
+        {
+            if ((interest & LibC.In) != 0)
+                _readable.Add(socket);
+            if ((interest & LibC.Out) != 0)
+                _writable.Add(socket);
+            if ((interest & LibC.PeerEnded) != 0)
+                patience = Math.Min(patience, LookAgainAfter);
+        }
 
-        var (reads, writes, failures) = (readable.ToHashSet(), writable.ToHashSet(), failed.ToHashSet());
+        _readable.Add(_wake);
+        _failed.AddRange(_writable);
+        Socket.Select(_readable, _writable, _failed, TimeSpan.FromMilliseconds(patience));
+        Span<byte> knock = stackalloc byte[1];
+        while (_wake.Available > 0)
+            _wake.Receive(knock);
+
+        _ready.Clear();
+        Note(_readable, LibC.In);
+        Note(_writable, LibC.Out);
+        Note(_failed, LibC.Error);
         _events.Clear();
         foreach (var (socket, (key, interest)) in _sockets)
         {
-            var ready = (reads.Contains(socket) ? LibC.In : 0)
-                | (writes.Contains(socket) ? LibC.Out : 0)
-                | (failures.Contains(socket) ? LibC.Error : 0)
+            var ready = _ready.GetValueOrDefault(socket)
                 | ((interest & LibC.PeerEnded) != 0 && HasEnded(socket) ? LibC.PeerEnded : 0);
             if (ready != 0)
                 _events.Add((key, ready));
@@ -68,6 +87,9 @@ internal sealed class SelectPoller : Poller
 
     private static bool HasEnded(Socket socket) => socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
 
-    private IEnumerable<Socket> Interested(int interest) =>
-        from socket in _sockets where (socket.Value.Interest & interest) != 0 select socket.Key;
+    private void Note(List<Socket> sockets, int ready)
+    {
+        foreach (var socket in sockets)
+            _ready[socket] = _ready.GetValueOrDefault(socket) | ready;
+    }
 }
