@@ -43,7 +43,9 @@ internal sealed class FuzzClient(IPEndPoint endpoint, Func<SslClientAuthenticati
         {
             if (secure is not null)
                 await secure.AuthenticateAsClientAsync(tls!()).ConfigureAwait(false);
-            var receiving = ReceiveAllAsync((Stream?)secure ?? plain);
+
+            // Not deciphered: beside ShutdownAsync that would be two threads in OpenSSL, which can end this process.
+            var receiving = ReceiveAllAsync(plain);
             await ((Stream?)secure ?? plain).WriteAsync(bytes).ConfigureAwait(false);
             if (secure is not null)
                 await secure.ShutdownAsync().ConfigureAwait(false);
