@@ -10,14 +10,14 @@ namespace AkkaKv.Core;
 /// </remarks>
 public interface IChangeListener
 {
-    /// <summary>False when nothing that happens now is of interest. Asked once for each entry.</summary>
+    /// <summary>False when nothing that happens now is of interest.</summary>
     bool IsListening { get; }
 
     /// <summary>Whether to tell of a change that is just being made. It may still be taken back.</summary>
     bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what);
 
     /// <summary>
-    /// An entry was applied, and every reader sees it from now on: what it changed, in order, as far as it was wanted by anybody.
+    /// An entry was applied, and every reader sees it from now on: what it changed, in order, as far as this one wanted it.
     /// </summary>
     void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes);
 
@@ -42,6 +42,9 @@ public sealed class ChangeFeed
         set => _audience = value;
     }
 
+    /// <summary>Those who are here now.</summary>
+    internal ReadOnlySpan<IChangeListener> Listeners => _listeners;
+
     public void Add(IChangeListener listener)
     {
         lock (_lock) _listeners = [.. _listeners, listener];
@@ -60,21 +63,6 @@ public sealed class ChangeFeed
         // The marks of the entry were stored before this: whoever did not see them when he read began to listen before what is loaded now.
         Interlocked.MemoryBarrier();
         return Array.Exists(_listeners, static listener => listener.IsListening);
-    }
-
-    internal bool IsWanted(int database, ReadOnlySpan<byte> key, KeyEvent what)
-    {
-        foreach (var listener in _listeners)
-        {
-            if (listener.IsListening && listener.Wants(database, key, what)) return true;
-        }
-
-        return false;
-    }
-
-    internal void Tell(LogIndex index, ReadOnlySpan<KeyChange> changes)
-    {
-        foreach (var listener in _listeners) listener.OnApplied(index, changes);
     }
 
     /// <summary>The data is another one.</summary>

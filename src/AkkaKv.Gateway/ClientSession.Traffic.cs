@@ -299,6 +299,7 @@ internal sealed partial class ClientSession
     private void Part()
     {
         _phase = Phase.Parting;
+        LetMessagesGo();
         _connection!.EndSending();
         Watch(LibC.In);
         Volatile.Write(ref _abortAt, Never);

@@ -74,7 +74,7 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
     /// <summary>CLIENT PAUSE: whether the command has to wait. What ends a pause, or who may say so, never does.</summary>
     private bool IsPaused(Pause pause, Declaration command, RequestArguments arguments)
     {
-        if (Loop.Now >= pause.Until || _isDraining)
+        if (Loop.Now >= pause.Until || _isDraining || !command.Accepts(arguments.Count))
             return false;
         var isQueued = Client.Transaction is { IsOpen: true } && command != CommandTable.Exec;
         var writes = command == CommandTable.Exec ? Client.Transaction is { Writes: true } : !isQueued && Pause.IsWrite(command, arguments);

@@ -359,12 +359,13 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         if (_phase == Phase.Ended)
             return;
 
+        if (_phase != Phase.Parting)
+            LetMessagesGo();
         _phase = Phase.Ended;
         LeaveLine();
         CountTurn();
         TryHold(0);
         Gateway.CountLeft(Interlocked.Exchange(ref _leavingBytes, -1)); // From now on it cannot be dismissed.
-        LetMessagesGo();
         Dispose();
         Loop.Leave();
         _ended(this, failure);

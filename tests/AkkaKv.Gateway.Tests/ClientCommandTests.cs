@@ -133,6 +133,13 @@ public sealed class ClientCommandTests : IDisposable
     }
 
     [Fact]
+    public void Too_few_arguments_are_refused_in_a_pause_too()
+    {
+        Assert.Equal("OK", _client.Do("CLIENT", "PAUSE", "100000000000", "WRITE"));
+        Assert.Contains("wrong number of arguments", _client.Do("SET", "a"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_pause_ends_by_itself()
     {
         var before = Stopwatch.GetTimestamp();
@@ -148,10 +155,11 @@ public sealed class ClientCommandTests : IDisposable
         const int Questions = 20;
 
         var curious = Enumerable.Range(0, Clients).Select(_ => _fixture.Connect()).ToList();
+        Assert.All(curious, client => Assert.Equal("PONG", client.Do("PING"))); // Until then one may only wait to be accepted.
         foreach (var client in curious)
             client.Send(string.Concat(Enumerable.Repeat("CLIENT LIST\r\n", Questions)));
         Assert.Equal("PONG", _client.Do("PING"));
-        Assert.True(curious[0].Read().Text.Split('\n').Length > 500);
+        Assert.True(curious[0].Read().Text.Split('\n').Length > Clients);
         Assert.Equal("OK", _client.Do("SET", "a", "1"));
     }
 

@@ -41,6 +41,16 @@ public sealed class TrackingTests : IDisposable
     }
 
     [Fact]
+    public void Who_has_said_quit_listens_no_more_although_he_keeps_his_end_open()
+    {
+        _reader.Send("CLIENT TRACKING ON\r\nSUBSCRIBE c\r\nQUIT\r\n");
+        _reader.ReadToEnd();
+
+        Assert.Contains("\ntracking_clients:0\r", _writer.Do("INFO", "clients"), StringComparison.Ordinal);
+        Assert.Equal("0", _writer.Do("PUBLISH", "c", "m"));
+    }
+
+    [Fact]
     public void Who_asks_for_prefixes_hears_of_all_keys_that_have_them()
     {
         Assert.Equal("OK", _reader.Do("CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", "user:", "PREFIX", "order:"));

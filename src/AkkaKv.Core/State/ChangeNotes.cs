@@ -7,7 +7,9 @@ internal sealed class ChangeNotes
 {
     private const int NotesKept = 1024;
 
-    private readonly List<KeyChange> _notes = [];
+    /// <summary>Each for one who wanted it then: a client may have its reply, and begin to listen, before the entry is done.</summary>
+    private readonly List<(IChangeListener Listener, KeyChange Change)> _notes = [];
+    private readonly List<KeyChange> _ofOne = [];
     private readonly List<ScriptMessage> _messages = [];
 
     /// <summary>Who wants to know; null for nobody.</summary>
@@ -27,15 +29,23 @@ internal sealed class ChangeNotes
 
     public void Add(int database, ReadOnlySpan<byte> key, KeyEvent what, ItemType? holds)
     {
-        if (!IsOpen || !Feed!.IsWanted(database, key, what)) return;
-        var isSame = _notes.Count > 0 && _notes[^1].Key is { } last && key.SequenceEqual(last);
-        _notes.Add(new KeyChange(database, isSame ? _notes[^1].Key : key.ToArray(), what, holds, Origin));
+        if (!IsOpen) return;
+        foreach (var listener in Feed!.Listeners)
+        {
+            if (!listener.IsListening || !listener.Wants(database, key, what)) continue;
+            var copy = _notes.Count > 0 && _notes[^1].Change.Key is { } last && key.SequenceEqual(last) ? last : key.ToArray();
+            _notes.Add((listener, new KeyChange(database, copy, what, holds, Origin)));
+        }
     }
 
     /// <summary>All keys of a database are others, or gone.</summary>
     public void AddAll(int database)
     {
-        if (IsOpen) _notes.Add(new KeyChange(database, null, KeyEvent.Replaced, null, Origin));
+        if (!IsOpen) return;
+        foreach (var listener in Feed!.Listeners)
+        {
+            if (listener.IsListening) _notes.Add((listener, new KeyChange(database, null, KeyEvent.Replaced, null, Origin)));
+        }
     }
 
     /// <summary>A script says something to those who listen to a channel.</summary>
@@ -63,7 +73,17 @@ internal sealed class ChangeNotes
         }
 
         if (_notes.Count == 0) return;
-        Feed!.Tell(index, CollectionsMarshal.AsSpan(_notes));
+        foreach (var listener in Feed!.Listeners)
+        {
+            foreach (var note in _notes)
+            {
+                if (note.Listener == listener) _ofOne.Add(note.Change);
+            }
+
+            if (_ofOne.Count > 0) listener.OnApplied(index, CollectionsMarshal.AsSpan(_ofOne));
+            Clear(_ofOne);
+        }
+
         Clear(_notes);
     }
 

@@ -25,18 +25,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
 
     public abstract bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what);
 
-    public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes)
-    {
-        var wanted = new List<KeyChange>(changes.Length);
-        foreach (var change in changes)
-        {
-            if (change.Key is null || Wants(change.Database, change.Key, change.Event))
-                wanted.Add(change);
-        }
-
-        if (wanted.Count > 0)
-            Relay([.. wanted]);
-    }
+    public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes) => Relay(changes.ToArray());
 
     public void OnReplaced() => RelayGap();
 

@@ -167,6 +167,19 @@ public sealed class ChangeFeedTests
         Assert.Equal("", _listener.Take());
     }
 
+    [Fact]
+    public void Nobody_is_told_what_only_others_wanted()
+    {
+        var (choosy, absent) = (new Listener(_log.State) { Wanted = "b" }, new Listener(_log.State) { IsListening = false });
+        _log.State.Feed!.Add(choosy);
+        _log.State.Feed.Add(absent);
+        Exec("MSET a 1 b 2", "FLUSHDB");
+
+        Assert.Equal("new a, set a, new b, set b, *", _listener.Take());
+        Assert.Equal("new b, set b, *", choosy.Take());
+        Assert.Equal("", absent.Take());
+    }
+
     private void Remove<T>(Item item)
         where T : RemovalIfUnchanged => _log.RunInternal(writer => RemovalIfUnchanged.Write<T>(writer, item, 0));
 
