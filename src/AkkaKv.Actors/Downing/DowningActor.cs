@@ -188,15 +188,17 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         if (!_members.TryGetValue(address, out var member) || member.Status == MemberStatus.Down)
             return;
 
+        // Who has said that it leaves may end before the others have heard that it is out: nothing is wrong then.
+        var level = member.Status is MemberStatus.Leaving or MemberStatus.Exiting ? LogLevel.DebugLevel : LogLevel.WarningLevel;
         var notSeen = new HashSet<Address>(_settings.Servers.Where(IsNotSeen));
         if (!_settings.MayDown(notSeen))
         {
             if (_spared.Add(address))
-                _log.Warning("{0} is not taken out although {1}: no majority of the configured servers is seen", address, why);
+                _log.Log(level, $"{address} is not taken out although {why}: no majority of the configured servers is seen");
             return;
         }
 
-        _log.Warning("{0} is taken out of the cluster: {1}", address, why);
+        _log.Log(level, $"{address} is taken out of the cluster: {why}");
         _cluster.Down(address);
 
         // What is down leaves the cluster when it is unreachable, too. The failure detector would take more than a second to say so
