@@ -1,5 +1,5 @@
 using System.Buffers;
-using System.Buffers.Text;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace AkkaKv.Resp;
@@ -11,9 +11,6 @@ namespace AkkaKv.Resp;
 public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
 {
     private const int BytesKept = 64 * 1024;
-
-    /// <summary>The type of a reply, a number, and the end of the line.</summary>
-    private const int HeaderBytesMax = RespNumber.DigitsMax + 3;
 
     /// <summary>Buffers do not grow beyond this when a reply may be in pieces.</summary>
     private const int PieceBytes = 256 * 1024;
@@ -100,7 +97,16 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     public void Integer(long value) => Header((byte)':', value);
 
     /// <summary>A binary-safe string.</summary>
-    public void Bulk(ReadOnlySpan<byte> value) => Blob((byte)'$', default, value);
+    public void Bulk(ReadOnlySpan<byte> value)
+    {
+        if (value.Length > PieceBytes)
+        {
+            Blob((byte)'$', default, value);
+            return;
+        }
+
+        Advance(RespBytes.Bulk(Reserve(RespBytes.HeaderBytesMax + value.Length), value));
+    }
 
     /// <summary>The same of a value that never changes: where replies may be in pieces it is not copied.</summary>
     public void Bulk(ReadOnlyMemory<byte> value)
@@ -265,6 +271,18 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         _before += bytes.Length;
     }
 
+    /// <summary>Room for so many bytes or more, for who writes by <see cref="RespBytes"/>; valid until the next write.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public Span<byte> Reserve(int bytes)
+    {
+        if (_buffer.Length - _end < bytes)
+            Grow(bytes);
+        return _buffer.AsSpan(_end);
+    }
+
+    /// <summary>So many bytes were written at the beginning of what <see cref="Reserve"/> gave.</summary>
+    public void Advance(int bytes) => _end += bytes;
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -273,37 +291,7 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         _buffer = [];
     }
 
-    private void Header(byte type, long number)
-    {
-        var room = Reserve(HeaderBytesMax); // Which may move the end.
-        _end += Header(room, type, number);
-    }
-
-    /// <returns>How long it is.</returns>
-    private static int Header(Span<byte> span, byte type, long number)
-    {
-        span[0] = type;
-        int digits;
-        if ((ulong)number < 10)
-        {
-            span[1] = (byte)('0' + number);
-            digits = 1;
-        }
-        else if ((ulong)number < 100)
-        {
-            span[1] = (byte)('0' + ((int)number / 10));
-            span[2] = (byte)('0' + ((int)number % 10));
-            digits = 2;
-        }
-        else
-        {
-            Utf8Formatter.TryFormat(number, span[1..], out digits);
-        }
-
-        span[digits + 1] = (byte)'\r';
-        span[digits + 2] = (byte)'\n';
-        return digits + 3;
-    }
+    private void Header(byte type, long number) => Advance(RespBytes.Header(Reserve(RespBytes.HeaderBytesMax), type, number));
 
     private void Line(byte type, ReadOnlySpan<byte> text)
     {
@@ -316,31 +304,10 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
 
     private void Blob(byte type, ReadOnlySpan<byte> mark, ReadOnlySpan<byte> value)
     {
-        if (value.Length > PieceBytes)
-        {
-            Header(type, mark.Length + value.Length);
-            Raw(mark);
-            Raw(value);
-            Raw("\r\n"u8);
-            return;
-        }
-
-        var span = Reserve(HeaderBytesMax + mark.Length + value.Length + 2);
-        var at = Header(span, type, mark.Length + value.Length);
-        mark.CopyTo(span[at..]);
-        at += mark.Length;
-        value.CopyTo(span[at..]);
-        at += value.Length;
-        span[at + 1] = (byte)'\n';
-        span[at] = (byte)'\r';
-        _end += at + 2;
-    }
-
-    private Span<byte> Reserve(int bytes)
-    {
-        if (_buffer.Length - _end < bytes)
-            Grow(bytes);
-        return _buffer.AsSpan(_end);
+        Header(type, mark.Length + value.Length);
+        Raw(mark);
+        Raw(value);
+        Raw("\r\n"u8);
     }
 
     private void Grow(int bytes)

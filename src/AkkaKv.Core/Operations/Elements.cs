@@ -9,6 +9,9 @@ internal static class Elements
     /// <summary>Looks at the next element that take as long as finding one in a large collection.</summary>
     public const int WorkOfLookup = 16;
 
+    /// <summary>By so many bytes at most an element that shares its page is longer in a reply than there.</summary>
+    private const int FramingBytesMax = 7;
+
     /// <summary>Writes the value of the element that stands at a place.</summary>
     public delegate void ValueWriter(ReplyWriter reply, in Place place);
 
@@ -17,6 +20,33 @@ internal static class Elements
     {
         if (place.IsFound) reply.Bulk(place.Value);
         else reply.Null();
+    }
+
+    /// <summary>Writes elements that have either a key or a value, one behind the other, until the reply is too large.</summary>
+    /// <param name="count">How many, from the place on; so many are there.</param>
+    /// <param name="skip">Bytes at the beginning of each that are not the client's.</param>
+    public static void Bulks(this ref Execution x, Place place, long count, int skip)
+    {
+        while (count > 0 && !x.IsReplyTooLarge)
+        {
+            var rest = place.InPage.AsSpan(place.Start);
+            var most = (int)Math.Min(count, rest.Length / 2);
+            var bytesMax = rest.Length + (FramingBytesMax * most) + RespBytes.HeaderBytesMax;
+
+            // Pages differ between replicas, so the element at which a reply is too large must not depend on them.
+            if (rest.Length > Page.OnlyPageBytesMax || x.IsTooMuch(bytesMax))
+            {
+                x.Reply.Bulk(place.Key.IsEmpty ? place.Value : place.Key[skip..]);
+                place.MoveNext();
+                count--;
+                continue;
+            }
+
+            var (elements, bytes) = Bulks(rest, most, skip, x.Reply.Reserve(bytesMax));
+            x.Reply.Advance(bytes);
+            count -= elements;
+            if (count > 0) Invariant.Holds(place.MoveToNextPage());
+        }
     }
 
     /// <summary>
@@ -54,5 +84,18 @@ internal static class Elements
             x.Reply.Bulk(Names.At(place));
             if (hasValues) writeValue(x.Reply, place);
         }
+    }
+
+    /// <summary>All that this loop needs stays in registers: it takes a quarter less than one with a place and a writer.</summary>
+    private static (int Elements, int Bytes) Bulks(ReadOnlySpan<byte> page, int most, int skip, Span<byte> room)
+    {
+        var (elements, bytes) = (0, 0);
+        for (var at = 0; at < page.Length && elements < most; elements++)
+        {
+            (var key, _, at) = Page.Read(page, at);
+            bytes += RespBytes.Bulk(room[bytes..], page[(key + skip)..at]);
+        }
+
+        return (elements, bytes);
     }
 }

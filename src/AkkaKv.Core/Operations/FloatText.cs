@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
@@ -11,12 +12,21 @@ internal static class FloatText
     /// <summary>The largest number of all has 309 digits, and some write 17 more behind the point.</summary>
     private const int CharsMax = 512;
 
+    /// <summary>Each integer of so many digits is a double. Most scores are such, and are read much faster as what they are.</summary>
+    private const int ExactDigits = 15;
+
     /// <summary>Reads a number, or <c>inf</c> with or without a sign; never NaN.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out double value)
     {
         const NumberStyles styles = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
         value = 0;
         if (text.IsEmpty || text.Length > CharsMax) return false;
+        if (text.Length <= ExactDigits && RespNumber.TryParse(text, out var whole))
+        {
+            value = whole;
+            return true;
+        }
+
         var digits = text[0] is (byte)'+' or (byte)'-' ? text[1..] : text;
         if (Ascii.EqualsIgnoreCase(digits, "inf"u8) || Ascii.EqualsIgnoreCase(digits, "infinity"u8))
         {

@@ -11,6 +11,21 @@ public sealed class ListTests
 
     private readonly TestLog _log = new();
 
+    /// <summary>Short elements are copied in other ways than long ones, and by the page where the reply has room for it.</summary>
+    [Fact]
+    public void Ranges_have_elements_of_every_length_in_both_directions()
+    {
+        int[] lengths = [.. Enumerable.Range(0, 300), 999, 1000, 0, 5000, .. Enumerable.Repeat(0, 600), 255, 1, 252, 253, 2];
+        var elements = Array.ConvertAll(lengths, static n => string.Concat(Enumerable.Range(n, n).Select(i => (char)('a' + (i % 26)))));
+        _log.Do(["RPUSH", "l", .. elements]);
+
+        for (var start = 0; start < elements.Length; start += 7)
+            Assert.Equal(Text(elements.Skip(start).Take(start + 7)), _log.Do("LRANGE", "l", $"{start}", $"{(2 * start) + 6}"));
+        Assert.Equal(Text(Enumerable.Reverse(elements)), _log.Do("RPOP", "l", "1000"));
+
+        static string Text(IEnumerable<string> some) => $"[{string.Join(", ", some)}]";
+    }
+
     [Theory]
     [InlineData("""
         RPUSH l one two = 2

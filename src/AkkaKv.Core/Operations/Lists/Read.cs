@@ -43,12 +43,7 @@ internal sealed class LRange() : Operation(
         if (!x.TryFind<ListValue>(x[1], out var list)) return;
         var (start, end) = x.Arguments.Range(list, 2);
         x.Reply.Array((int)(end - start));
-        var place = list.Elements.At(start);
-        for (; start < end && !x.IsReplyTooLarge; start++)
-        {
-            x.Reply.Bulk(place.Value);
-            place.MoveNext();
-        }
+        x.Bulks(list.Elements.At(start), end - start, skip: 0);
     }
 }
 

@@ -105,6 +105,6 @@ internal static class SetReplies
     {
         x.Visit(set.Count);
         x.Reply.Set((int)set.Count);
-        for (var member = set.Elements.First; member.IsFound && !x.IsReplyTooLarge; member.MoveNext()) x.Reply.Bulk(Names.At(member));
+        x.Bulks(set.Elements.First, set.Count, Names.HashBytes);
     }
 }

@@ -115,6 +115,12 @@ internal static class SortedSetReplies
         if (hasScores && !isNested) x.Reply.Pairs((int)stretch.Count);
         else x.Reply.Array((int)stretch.Count);
         var place = set.Ranking.Order.At(isReversed ? stretch.End - 1 : stretch.Start);
+        if (!isReversed && !hasScores && !isNested)
+        {
+            x.Bulks(place, stretch.Count, Ranking.NumberBytes);
+            return;
+        }
+
         for (var left = stretch.Count; left > 0 && !x.IsReplyTooLarge; left--)
         {
             if (isNested) x.Reply.Array(2);

@@ -27,9 +27,21 @@ internal readonly struct Child
     /// <summary>Elements below.</summary>
     public long Count { get; }
 
-    public static Child Of(byte[] page) => new(page, Page.Count(page), 0, null);
+    public static Child Of(byte[] page) => Of(page, Page.Count(page));
+
+    /// <param name="count">Of its elements.</param>
+    public static Child Of(byte[] page, long count) => new(page, count, 0, null);
 
     public static Child Of(Child[] children) => new(children, Sum(children), 0, null);
+
+    /// <summary>The children of a node; null for a page, or for nothing. Unlike <c>as</c> it is no call into the runtime.</summary>
+    public static Child[]? Below(object? node) => node is not null && node.GetType() == typeof(Child[]) ? (Child[])node : null;
+
+    /// <summary>As <see cref="Page.Fetch"/>, for the steps of a search by halves. Two children share a line of the cache.</summary>
+    public static void Fetch(Child[] children)
+    {
+        for (var i = 1; i < children.Length; i += 2) _ = Volatile.Read(in children[i]._order);
+    }
 
     /// <summary>Elements below all of them.</summary>
     public static long Sum(ReadOnlySpan<Child> children)

@@ -11,7 +11,8 @@ namespace AkkaKv.Core.State.Collections;
 /// </summary>
 internal readonly struct Names(Tree tree)
 {
-    private const int HashBytes = sizeof(uint);
+    /// <summary>In front of each name in the key of its element.</summary>
+    public const int HashBytes = sizeof(uint);
 
     /// <summary>Keys up to this length are put together on the stack.</summary>
     public const int RoomBytes = 256;

@@ -1,12 +1,13 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
 /// A page is an array that holds elements in their order, back to back, each as the length of its key, the length of its value, key and
-/// value. It never changes. To find an element is to hop over those before it, a nanosecond or two for each, in memory that the processor
-/// fetches ahead; so a page needs no index, and to change one is to copy what is in front, the element, and what is behind.
+/// value. It never changes. To find an element is to hop over those before it, a nanosecond or two for each; so a page needs no index,
+/// and to change one is to copy what is in front, the element, and what is behind.
 /// </summary>
 internal static class Page
 {
@@ -19,15 +20,32 @@ internal static class Page
     /// <summary>The same for the only page of a small collection, which so does without a node above it.</summary>
     public const int OnlyPageBytesMax = 4096;
 
+    private const int CacheLineBytes = 64;
+
+    /// <summary>
+    /// Has the processor fetch all of a page from memory at once. Each hop has to wait for the one before it, and with that for one line
+    /// of the cache after the other.
+    /// </summary>
+    public static void Fetch(byte[] page)
+    {
+        if (page.Length > OnlyPageBytesMax) return; // One large element.
+        for (var at = 0; at < page.Length; at += CacheLineBytes) _ = Volatile.Read(ref page[at]);
+    }
+
     /// <summary>The element at a place.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Element Read(ReadOnlySpan<byte> page, int at)
     {
         int key = page[at], value = page[at + 1], start = at + 2;
-        if ((key | value) < 0x80) return new Element(start, start + key, start + key + value);
+        return (key | value) < 0x80 ? new Element(start, start + key, start + key + value) : ReadLong(page, at);
+    }
+
+    private static Element ReadLong(ReadOnlySpan<byte> page, int at)
+    {
         var rest = page[at..];
         Invariant.Holds(Varint.TryRead(ref rest, out var keyLength));
         Invariant.Holds(Varint.TryRead(ref rest, out var valueLength));
-        start = page.Length - rest.Length;
+        var start = page.Length - rest.Length;
         return new Element(start, start + (int)keyLength, start + (int)keyLength + (int)valueLength);
     }
 
@@ -74,10 +92,16 @@ internal static class Page
     }
 
     /// <summary>Where the last element in front of a place stands.</summary>
-    public static int Before(ReadOnlySpan<byte> page, int place)
+    public static int Before(ReadOnlySpan<byte> page, int place) => Before(page, place, out _);
+
+    /// <param name="lengths">
+    /// Of up to eight elements in front of that one, the nearest in the lowest byte; they end at one whose length does not fit.
+    /// </param>
+    public static int Before(ReadOnlySpan<byte> page, int place, out ulong lengths)
     {
-        var at = 0;
-        while (Read(page, at).End is var end && end < place) at = end;
+        var (at, hops) = (0, 0UL);
+        for (; Read(page, at).End is var end && end < place; at = end) hops = end - at > byte.MaxValue ? 0 : (hops << 8) | (byte)(end - at);
+        lengths = hops;
         return at;
     }
 

@@ -16,14 +16,19 @@ internal struct Place
     private byte[] _page;
     private Element _element;
 
+    /// <summary>Lengths of the elements in front, as far as they are known: pages can only be read from their beginning on.</summary>
+    private ulong _lengthsBefore;
+
     /// <param name="key">Where this key stands or would; keys have an order then.</param>
     public static Place Of(Tree tree, ReadOnlySpan<byte> key)
     {
         var place = new Place { _bytes = tree.Bytes };
         var root = tree.Root;
         var order = Child.OrderOf(key);
-        while (root is Child[] children)
+        while (Child.Below(root) is { } children)
         {
+            Child.Fetch(children);
+
             // The last one that begins at the key or before it.
             var (first, count) = (0, children.Length);
             while (count > 1)
@@ -47,7 +52,7 @@ internal struct Place
     {
         var place = new Place { _bytes = tree.Bytes };
         var root = tree.Root;
-        while (root is Child[] children)
+        while (Child.Below(root) is { } children)
         {
             var i = 0;
             while (i < children.Length - 1 && index >= children[i].Count) index -= children[i++].Count;
@@ -106,9 +111,10 @@ internal struct Place
     internal readonly bool IsOnLastPage => Turn(1) < 0;
 
     /// <summary>Goes to the next element; from where none stands, to the first behind it. False at the end of the tree.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool MoveNext()
     {
-        Start = End;
+        (Start, _lengthsBefore) = (End, 0);
         if (Start < _page.Length || MovePage(1))
         {
             Look();
@@ -119,12 +125,20 @@ internal struct Place
         return false;
     }
 
+    /// <summary>Goes to the first element of the next page. False at the end of the tree.</summary>
+    public bool MoveToNextPage()
+    {
+        (Start, _element) = (_page.Length, default);
+        return MoveNext();
+    }
+
     /// <summary>Goes to the element before. False at the beginning of the tree.</summary>
     public bool MovePrevious()
     {
         if (Start > 0 || MovePage(-1))
         {
-            Start = Page.Before(_page, Start);
+            if (_lengthsBefore == 0) Start = Page.Before(_page, Start, out _lengthsBefore);
+            else (Start, _lengthsBefore) = (Start - (byte)_lengthsBefore, _lengthsBefore >> 8);
             Look();
             return true;
         }
@@ -145,12 +159,16 @@ internal struct Place
     public readonly Tree Remove()
     {
         var parts = default(Splicing.Parts);
-        if (End - Start < _page.Length) parts.Add(Page.Join(_page.AsSpan(0, Start), _page.AsSpan(End)));
+        if (End - Start < _page.Length) parts.Add(ChildOf(Page.Join(_page.AsSpan(0, Start), _page.AsSpan(End)), IsFound ? -1 : 0));
         return new Tree(Splicing.Rebuild(this, parts), _bytes - (End - Start));
     }
 
     /// <summary>The tree without what stands from here up to another place in it, which is not in front of this one.</summary>
     public readonly Tree RemoveTo(in Place end) => Cutting.Remove(this, end, _bytes);
+
+    /// <summary>A page that takes the place of this one, and has so many elements more. Those of a root are not counted.</summary>
+    internal readonly Child ChildOf(byte[] page, int more) =>
+        Child.Of(page, _depth == 0 ? 0 : _way[_depth - 1].Children[_way[_depth - 1].Index].Count + more);
 
     private object Descend(Child[] children, int index)
     {
@@ -158,8 +176,13 @@ internal struct Place
         return children[index].Node;
     }
 
-    private void Enter(object? page) => _page = page is null ? [] : (byte[])page;
+    private void Enter(object? page)
+    {
+        _page = page is null ? [] : (byte[])page;
+        Page.Fetch(_page);
+    }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Look() => _element = Page.Read(_page, Start);
 
     /// <summary>The lowest node on the way that has another child in a direction; -1 when none has.</summary>
@@ -177,7 +200,7 @@ internal struct Place
         if (level < 0) return false;
         _depth = level;
         var node = Descend(_way[level].Children, _way[level].Index + direction);
-        while (node is Child[] children) node = Descend(children, direction > 0 ? 0 : children.Length - 1);
+        while (Child.Below(node) is { } children) node = Descend(children, direction > 0 ? 0 : children.Length - 1);
         Enter(node);
         Start = direction > 0 ? 0 : _page.Length;
         return true;

@@ -10,7 +10,8 @@ namespace AkkaKv.Core.State.Collections;
 /// <param name="Order">The names behind their numbers. It follows from the members.</param>
 internal readonly record struct Ranking(Tree Members, Tree Order)
 {
-    private const int NumberBytes = sizeof(ulong);
+    /// <summary>In front of each name in the order.</summary>
+    public const int NumberBytes = sizeof(ulong);
 
     /// <summary>Keys up to this length are put together on the stack.</summary>
     public const int RoomBytes = 256;

@@ -20,7 +20,7 @@ internal static class Splicing
         var bytesMax = place.Depth == 0 ? Page.OnlyPageBytesMax : Page.BytesMax;
         if (front.Length + length + back.Length <= bytesMax || length == front.Length + length + back.Length)
         {
-            parts.Add(Page.Join(front, key, value, back));
+            parts.Add(place.ChildOf(Page.Join(front, key, value, back), end == start ? 1 : 0));
             return parts;
         }
 
@@ -60,7 +60,7 @@ internal static class Splicing
         for (var level = depth - 1; level >= 0; level--) Splice(place[level].Children, place[level].Index, 1, ref parts);
         if (parts.Count > 1) return parts.Span.ToArray();
         var root = parts.Count == 0 ? null : parts.Span[0].Node;
-        while (root is Child[] { Length: 1 } children) root = children[0].Node;
+        while (Child.Below(root) is [var only]) root = only.Node;
         return root;
     }
 
@@ -105,7 +105,7 @@ internal static class Splicing
     }
 
     private static bool IsSmall(in Child child) =>
-        child.Node is byte[] page ? page.Length < Page.BytesMax / 4 : ((Child[])child.Node).Length < ChildrenMax / 4;
+        Child.Below(child.Node) is { } children ? children.Length < ChildrenMax / 4 : ((byte[])child.Node).Length < Page.BytesMax / 4;
 
     /// <summary>Makes one child of two neighbours, if it would not soon have to be cut again.</summary>
     public static bool TryMerge(in Child left, in Child right, out Child merged)

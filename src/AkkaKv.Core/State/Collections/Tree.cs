@@ -21,7 +21,7 @@ internal readonly record struct Tree(object? Root, long Bytes)
 
     public bool IsEmpty => Root is null;
 
-    public long Count => Root switch { null => 0, byte[] page => Page.Count(page), var node => Child.Sum((Child[])node) };
+    public long Count => Child.Below(Root) is { } children ? Child.Sum(children) : Page.Count((byte[]?)Root);
 
     /// <summary>True up to 128 elements of up to 64 bytes, as long as Redis keeps a collection in one piece.</summary>
     public bool IsSmall
