@@ -39,9 +39,21 @@ public sealed record LoadResult(
         elapsed,
         Sum(workers.Select(worker => worker.Puts)),
         Sum(workers.Select(worker => worker.Gets)),
-        workers.SelectMany(worker => worker.Problems).GroupBy(p => p.Key).ToDictionary(p => p.Key, p => p.Sum(each => each.Value)),
+        Sum(workers.SelectMany(worker => worker.Problems)),
         [.. workers.SelectMany(worker => worker.Stalls).OrderBy(stall => stall.From)],
         workers.Sum(worker => worker.Operations));
+
+    /// <summary>This run and another one of the same kind, as if they had been one.</summary>
+    public LoadResult And(LoadResult other) => new(
+        Options,
+        Keys,
+        ValueBytes,
+        Elapsed + other.Elapsed,
+        Sum([Puts, other.Puts]),
+        Sum([Gets, other.Gets]),
+        Sum(Problems.Concat(other.Problems)),
+        [.. Stalls, .. other.Stalls],
+        Answers + other.Answers);
 
     /// <summary>The time within which so many percent of all were answered, in milliseconds.</summary>
     public double Milliseconds(double percentile) => Milliseconds(All, percentile);
@@ -102,6 +114,9 @@ public sealed record LoadResult(
             P999Ms = Milliseconds(histogram, 99.9),
             MaxMs = Milliseconds(histogram, 100),
         };
+
+    private static Dictionary<string, long> Sum(IEnumerable<KeyValuePair<string, long>> problems) =>
+        problems.AggregateBy(problem => problem.Key, 0L, (sum, problem) => sum + problem.Value).ToDictionary();
 
     private static LongHistogram Sum(IEnumerable<LongHistogram> parts)
     {

@@ -10,8 +10,8 @@ namespace AkkaKv.Benchmarks.Scale;
 
 /// <summary>
 /// What the collections of one type cost by the number of their elements: commands, memory (beside Redis's, where that is at hand), a
-/// restart; and how long clients have to wait at worst while a server that lost its disk gets a snapshot of all, and catches up. Of small
-/// collections there are as many as make a hundred thousand elements, so that what is written does not make them large.
+/// restart; and how long clients have to wait at worst while snapshots are written, and while a server that lost its disk gets one and
+/// catches up. Of small collections there are as many as make a hundred thousand elements, so that writes do not make them large.
 /// </summary>
 internal sealed class CollectionsSweep(string name, string write, string read) : Sweep
 {
@@ -60,33 +60,53 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
             await cluster.KillAsync(follower).ConfigureAwait(false);
             cluster.Start(follower);
             values["restart s"] = (await cluster.WaitUntilReadyAsync(follower).ConfigureAwait(false)).TotalSeconds;
-            var loads = await FillDiskUnderLoadAsync(cluster, follower, data, commands, options, values).ConfigureAwait(false);
-            found(Result(elements, values, [writes, reads, .. loads]));
+            var loads = await WaitsAsync(cluster, follower, data, commands, options, values).ConfigureAwait(false);
+            found(Result(elements, values, writes, reads, loads));
         }
     }
 
-    /// <summary>Half writes, half reads, at half of what the other two servers can do at most, until the third has everything.</summary>
-    private static async Task<List<LoadResult>> FillDiskUnderLoadAsync(
+    /// <summary>Half writes, half reads, for two of the servers, at half of the most that they can do with the third.</summary>
+    private static async Task<LoadResult> WaitsAsync(
         LocalCluster cluster, int follower, Dataset data, CollectionCommands commands, LoadOptions options,
         Dictionary<string, double> values)
     {
-        await cluster.KillAsync(follower).ConfigureAwait(false);
-        cluster.LoseDisk(follower);
         options = options with { Servers = cluster.Servers.RemoveAt(follower), PutPercent = 50 };
-        List<LoadResult> loads = [await LoadRun.RunAsync(options, data, () => cluster.Wire(data, commands)).ConfigureAwait(false)];
-        options = options with
+        var all = await RunAsync().ConfigureAwait(false);
+        options = options with { WarmUp = TimeSpan.Zero, Rate = Math.Max(1, (int)(all.PerSecond / 2)), Depth = LatencyCommand.DepthMax };
+        var slowestSync = 0.0;
+        using (new DiskProbe(cluster.Root, took => slowestSync = Math.Max(slowestSync, took.TotalMilliseconds)))
         {
-            WarmUp = TimeSpan.Zero,
-            Rate = Math.Max(1, (int)(loads[0].PerSecond / 2)),
-            Depth = LatencyCommand.DepthMax,
-        };
-        var filled = cluster.StartAndCatchUpAsync(follower);
-        do
-            loads.Add(await LoadRun.RunAsync(options, data, () => cluster.Wire(data, commands)).ConfigureAwait(false));
-        while (!filled.IsCompleted);
-        values["lost disk filled s"] = (await filled.ConfigureAwait(false)).Level.TotalSeconds;
-        values["longest wait meanwhile ms"] = loads.Skip(1).Max(load => LoadResult.Milliseconds(load.All, 100));
-        return loads;
+            if (commands.Elements >= EnoughKeys)
+            {
+                // The first may have begun before.
+                await using var watch = new ClusterWatch(cluster);
+                values["longest wait with snapshots ms"] = await LongestWaitAsync(() => watch.Snapshots >= 2).ConfigureAwait(false);
+            }
+
+            await cluster.StopAsync(follower).ConfigureAwait(false);
+            cluster.LoseDisk(follower);
+            var filled = cluster.StartAndCatchUpAsync(follower);
+            var longest = await LongestWaitAsync(() => filled.IsCompleted).ConfigureAwait(false);
+            values["lost disk filled s"] = (await filled.ConfigureAwait(false)).Level.TotalSeconds;
+            values["longest wait meanwhile ms"] = longest;
+        }
+
+        values["longest bare fsync ms"] = slowestSync;
+        return all;
+
+        Task<LoadResult> RunAsync() => LoadRun.RunAsync(options, data, () => cluster.Wire(data, commands));
+
+        async Task<double> LongestWaitAsync(Func<bool> isOver)
+        {
+            var longest = 0.0;
+            do
+            {
+                var load = await RunAsync().ConfigureAwait(false);
+                (all, longest) = (all.And(load), Math.Max(longest, load.Milliseconds(100)));
+            }
+            while (!isOver());
+            return longest;
+        }
     }
 
     private static string Named(string command, int elements) =>
