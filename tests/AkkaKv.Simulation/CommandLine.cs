@@ -13,7 +13,7 @@ namespace AkkaKv.Simulation;
 /// </summary>
 internal static class CommandLine
 {
-    private const int SeedsPerLiar = 400;
+    private const int SeedsPerLiar = 2_000;
     private const string Usage =
         "usage: [--seeds N] [--from S] [--steps M] [--servers 3|5] [--transfers C] [--scripters D] [--seconds T] [--threads P] "
         + "| --seed X [--liar NAME] [--steps M] [--servers 3|5] [--transfers C] [--scripters D] [--without FAULT,...] [--trace] "

@@ -29,6 +29,7 @@ public sealed class SeedTests
         { 395, "a copy from before the loss of a disk was put back, and nobody told its server that it counts for nothing" },
         { 6156, "an older copy forgot a promise, and waited for heartbeats of an epoch that it did not know" },
         { 26388, "entries of an older epoch were fetched from a follower and given to another one as the leader's own" },
+        { 30102279, "the checker took the time at which an entry left a frozen leader for that at which it was made" },
     };
 
     [Fact]

@@ -37,4 +37,5 @@ internal enum MessageKind : byte
     SnapshotAcknowledged = 32,
     LimitMemory = 40,
     MemoryMeasured = 41,
+    DeclineLease = 42,
 }

@@ -63,6 +63,7 @@ public static class PeerMessageCodec
         Message.SnapshotAcknowledged => MessageKind.SnapshotAcknowledged,
         Message.LimitMemory => MessageKind.LimitMemory,
         Message.MemoryMeasured => MessageKind.MemoryMeasured,
+        Message.DeclineLease => MessageKind.DeclineLease,
         _ => throw new UnreachableException($"{message.GetType()} has no number."),
     };
 
@@ -203,7 +204,7 @@ public static class PeerMessageCodec
         Message.FetchMissed m => writer.Byte(m.For.Slot).Index(m.After),
         Message.Forward m => writer.Block(m.Requests).Bool(m.Again),
         Message.ReadIndex m => writer.Int64(m.Id),
-        Message.AskCommit => writer,
+        Message.AskCommit or Message.DeclineLease => writer,
         _ => throw new UnreachableException($"{message.GetType()} has no binary form."),
     };
 
@@ -229,6 +230,7 @@ public static class PeerMessageCodec
         MessageKind.Forward => new Message.Forward(epoch, reader.Block(), reader.Bool()),
         MessageKind.ReadIndex => new Message.ReadIndex(epoch, reader.Int64()),
         MessageKind.AskCommit => new Message.AskCommit(epoch),
+        MessageKind.DeclineLease => new Message.DeclineLease(epoch),
         _ => null,
     };
 

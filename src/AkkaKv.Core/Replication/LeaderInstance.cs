@@ -74,6 +74,9 @@ public sealed class LeaderInstance
     /// <summary>When <see cref="Tick"/> is due, if nothing else happens before.</summary>
     public Instant NextWake { get; private set; }
 
+    /// <summary>The entry that it made last, for checkers; null before its barrier.</summary>
+    internal (LogPosition Position, long Stamp)? LastMade => _reign is { IsAdopted: true } ? (_reign.Last, _reign.LastStamp) : null;
+
     /// <summary>A message arrived.</summary>
     public void Step(ReplicaId from, Message message)
     {
@@ -84,6 +87,7 @@ public sealed class LeaderInstance
             case Message.Acknowledged acknowledged: _reign?.OnAcknowledged(from, acknowledged); break;
             case Message.Forward forward: _reign?.OnForward(from, forward); break;
             case Message.HeartbeatAcknowledged acknowledged: _reign?.OnHeartbeatAcknowledged(from, acknowledged); break;
+            case Message.DeclineLease: _reign?.OnDeclineLease(from); break;
             case Message.MemoryMeasured measured: _reign?.OnMemoryMeasured(from, measured); break;
             case Message.ReadIndex question: _reign?.OnReadIndex(from, question); break;
             case Message.AskCommit: _reign?.OnAskCommit(from); break;

@@ -151,6 +151,9 @@ public abstract record Message(Epoch Epoch)
         Epoch Epoch, ulong Sequence, LogIndex Match, LogIndex Received, long Incarnation, bool DiskFull, long Clock, FeatureLevels Levels)
         : Message(Epoch);
 
+    /// <summary>My map is far behind my log: a lease would serve no read, and have all writes wait for me (rule R6).</summary>
+    public sealed record DeclineLease(Epoch Epoch) : Message(Epoch);
+
     /// <summary>The data takes so much memory here, and may take no more than that (rule R23).</summary>
     public sealed record MemoryMeasured(Epoch Epoch, MemoryFigures Memory) : Message(Epoch);
 

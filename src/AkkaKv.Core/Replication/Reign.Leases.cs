@@ -99,6 +99,9 @@ internal sealed partial class Reign
         _reads.OnAcknowledged(_epoch, _byMajority);
     }
 
+    /// <summary>A grant may be on its way all the same: what is reckoned with stays.</summary>
+    public void OnDeclineLease(ReplicaId from) => _progress[from.Slot].Candidate = null;
+
     public void OnMemoryMeasured(ReplicaId from, Message.MemoryMeasured measured) => _progress[from.Slot].Memory = measured.Memory;
 
     public void OnRevoked(ReplicaId from, Message.Revoked revoked)

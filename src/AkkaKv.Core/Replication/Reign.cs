@@ -86,6 +86,8 @@ internal sealed partial class Reign
 
     public LogPosition Last => _log.Last;
 
+    public long LastStamp => _stamp;
+
     private Progress Own => _progress[_settings.Self.Slot];
 
     /// <summary>The best log is known: make it the own replica's, or begin at once if it is.</summary>

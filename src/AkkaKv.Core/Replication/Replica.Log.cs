@@ -187,6 +187,8 @@ public sealed partial class Replica
         _reads.OnApplied(_state);
     }
 
+    private bool IsMapFarBehind => _state.IsHollow || _settings.IsFarBehind(_log, Commit);
+
     private void OnHeartbeat(Message.Heartbeat heartbeat)
     {
         if (RefuseIdentity(heartbeat.Epoch, heartbeat.Cluster, heartbeat.Configuration)) return;
@@ -208,6 +210,7 @@ public sealed partial class Replica
             if (_settings.Reads == ReadMode.Lease && !_state.IsHollow) _leases.Accept(heartbeat.Grant, now);
             Ready.ToLeader(_promised.Leader, new Message.HeartbeatAcknowledged(
                 _promised, heartbeat.Sequence, _verified, _received, _incarnation, Room <= DiskRoom.Short, _time.Wall, Levels));
+            if (IsMapFarBehind && !_leases.IsValid(now)) Ready.ToLeader(_promised.Leader, new Message.DeclineLease(_promised));
             if (_memory.MaxAt(now) > 0) Ready.ToLeader(_promised.Leader, new Message.MemoryMeasured(_promised, _memory.Measure(_state)));
             if (_statusDue <= now) Publish(now);
         }

@@ -136,6 +136,30 @@ public sealed class CatchUpPaceTests
         long Lacks() => cluster.Servers[0].Replica!.State.LastLogIndex - cluster.Servers[2].Replica!.State.LastLogIndex;
     }
 
+    [Theory]
+    [InlineData(100, null)] // What was granted before still holds.
+    [InlineData(1_000, ReplyStatus.Committed)]
+    public void Writes_do_not_wait_for_a_replica_that_declines_leases(int milliseconds, ReplyStatus? atOnce)
+    {
+        var cluster = TestCluster.Running();
+        cluster.Loses = (from, mail) =>
+        {
+            if (mail.To.Slot == 2 && mail.Message is Message.Heartbeat)
+                cluster.Servers[2].Replica!.Ready.ToLeader(from, new Message.DeclineLease(mail.Message.Epoch));
+            return false;
+        };
+        cluster.Run(milliseconds);
+        cluster.Servers[2].DiskHangs = true;
+        var put = cluster.Put(0, "key", "value");
+        cluster.Run(5);
+        Assert.Equal(atOnce, put.Status);
+
+        cluster.Servers[2].DiskHangs = false;
+        cluster.Heal();
+        cluster.Run(500);
+        Assert.Equal("value", cluster.LocalGet(2, "key"));
+    }
+
     private void Piece(int took, int entries, int grown)
     {
         _pace.Begin(_now, new LogIndex(_upTo), new LogIndex(_end));

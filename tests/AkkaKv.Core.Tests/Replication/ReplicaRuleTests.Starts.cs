@@ -25,7 +25,26 @@ public sealed partial class ReplicaRuleTests
         Assert.False(replica.MustFlushAgain);
     }
 
-    /// <summary>The same where a few bytes ask for much: a message may bring thousands of such entries.</summary>
+    [Fact]
+    public void A_lease_is_declined_until_most_of_a_long_log_is_applied()
+    {
+        var entries = Enumerable.Range(1, 1000).Select(static index => Put(E1, index, "k")).ToArray();
+        var replica = Recover(entries, E1, 1, messageBytes: entries[0].EncodedLength + 1);
+        replica.Step(Leader, Replicate(E1, At(E1, 1000), 1000));
+        Assert.True(Declines(sequence: 1));
+
+        while (replica.MustFlushAgain) replica.Flush();
+        Assert.False(Declines(sequence: 2));
+
+        bool Declines(ulong sequence)
+        {
+            replica.Ready.Clear();
+            replica.Step(Leader, Heartbeat(E1, sequence, commit: 1000));
+            return replica.Ready.Send.Any(static mail => mail.Message is Message.DeclineLease);
+        }
+    }
+
+    /// <summary>Piece by piece, too, where a few bytes ask for much: a message may bring thousands of such entries.</summary>
     [Fact]
     public void A_short_log_that_takes_long_is_applied_piece_by_piece()
     {

@@ -75,18 +75,16 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             throw new SafetyViolationException($"I2: {server.Id} says that it promised {message.Epoch}, and its disk does not know");
         if (message is Message.Promised or Message.Acknowledged && server.Durable!.Mode != StoreMode.Voter)
             throw new SafetyViolationException($"R12: {server.Id} has a blank store and says {message}");
-        if (message is Message.Replicate { Entries: [.., var last] } && last.Epoch == message.Epoch) CheckStamp(last);
     }
 
     /// <summary>
-    /// I10: stamps go with true time, whatever wall clocks say and whoever leads. An entry leaves as soon as it is made. Late
-    /// messages in a takeover may take one second more.
+    /// I10: stamps go with true time, whatever wall clocks say and whoever leads. Late messages in a takeover may take one second more.
     /// </summary>
-    private void CheckStamp(Entry entry)
+    private void CheckStamp(LogPosition entry, long stamp)
     {
         if (cluster.Plan.Has(Faults.ClockRate) || entry.Index <= _stamped.GetValueOrDefault(entry.Epoch)) return;
         _stamped[entry.Epoch] = entry.Index;
-        var off = entry.Stamp - SimulatedClock.TrueMilliseconds(cluster.Timeline);
+        var off = stamp - SimulatedClock.TrueMilliseconds(cluster.Timeline);
         _off = (Math.Min(_off.Least, off), Math.Max(_off.Most, off));
         if (_off.Most - _off.Least > 2_000)
             throw new SafetyViolationException($"I10: the time of {entry} is off by {off} ms, others by {_off.Least} to {_off.Most}");
@@ -111,6 +109,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             else if (known.Leader != leader) throw new SafetyViolationException($"I1: two leaders have the epoch {epoch}");
         }
 
+        if (leader.LastMade is var (position, stamp)) CheckStamp(position, stamp);
         var commit = new LogPosition(epoch, leader.CommitIndex);
         if (commit == server.LeaderCommitSeen || commit.Index == LogIndex.Zero) return;
         server.LeaderCommitSeen = commit;

@@ -128,6 +128,15 @@ internal static class Liars
                 : sent,
             Change = static plan => Hard(plan, Faults.None) with { Upgrades = true },
         },
+        new("a replica declines leases for ever")
+        {
+            Meddle = static server =>
+            {
+                if (server.Replica is { Status: { Id.Slot: 1, Leader: { } leader } status } replica)
+                    replica.Ready.ToLeader(leader, new Message.DeclineLease(status.Epoch));
+            },
+            Change = static plan => Hard(plan, Faults.None),
+        },
         new("two leaders with one nonce") { Nonce = 7, Change = static plan => Hard(plan, Rivals) },
         new("disk acknowledges what it did not sync")
         {

@@ -129,6 +129,8 @@ internal sealed class SimulatedCluster
                 && Array.TrueForAll(Transfers, static client => client.IsIdle)
                 && Array.TrueForAll(Scripters, static client => client.IsIdle),
             "every request is answered");
+        if (Plan.ReadMode == ReadMode.Lease)
+            RunUntil(() => Servers.All(static server => server.Replica is { HoldsLease: true }), "all replicas hold leases");
         Finish();
     }
 
