@@ -1,4 +1,5 @@
 using AkkaKv.Benchmarks.Reports;
+using BenchmarkDotNet.Configs;
 using BenchmarkDotNet.Running;
 
 namespace AkkaKv.Benchmarks.Commands;
@@ -34,8 +35,10 @@ internal static class PartsCommand
         var results = new ResultFile<PartResult>(flags.Text("--out"), "parts.jsonl");
         var documents = new Documents(flags.Texts("--update"));
 
+        // It builds all of the server once more, for which its own two minutes are too short on a small machine.
+        var config = ManualConfig.Create(DefaultConfig.Instance).WithBuildTimeout(TimeSpan.FromMinutes(15));
         var failed = false;
-        foreach (var summary in BenchmarkSwitcher.FromAssembly(typeof(PartsCommand).Assembly).Run([.. others]))
+        foreach (var summary in BenchmarkSwitcher.FromAssembly(typeof(PartsCommand).Assembly).Run([.. others], config))
         {
             failed |= summary.HasCriticalValidationErrors;
             foreach (var report in summary.Reports)

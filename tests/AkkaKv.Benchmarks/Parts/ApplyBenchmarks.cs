@@ -8,7 +8,7 @@ namespace AkkaKv.Benchmarks.Parts;
 [MemoryDiagnoser]
 public class ApplyBenchmarks
 {
-    private const int EntriesAtOnce = 100;
+    private const int EntriesAtOnce = 1000;
     private const int RequestsInEntry = 16;
 
     private readonly Entry[] _entries = new Entry[EntriesAtOnce];
