@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -63,6 +64,9 @@ internal sealed class Waiter(ClientSession session, IAwaiting awaiting, int data
 
     /// <summary>It has only come: a key that holds another type is an error now, and later it is not.</summary>
     public bool IsNew { get; set; } = true;
+
+    /// <summary>The last write to one of its keys that was in the log when it came.</summary>
+    public LogIndex UntoldUpTo { get; set; }
 
     public void Wake(int key)
     {

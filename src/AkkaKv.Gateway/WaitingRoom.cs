@@ -84,9 +84,12 @@ internal sealed class WaitingRoom : IChangeListener
         var (start, end) = waiter.TakeHint();
         for (var i = start; i < end; i++)
         {
-            // What was on its way when the first one came here is not told of. Whoever asks the log is behind it.
+            // What was on its way when the first one came here is not told of. Whoever asks the log is behind it; but only who is in
+            // front may, or a newcomer would take what others have waited for.
             waiter.Tries = i;
-            if (waiter.IsNew && state.LastWriteTo(waiter.Keys[i]) > state.AppliedIndex)
+            if (waiter.IsNew)
+                waiter.UntoldUpTo = LogIndex.Max(waiter.UntoldUpTo, state.LastWriteTo(waiter.Keys[i]));
+            if (LogIndex.Min(waiter.UntoldUpTo, state.LastWriteTo(waiter.Keys[i])) > state.AppliedIndex && IsInFront(waiter.Places[i], 1))
                 return true;
             var item = state.Find(waiter.Keys[i], waiter.Database);
             if (waiter.IsNew && item is not null && item.Type != waiter.Awaiting.Awaited)

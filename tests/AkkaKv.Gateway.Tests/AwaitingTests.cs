@@ -64,6 +64,25 @@ public sealed class AwaitingTests : IDisposable
         Assert.Equal("[l, b]", waiter.Read().ToString());
     }
 
+    /// <summary>The script keeps its element on the way for some milliseconds, in which the newcomer mostly arrives.</summary>
+    [Fact]
+    public void Who_comes_while_an_element_is_on_its_way_does_not_overtake()
+    {
+        var newcomer = _fixture.Connect();
+        for (var round = 0; round < 20; round++)
+        {
+            var waiter = Wait("BLPOP l 0");
+            _other.Send("EVAL \"for i = 1, 2e6 do end return redis.call('RPUSH', KEYS[1], 'a')\" 1 l\r\n");
+            for (var i = 0; i < round; i++)
+                newcomer.Do("PING");
+            newcomer.Send("BLPOP l 0\r\n");
+            Assert.Equal("1", _other.Read().ToString());
+            _other.Do("RPUSH", "l", "b");
+            Assert.Equal("[l, a]", waiter.Read().ToString());
+            Assert.Equal("[l, b]", newcomer.Read().ToString());
+        }
+    }
+
     [Fact]
     public void Elements_go_to_the_clients_in_the_order_of_their_waiting()
     {
