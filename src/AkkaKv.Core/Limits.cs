@@ -150,6 +150,9 @@ public static class Limits
     /// <summary>Bytes of client requests waiting in one server before it answers Busy, unless a single one is larger.</summary>
     public const int PendingRequestBytesMax = 64 * 1024 * 1024;
 
+    /// <summary>So much more for short ones, or whoever writes long values could have all others refused.</summary>
+    public const int ShortRequestsReserveBytes = 8 * 1024 * 1024;
+
     /// <summary>Client requests waiting in one server before it answers Busy: several for each of 10,000 clients.</summary>
     public const int PendingRequestsMax = 64 * 1024;
 

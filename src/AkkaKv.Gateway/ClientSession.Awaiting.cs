@@ -254,5 +254,5 @@ internal sealed partial class ClientSession
         return true;
     }
 
-    private void NoteItem(Item? item) => _found = item;
+    private void NoteItem(Item? item) => _found = item?.Keep();
 }

@@ -82,7 +82,7 @@ internal sealed partial class ClientSession
         var last = operation.Accepts(arguments.Count) ? operation.Keys.LastIn(arguments) : 0;
         for (var i = operation.Keys.FirstIn(arguments); i > 0 && i <= last; i += operation.Keys.Step)
         {
-            if (Gateway.View.State.Find(arguments[i], Client.Database) is null)
+            if (Gateway.View.State.Peek(arguments[i], Client.Database) is null)
                 Gateway.Notifier?.OnMissed(Client.Database, arguments[i]);
         }
     }

@@ -301,7 +301,7 @@ internal sealed partial class ClientSession
         var arguments = CurrentArguments;
         if (IsOfOneKey(operation, arguments))
         {
-            ReadKey(state.Find(FirstKey(operation, arguments), Client.Database));
+            ReadKey(state.Peek(FirstKey(operation, arguments), Client.Database));
             return;
         }
 

@@ -118,7 +118,7 @@ internal sealed partial class ClientSession
         for (var i = 1; i < arguments.Count; i++)
         {
             var lastWrite = state.LastWriteTo(arguments[i]);
-            NoteVersion(state.Find(arguments[i], Client.Database));
+            NoteVersion(state.Peek(arguments[i], Client.Database));
             if (!transaction.Watch(arguments[i], _watchedVersion, Client.Database, lastWrite) && RefuseToWatch(transaction, watched))
                 return;
         }

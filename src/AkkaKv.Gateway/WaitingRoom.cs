@@ -87,9 +87,10 @@ internal sealed class WaitingRoom : IChangeListener
             // What was on its way when the first one came here is not told of. Whoever asks the log is behind it; but only who is in
             // front may, or a newcomer would take what others have waited for.
             waiter.Tries = i;
+            var written = state.LastWriteTo(waiter.Keys[i]);
             if (waiter.IsNew)
-                waiter.UntoldUpTo = LogIndex.Max(waiter.UntoldUpTo, state.LastWriteTo(waiter.Keys[i]));
-            if (LogIndex.Min(waiter.UntoldUpTo, state.LastWriteTo(waiter.Keys[i])) > state.AppliedIndex && IsInFront(waiter.Places[i], 1))
+                waiter.UntoldUpTo = LogIndex.Max(waiter.UntoldUpTo, written);
+            if (LogIndex.Min(waiter.UntoldUpTo, written) > state.AppliedIndex && IsInFront(waiter.Places[i], 1))
                 return true;
             var item = state.Find(waiter.Keys[i], waiter.Database);
             if (waiter.IsNew && item is not null && item.Type != waiter.Awaiting.Awaited)

@@ -5,6 +5,9 @@ namespace AkkaKv.Lua;
 /// <param name="Bytes">Memory that is taken, whether or not it is still used.</param>
 public sealed record LuaLimits(long Steps, long Bytes)
 {
+    /// <summary>How many steps an instruction is.</summary>
+    public LuaPrices Prices { get; init; } = LuaPrices.Flat;
+
     /// <summary>For what a host does before it has a script run.</summary>
     public static LuaLimits None { get; } = new(long.MaxValue, long.MaxValue);
 

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// What a run may still do, and has done. All that it costs goes through here, and nothing of it depends on the machine: a step for each
+/// What a run may still do, and has done. All that it costs goes through here, and nothing of it depends on the machine: steps for each
 /// instruction, and steps by size for what one instruction or function may do at once. Memory counts when it is taken and is not given
 /// back, except where the interpreter itself replaces an array by a larger one: when the collector comes is nobody's business.
 /// </summary>
@@ -36,6 +36,8 @@ internal sealed class Meter
 
     /// <summary>How many objects have a number, see <see cref="LuaObject"/>.</summary>
     public int Objects;
+
+    public LuaPrices Prices => _limits.Prices;
 
     public long StepsUsed => Math.Min(_limits.Steps, _limits.Steps - Steps);
 

@@ -55,6 +55,7 @@ public sealed class CommandTableTests
         ["evalsha_ro: flags noscript readonly"] = "never on old data",
         ["fcall_ro: flags noscript readonly"] = "never on old data",
         ["script|load: flags denyoom noscript write"] = "it goes through the log",
+        [$"script|limit: {NotOfValkey}"] = "scripts end by themselves here",
         ["script|flush: flags noscript write"] = "it goes through the log",
         ["script|exists: flags noscript readonly"] = "scripts are a part of the data",
         ["script|show: flags noscript readonly"] = "scripts are a part of the data",

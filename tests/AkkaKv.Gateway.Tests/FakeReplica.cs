@@ -195,7 +195,9 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
             var open = new OperationWriter();
             open.OpenSession(new ReplicaId(0), incarnation: 1);
-            Apply(0, 0, 1, open.Take());
+            open.Begin(OperationTable.Named("raiselevel"), 1);
+            open.Add(OperationTable.All.Max(static operation => operation.Level));
+            Apply(0, 0, open.Count, open.Take());
             _session = 1;
         }
 

@@ -91,7 +91,7 @@ internal static class NoticeLog
         Notice.RejoinStarted n => $"A new epoch begins so that the blank store of {NameOf(servers, n.Replica)} can be filled",
         Notice.HolderReadmitted n => $"{NameOf(servers, n.Replica)} may have a read lease again",
         Notice.SnapshotOrdered n => $"{NameOf(servers, n.Replica)} needs a snapshot; {NameOf(servers, n.Source)} sends it",
-        Notice.LevelRaised n => $"All servers have been upgraded: the commands of feature level {n.Level} work",
+        Notice.LevelRaised n => $"All servers know feature level {n.Level}: it holds from now on",
         Notice.ClockRight => "The clock of this machine is right again",
         _ => notice.ToString(),
     };

@@ -26,6 +26,7 @@ internal ref partial struct Execution
         _chance = loan.Chances.Below(long.MaxValue);
         Index = loan.Index;
         Now = loan.Now;
+        Level = loan.Level;
         Reply = reply;
         Enter(new OperationFrame(operation, arguments, loan.ValueBytesMax, loan.Database));
     }
@@ -79,6 +80,7 @@ internal ref partial struct Execution
         loan.Notes = _notes;
         loan.Index = Index;
         loan.Now = Now;
+        loan.Level = Level;
         loan.Chances = new Chances(Chance);
         loan.Database = Database;
         loan.ValueBytesMax = ValueBytesMax;

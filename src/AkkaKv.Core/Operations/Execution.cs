@@ -1,7 +1,6 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
-using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
@@ -54,6 +53,7 @@ internal ref partial struct Execution
         _item = item;
         _findings = findings;
         _state = findings?.State;
+        Level = _state?.Level ?? 0;
         Database = findings?.Database ?? 0;
         _replyEnd = reply.Length + (long)circumstances.ReplyBytesMax;
         _madeEnd = circumstances.WorkBytesMax;
@@ -76,7 +76,7 @@ internal ref partial struct Execution
 
     public readonly ReplyWriter Reply { get; }
 
-    /// <summary>The feature level to which the request raises the cluster; 0 when it does not.</summary>
+    /// <summary>The feature level of the cluster (rule R22), which a request in the log may raise; 0 in a read of named keys.</summary>
     public int Level { get; set; }
 
     /// <summary>Who may do what. In the log.</summary>
@@ -196,10 +196,6 @@ internal ref partial struct Execution
         return IsString(item);
     }
 
-    /// <summary>The collection that a key holds, an empty one when it is absent; on false the error is answered.</summary>
-    public readonly bool TryFind<T>(ReadOnlySpan<byte> key, out T value)
-        where T : struct, ICollectionValue<T> => TryRead(Find(key), out value);
-
     /// <summary>True for a string and for nothing. For another type the error is answered.</summary>
     public readonly bool IsString(Item? item)
     {
@@ -241,48 +237,6 @@ internal ref partial struct Execution
     {
         target = Aim(key);
         return IsString(target.Item);
-    }
-
-    /// <summary>The same as <see cref="TryFind"/> for a key that is to be written.</summary>
-    public readonly bool TryAim<T>(ReadOnlySpan<byte> key, out Target target, out T value)
-        where T : struct, ICollectionValue<T>
-    {
-        target = Aim(key);
-        return TryRead(target.Item, out value);
-    }
-
-    /// <summary>Gives a key a collection, or takes the key away when that is empty. The expiry stays.</summary>
-    /// <param name="target">The key.</param>
-    /// <param name="value">The collection.</param>
-    /// <param name="elements">How many elements were written or removed; nothing happens when none was.</param>
-    public void Write<T>(scoped in Target target, T value, long elements)
-        where T : struct, ICollectionValue<T>
-    {
-        _made += elements * Limits.ElementWriteBytes;
-        if (elements == 0) return;
-        var item = target.Item as CollectionItem;
-        if (!value.IsEmpty) _store!.Write(target, T.Type, value.Elements, value.Index, Index, item?.ExpireAt ?? Item.NoExpiry);
-        if (_notes is not null && (item is not null || !value.IsEmpty)) Tell(target, value.IsEmpty ? null : T.Type);
-        if (value.IsEmpty) Remove(item);
-    }
-
-    /// <summary>
-    /// Gives a key a collection in place of whatever it holds; an empty one takes the key away, and so does an expiry that has passed.
-    /// </summary>
-    public void Replace<T>(scoped in Target target, T value, long expireAt = Item.NoExpiry)
-        where T : struct, ICollectionValue<T>
-    {
-        _made += value.Elements.Bytes;
-        if (value.IsEmpty || expireAt <= Now)
-        {
-            Remove(target.Item);
-            return;
-        }
-
-        _store!.Write(target, T.Type, value.Elements, value.Index, Index, expireAt);
-        if (_notes is null) return;
-        TellOverwritten(target, T.Type);
-        Tell(target, T.Type);
     }
 
     /// <summary>Gives a key a value. If the expiry has passed already, the key goes.</summary>
@@ -362,16 +316,6 @@ internal ref partial struct Execution
         bits = unchecked((bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9);
         bits = unchecked((bits ^ (bits >> 27)) * 0x94D049BB133111EB);
         return (long)((bits ^ (bits >> 31)) >> 1);
-    }
-
-    private readonly bool TryRead<T>(Item? item, out T value)
-        where T : struct, ICollectionValue<T>
-    {
-        var collection = item as CollectionItem;
-        value = T.Of(collection?.Elements ?? default, collection?.Index, _store is null ? 0 : Now);
-        if (item is null || collection?.Type == T.Type) return true;
-        Reply.Error(Errors.WrongType);
-        return false;
     }
 
     private void Write(scoped in Target target, scoped ReadOnlySpan<byte> value, byte[]? array, long expireAt)

@@ -63,8 +63,11 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     /// <summary>A session submits commands.</summary>
     public void Add(ClientRequest request, Instant now)
     {
+        var pending = new PendingRequest(request, now + settings.RequestTimeout);
+        var bytesMax = Limits.PendingRequestBytesMax + (pending.IsPatient ? 0 : Limits.ShortRequestsReserveBytes);
+
         // One alone always fits: the largest value there can be, with its key, is larger than the bound.
-        var isTooMuch = Count > 0 && _pendingBytes + request.Commands.Length > Limits.PendingRequestBytesMax;
+        var isTooMuch = Count > 0 && _pendingBytes + request.Commands.Length > bytesMax;
         if (_pending.IsFull || isTooMuch)
         {
             request.Sink.OnReply(new ClientReply(ReplyStatus.Busy, default));
@@ -72,7 +75,6 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         }
 
         _pendingBytes += request.Commands.Length;
-        var pending = new PendingRequest(request, now + settings.RequestTimeout);
         if (pending.IsPatient) _patient.Add(pending);
         else _pending.Add(pending);
     }

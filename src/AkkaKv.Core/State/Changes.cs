@@ -41,6 +41,14 @@ internal sealed class Changes
     {
         if (store.Number != Databases.OfScripts) Outcomes.Note();
         if (!_areNoted) return;
+        if (old is not null && item is not null && !Keep(old))
+        {
+            // Thousands of writes to one collection are one change.
+            _made.Remove(old, out var made);
+            (_made[item], _changes[made]) = (made, _changes[made] with { Item = item });
+            return;
+        }
+
         if (item is not null) _made[item] = _changes.Count;
         _changes.Add(new Change(store, old, item, null));
     }

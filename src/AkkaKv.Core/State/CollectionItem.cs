@@ -2,13 +2,17 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
 
-/// <summary>An item that holds a collection. Nothing in it ever changes but its place in the <see cref="ExpiryIndex"/>.</summary>
+/// <summary>An item that holds a collection. Each write makes another one, which may take over its trees.</summary>
 /// <param name="elements">In an order that is the same everywhere.</param>
 /// <param name="index">See <see cref="ICollectionValue{TSelf}.Index"/>.</param>
+/// <param name="isFree">Nobody else has the roots of its trees.</param>
 internal sealed class CollectionItem(
-    byte[] key, ulong hash, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt)
+    byte[] key, ulong hash, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isFree = false)
     : Item(hash, version), IExpiring
 {
+    /// <summary>Whoever looks at the trees on another thread than the replica's, or has them beyond the next write, needs it.</summary>
+    public Claim Claim = new(isFree);
+
     public override ReadOnlySpan<byte> Key => key;
 
     public override ReadOnlySpan<byte> Value => default;
@@ -33,7 +37,11 @@ internal sealed class CollectionItem(
 
     internal override byte[] KeyArray => key;
 
-    public override Item Keep() => this;
+    public override Item Keep()
+    {
+        _ = Claim.TryKeep(); // Or the sequence has moved.
+        return this;
+    }
 
     private protected override long EndsAt => Math.Min(expireAt, Times?.EndsAt ?? NoExpiry);
 

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
 
@@ -33,6 +34,8 @@ internal sealed class Databases
 
     /// <summary>For those who want to know what changes.</summary>
     public ChangeNotes Notes { get; } = new();
+
+    public TreeWriter Writer { get; } = new();
 
     public Outcomes Outcomes => _changes.Outcomes;
 

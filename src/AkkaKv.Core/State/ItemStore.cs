@@ -33,7 +33,10 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     public long ExpiredFields { get; set; }
 
     /// <summary>Looks a key up to use it. What it finds is good until the next change of the same key.</summary>
-    public Target Aim(ReadOnlySpan<byte> key, long stamp)
+    /// <param name="isForWriter">
+    /// A collection goes to the <see cref="TreeWriter"/> and nowhere else. Otherwise it stays as it is: it may become a part of others.
+    /// </param>
+    public Target Aim(ReadOnlySpan<byte> key, long stamp, bool isForWriter = false)
     {
         var hash = Table.Hash(key);
         var item = Table.Find(key, hash);
@@ -44,6 +47,7 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
             return new Target(key, hash, null);
         }
 
+        if (item is CollectionItem collection && (!isForWriter || IsKept(item))) Invariant.Holds(collection.Claim.TryKeep());
         item.Usage = item.Usage.Used(Clock, ((ulong)stamp * 0x9E3779B97F4A7C15) >> 32);
         return new Target(key, hash, item);
     }
@@ -114,10 +118,12 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     }
 
     /// <summary>Gives a key a collection.</summary>
-    public void Write(in Target target, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt)
+    /// <param name="isFree">Nobody else has the roots of its trees.</param>
+    public void Write(
+        in Target target, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isFree = false)
     {
         var key = target.Item?.KeyArray ?? target.Key.ToArray();
-        Put(target.Item, new CollectionItem(key, target.Hash, type, elements, index, version, expireAt));
+        Put(target.Item, new CollectionItem(key, target.Hash, type, elements, index, version, expireAt, isFree));
     }
 
     public void Remove(Item item)

@@ -131,6 +131,7 @@ public sealed partial class KeyValueState
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
         else ApplyRequests(entry, sink);
         _databases.Outcomes.End(entry.Position);
+        _databases.Writer.TurnTo(null);
 
         Applied = entry.Position;
         Volatile.Write(ref _stamp, entry.Stamp);
@@ -319,7 +320,7 @@ public sealed partial class KeyValueState
     private ReadOnlyMemory<byte> Execute(Entry entry, in RequestFrame request, Session? session)
     {
         var commands = request.Commands;
-        var x = new Execution(_databases, _sessions, entry.Index, entry.Stamp, _replies) { Users = _users };
+        var x = new Execution(_databases, _sessions, entry.Index, entry.Stamp, _replies) { Users = _users, Level = Level };
         for (var i = 0; i < request.Count && MayExecute(session, x.Work); i++)
         {
             var number = _databases.Outcomes.Next;
@@ -335,7 +336,7 @@ public sealed partial class KeyValueState
         }
 
         if (!commands.IsEmpty) Skip(commands);
-        Level = Math.Max(Level, x.Level);
+        Level = x.Level;
         if (x.Users != _users) Volatile.Write(ref _users, x.Users);
         _work += x.Work;
         WorkDone += x.Work;

@@ -27,6 +27,7 @@ namespace AkkaKv.Core.State;
 /// until he was done: he takes it between the two loads of the sequence, with a barrier on either side of these stores and loads. Until he
 /// knows, it may be half of one value and half of the next, never more bytes than the item has. Who needs long for a value keeps the item
 /// (<see cref="Item.Keep"/>), and takes his time when he knows that it counts.
+/// A tree that is half changed could not be read at all, so collections do not change while anybody looks (<see cref="Claim"/>).
 /// Source: H.-J. Boehm, "Can seqlocks get along with programming language memory models?", 2012.
 /// </para>
 /// </summary>
@@ -152,7 +153,7 @@ public sealed partial class KeyValueState
     /// <param name="read">
     /// Takes what is wanted from what the key holds, which is null when it is absent. It may run more than once, and what it took in a run
     /// before the last, or if the result is false, must be forgotten; it looks at the value only once and does not throw on one that
-    /// changes meanwhile.
+    /// changes meanwhile. Who looks at elements afterwards keeps the item before it returns.
     /// </param>
     /// <param name="pending">On false: the key is readable when this index is applied.</param>
     /// <param name="database">Where the key is.</param>
@@ -173,7 +174,10 @@ public sealed partial class KeyValueState
                 item = item.AsOf(stamp);
             }
 
+            var collection = item as CollectionItem;
+            if (collection?.Claim.TryLook() == false) continue;
             read(item);
+            collection?.Claim.EndLook();
             if (IsUnchanged(sequence)) return true;
         }
 
@@ -223,9 +227,17 @@ public sealed partial class KeyValueState
 
     /// <summary>
     /// What the key holds now. On the replica's thread this is the applied state, until the next entry is applied; on others it is for use
-    /// between <see cref="TryBeginRead"/> and <see cref="IsUnchanged"/>, like <see cref="TryReadOne"/>'s.
+    /// between <see cref="TryBeginRead"/> and <see cref="IsUnchanged"/>, like <see cref="TryReadOne"/>'s. A collection stays as it is
+    /// found, so its next writes have to copy; one that is being written just now is not found.
     /// </summary>
     public Item? Find(ReadOnlySpan<byte> key, int database = 0)
+    {
+        var item = Peek(key, database);
+        return item is CollectionItem collection && !collection.Claim.TryKeep() ? null : item;
+    }
+
+    /// <summary>The same at no cost to writes: for the replica's thread, and for those who do not look at elements.</summary>
+    public Item? Peek(ReadOnlySpan<byte> key, int database = 0)
     {
         var item = TableOf(database)?.Find(key, _table.Hash(key));
         return item?.DueAt <= Stamp ? item.AsOf(Stamp) : item;
@@ -239,7 +251,7 @@ public sealed partial class KeyValueState
     /// <param name="count">
     /// Stop when so many items were looked at; whole shards are, so it may be a few more. Those whose time is over are not given out.
     /// </param>
-    /// <param name="into">Receives the items.</param>
+    /// <param name="into">Receives the items; their elements are not to be looked at.</param>
     /// <param name="database">Whose keys.</param>
     /// <returns>Where to go on; 0 when the walk is over.</returns>
     public long Scan(long cursor, int count, List<Item> into, int database = 0) =>

@@ -12,6 +12,7 @@ public sealed partial class LuaMachine
     private void Execute()
     {
         var meter = _meter;
+        var prices = meter.Prices.ByCode;
     Enter:
         var coroutine = _current;
         var frame = coroutine.Frames[coroutine.Depth - 1];
@@ -25,7 +26,7 @@ public sealed partial class LuaMachine
         {
             ref readonly var i = ref code[pc++];
             frame.Pc = pc;
-            if (--meter.Steps < 0) Meter.OutOfSteps();
+            meter.Work(prices[(int)i.Code]);
             switch (i.Code)
             {
                 case Opcode.Move:
@@ -207,6 +208,7 @@ public sealed partial class LuaMachine
                     }
             }
 
+            meter.Work(meter.Prices.OfDetour);
             CarryOut(i, frame);
             goto Enter;
         }

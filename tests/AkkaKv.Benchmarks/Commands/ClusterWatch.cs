@@ -57,11 +57,11 @@ internal sealed class ClusterWatch : IAsyncDisposable
 
     private async Task WatchAsync(int server)
     {
-        var (snapshots, logs) = (Names(server, "snapshot-*.kv"), Names(server, "log-*.wal"));
+        var (snapshots, logs) = (Names(server, "snapshot-*.kv"), Names(server, "log-0*.wal"));
         while (true)
         {
             await Task.Delay(Interval, _stop.Token).ConfigureAwait(false);
-            var (newSnapshots, newLogs) = (Names(server, "snapshot-*.kv"), Names(server, "log-*.wal"));
+            var (newSnapshots, newLogs) = (Names(server, "snapshot-*.kv"), Names(server, "log-0*.wal"));
             foreach (var name in newSnapshots.Except(snapshots))
             {
                 Interlocked.Increment(ref _snapshots);

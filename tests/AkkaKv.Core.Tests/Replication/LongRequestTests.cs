@@ -32,6 +32,19 @@ public sealed class LongRequestTests
     }
 
     [Fact]
+    public void Long_values_that_wait_leave_room_for_short_ones()
+    {
+        var cluster = StartedCluster();
+        for (var i = 0; i < 8; i++) cluster.Put(1, "long", Long[100..]);
+        Assert.Equal(ReplyStatus.Busy, cluster.Put(1, "long", Long).Status);
+
+        var reply = cluster.Put(1, "short", new string('v', 1000));
+        while (reply.Status is null) cluster.Run(1);
+
+        Assert.Equal(ReplyStatus.Committed, reply.Status);
+    }
+
+    [Fact]
     public void A_long_value_has_its_turn_among_any_number_of_short_ones()
     {
         var cluster = StartedCluster();

@@ -26,7 +26,7 @@ public sealed class UpgradeTests
         cluster.Servers[nextLeader].Lead();
         cluster.Run(1000);
         CheckAllServe(cluster);
-        Assert.All(cluster.Servers, static server => Assert.Equal(1, server.Replica!.State.Level));
+        Assert.All(cluster.Servers, static server => Assert.Equal(OperationSet.Ours.Level, server.Replica!.State.Level));
 
         for (var slot = 0; slot < 2; slot++)
         {
@@ -37,7 +37,7 @@ public sealed class UpgradeTests
             cluster.Run(2000);
         }
 
-        Assert.All(cluster.Servers, static server => Assert.Equal(2, server.Replica!.State.Level));
+        Assert.All(cluster.Servers, static server => Assert.Equal(Next.Level, server.Replica!.State.Level));
         var replies = cluster.Servers.Select(server => cluster.Submit(server.Id.Slot, static writer => Write(writer, "late"))).ToList();
         cluster.Run(100);
         Assert.All(replies, static reply => Assert.Equal(ReplyStatus.Committed, reply.Status));
@@ -49,7 +49,7 @@ public sealed class UpgradeTests
     {
         Array.Fill(_isUpgraded, true);
         var cluster = Start(leader: 0);
-        Assert.All(cluster.Servers, static server => Assert.Equal(2, server.Replica!.State.Level));
+        Assert.All(cluster.Servers, static server => Assert.Equal(Next.Level, server.Replica!.State.Level));
 
         cluster.Servers[0].Kill();
         cluster.Servers[1].Lead();
@@ -72,7 +72,7 @@ public sealed class UpgradeTests
 
         var reader = new SnapshotReader { Known = Next };
         reader.Append(snapshot);
-        Assert.Equal(2, reader.Complete().Level);
+        Assert.Equal(Next.Level, reader.Complete().Level);
         Assert.Throws<SoftwareTooOldException>(() => new SnapshotReader().Append(snapshot));
     }
 
@@ -104,7 +104,7 @@ public sealed class UpgradeTests
     {
         public const int Number = 499;
 
-        public override int Level => 2;
+        public override int Level => 3;
 
         internal override void Run(ref Execution x)
         {

@@ -13,7 +13,7 @@ internal static class StartupHook
     private sealed class Novelty() : Operation(
         499, "string", "NOVELTY key value", "What the next version can do.", CommandFlags.Write, KeyPlaces.One)
     {
-        public override int Level => 2;
+        public override int Level => 3;
 
         internal override void Run(ref Execution x)
         {

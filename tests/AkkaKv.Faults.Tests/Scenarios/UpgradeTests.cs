@@ -56,6 +56,7 @@ public sealed class UpgradeTests
             var outcome = await AskAsync(server, "NOVELTY", "k", "early");
             Assert.Equal(OutcomeKind.Refused, outcome.Kind);
             Assert.Equal(server.Hook is null ? "ERR" : "TRYAGAIN", outcome.Prefix);
+            Assert.Equal("ERR", (await AskAsync(server, "EVAL", "return redis.call('novelty', KEYS[1], 'early')", "1", "k")).Prefix);
         }
 
         foreach (var server in cluster.Servers)

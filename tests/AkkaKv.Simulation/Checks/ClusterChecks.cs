@@ -37,6 +37,9 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     /// <summary>What the visible log does to a map that no fault reaches.</summary>
     public ReferenceState Reference { get; } = new(cluster.Plan.Budget);
 
+    /// <summary>Looks once more at the collection that was read last.</summary>
+    public Action? LongRead { get; set; }
+
     /// <summary>The last visible entry.</summary>
     public LogPosition Visible => _canonical.Count > 0 ? _canonical[^1].Position : LogPosition.Start;
 

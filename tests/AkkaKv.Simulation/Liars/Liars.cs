@@ -101,6 +101,11 @@ internal static class Liars
             Meddle = static server => OwnMind.Decide(server),
             Change = static plan => Hard(plan, Storm),
         },
+        new("one replica writes in place to collections that others have")
+        {
+            Meddle = OwnMind.ForgetClaims,
+            Change = static plan => Hard(plan, Faults.None),
+        },
         new("a step more for a function of scripts at one replica")
         {
             Meddle = OtherLibrary.WithCostlyFloor,
@@ -200,9 +205,18 @@ internal static class Liars
             Upgrades = false,
         };
 
-    /// <summary>Makes room on one server alone, now and then.</summary>
+    /// <summary>What one server does alone.</summary>
     private static class OwnMind
     {
+        public static void ForgetClaims(SimulatedServer server)
+        {
+            if (server.Id.Slot != 1 || server.Replica?.State is not { } state) return;
+            var items = new List<Item>();
+            state.Scan(0, int.MaxValue, items);
+            foreach (var item in items.OfType<CollectionItem>()) item.Claim = new Claim(isFree: true);
+        }
+
+        /// <summary>Makes room now and then.</summary>
         public static void Decide(SimulatedServer server)
         {
             if (server.Id.Slot != 1 || server.Replica?.State is not { Count: > 0 } state || state.AppliedIndex.Value % 20 != 0) return;

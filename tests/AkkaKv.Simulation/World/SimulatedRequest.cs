@@ -166,7 +166,20 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     }
 
     private IEnumerable<string?> ValuesIn(KeyValueState state) =>
-        _operations.Select((operation, i) => ValueOf(state.Find(Keys[i]), operation));
+        _operations.Select((operation, i) => ValueOf(Linger(state.Find(Keys[i]), operation), operation));
+
+    /// <summary>Long reads go on with a collection while others write to it.</summary>
+    private Item? Linger(Item? item, Operation operation)
+    {
+        if (item is not CollectionItem) return item;
+        var value = ValueOf(item, operation);
+        cluster.Checks.LongRead?.Invoke();
+        cluster.Checks.LongRead = () =>
+        {
+            if (ValueOf(item, operation) != value) throw new SafetyViolationException($"R7: {operation.Key} changed under a reader");
+        };
+        return item;
+    }
 
     private static string? ValueOf(Item? item, Operation operation) => Register.Of(operation.Key).ValueOf(item, operation.Key);
 

@@ -149,6 +149,9 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
             case 1 when random.Next(4) == 0:
                 to.Add("SCRIPT", "FLUSH");
                 break;
+            case 1 when number < 10 && _server!.Replica!.State.Level >= OperationTable.Get<ScriptLimit>().Level:
+                to.Add("SCRIPT", "LIMIT", number < 5 ? "LONG" : "SHORT");
+                break;
             case 2 or 3:
                 to.Add(["EVALSHA", $"{ScriptId.Of(System.Text.Encoding.Latin1.GetBytes(program))}", .. keys]);
                 break;

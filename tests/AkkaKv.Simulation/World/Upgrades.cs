@@ -10,6 +10,9 @@ namespace AkkaKv.Simulation.World;
 /// </summary>
 internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
 {
+    /// <summary>What the first version knew. Servers begin with it where nobody needs more: so seeds on record mean the same.</summary>
+    public static OperationSet First { get; } = new([.. OperationTable.All.Where(static operation => operation.Level == 1)]);
+
     /// <summary>What the next version knows.</summary>
     public static OperationSet Next { get; } = new([.. OperationTable.All, new Novelty()]);
 
@@ -49,7 +52,7 @@ internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
     {
         public const int Number = 499;
 
-        public override int Level => 2;
+        public override int Level => 3;
 
         internal override void Run(ref Execution x)
         {

@@ -34,10 +34,10 @@ internal abstract class HashWrite(int code, string name, string summary) : Opera
     protected static bool TryPut(ref Execution x, out long added)
     {
         added = 0;
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return false;
+        if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return false;
         var before = hash.Count;
         var pairs = x.Arguments.From(2);
-        hash = pairs.Count == 2 ? hash.Put(pairs[0], pairs[1]) : hash.Put(pairs).Expire(pairs, step: 2, Item.NoExpiry);
+        hash = pairs.Count == 2 ? hash.Put(pairs[0], pairs[1], writer: writer) : hash.Put(pairs).Expire(pairs, step: 2, Item.NoExpiry);
         x.Write(target, hash, (x.Count - 2) / 2);
         added = hash.Count - before;
         return true;
@@ -52,9 +52,9 @@ internal sealed class HSetNx() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
+        if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var isNew = !hash.Find(x[2]).IsFound;
-        if (isNew) x.Write(target, hash.Put(x[2], x[3]), 1);
+        if (isNew) x.Write(target, hash.Put(x[2], x[3], writer: writer), 1);
         x.Reply.Integer(isNew ? 1 : 0);
     }
 }
@@ -65,9 +65,9 @@ internal sealed class HDel() : Operation(
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
+        if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var before = hash.Count;
-        hash = hash.Remove(x.Arguments.From(2));
+        hash = hash.Remove(x.Arguments.From(2), writer: writer);
         x.Write(target, hash, before - hash.Count);
         x.Reply.Integer(before - hash.Count);
     }
@@ -83,7 +83,7 @@ internal sealed class HIncrBy() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
+        if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var field = hash.Find(x[2]);
         var current = 0L;
         if (field.IsFound && !RespNumber.TryParse(field.Value, out current))
@@ -99,7 +99,7 @@ internal sealed class HIncrBy() : Operation(
         }
 
         Span<byte> text = stackalloc byte[RespNumber.DigitsMax];
-        x.Write(target, hash.Put(x[2], IntegerText.Format(sum, text), hash.ExpiryOf(x[2])), 1);
+        x.Write(target, hash.Put(x[2], IntegerText.Format(sum, text), hash.ExpiryOf(x[2]), writer), 1);
         x.Reply.Integer(sum);
     }
 }
@@ -114,7 +114,7 @@ internal sealed class HIncrByFloat() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
+        if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var field = hash.Find(x[2]);
         var current = 0m;
         if (!DecimalText.TryParse(x[3], out var increment)) return; // Check has seen to that.
@@ -131,7 +131,7 @@ internal sealed class HIncrByFloat() : Operation(
         }
 
         var text = DecimalText.Format(sum);
-        x.Write(target, hash.Put(x[2], text, hash.ExpiryOf(x[2])), 1);
+        x.Write(target, hash.Put(x[2], text, hash.ExpiryOf(x[2]), writer), 1);
         x.Reply.Bulk(text);
     }
 }

@@ -1,3 +1,5 @@
+using AkkaKv.Core.State.Collections;
+using AkkaKv.Lua;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
@@ -50,5 +52,31 @@ internal sealed class ScriptFlush() : Operation(
         x.PutOnShelf(ScriptShelf.Loaded, default);
         x.PutOnShelf(ScriptShelf.Recent, default);
         x.Reply.Ok();
+    }
+}
+
+/// <summary>
+/// Where a script ends is part of what the log means, so this is a setting of the whole store, and older entries keep the limit that they
+/// had, which is the long one (rule R24). Answers which holds now.
+/// </summary>
+internal sealed class ScriptLimit() : Operation(
+    368, "scripting", "SCRIPT|LIMIT [SHORT|LONG]", "Says or sets whether scripts may compute for so long that others notice.",
+    CommandFlags.Write | CommandFlags.Admin | CommandFlags.NoScript, KeyPlaces.None)
+{
+    private const int Since = 2;
+
+    public override int Level => Since;
+
+    /// <summary>What the instructions of a script cost that runs now.</summary>
+    public static LuaPrices PricesIn(in Execution x) =>
+        x.Level >= Since && x.OnShelf(ScriptShelf.LongLimit).IsEmpty ? LuaPrices.ByTime : LuaPrices.Flat;
+
+    public override string? Check(RequestArguments arguments) =>
+        arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "SHORT"u8) || arguments.Is(2, "LONG"u8))) ? null : Errors.Syntax;
+
+    internal override void Run(ref Execution x)
+    {
+        if (x.Count == 3) x.PutOnShelf(ScriptShelf.LongLimit, x.Arguments.Is(2, "LONG"u8) ? default(HashValue).Put([], []) : default);
+        x.Reply.Bulk(PricesIn(x) == LuaPrices.Flat ? "long"u8 : "short"u8);
     }
 }

@@ -106,8 +106,9 @@ internal sealed class ScriptCalls
         return caller.Refusal(command, arguments) is null;
     }
 
-    private static Declaration? Find(RequestArguments arguments) =>
-        (Declaration?)OperationTable.Find(arguments) ?? ConnectionCommand.Find(arguments);
+    /// <summary>R22: what some servers do not know yet, none knows.</summary>
+    private Declaration? Find(RequestArguments arguments) =>
+        OperationTable.Find(arguments) is { } operation && operation.Level <= Loan.Level ? operation : ConnectionCommand.Find(arguments);
 
     private string? Objection(Declaration? command, RequestArguments arguments)
     {

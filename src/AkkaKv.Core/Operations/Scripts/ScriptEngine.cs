@@ -97,7 +97,7 @@ internal sealed class ScriptEngine
     private void Limit(in Execution x)
     {
         var bytes = Math.Min(x.WorkLeft, x.WholeWorkMax);
-        _machine.Limit(new LuaLimits(bytes / WorkBytesOfStep, bytes));
+        _machine.Limit(new LuaLimits(bytes / WorkBytesOfStep, bytes) { Prices = ScriptLimit.PricesIn(x) });
     }
 
     /// <summary>Answers what a script returned, or takes back what it did when that was too much.</summary>

@@ -18,6 +18,9 @@ internal sealed class ScriptLoan
 
     public long Now { get; set; }
 
+    /// <summary>See <see cref="Execution.Level"/>.</summary>
+    public int Level { get; set; }
+
     /// <summary>Each command draws one.</summary>
     public Chances Chances;
 

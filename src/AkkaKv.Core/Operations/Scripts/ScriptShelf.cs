@@ -14,6 +14,9 @@ internal static class ScriptShelf
     /// <summary>The same for sources that came with EVAL. The more of them there are, the sooner one makes room for others.</summary>
     public static ReadOnlySpan<byte> Recent => "recent"u8;
 
+    /// <summary>Is there while scripts have the long limit, see <see cref="ScriptLimit"/>.</summary>
+    public static ReadOnlySpan<byte> LongLimit => "long"u8;
+
     /// <summary>The source of a script; false when there is none.</summary>
     public static bool TryFindScript(this in Execution x, ScriptId id, out ReadOnlySpan<byte> source)
     {

@@ -9,9 +9,9 @@ internal sealed class SAdd() : Operation(
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SetValue>(x[1], out var target, out var set)) return;
+        if (!x.TryAim<SetValue>(x[1], out var target, out var set, out var writer)) return;
         var before = set.Count;
-        set = set.Add(x.Arguments.From(2));
+        set = set.Add(x.Arguments.From(2), writer);
         x.Write(target, set, set.Count - before);
         x.Reply.Integer(set.Count - before);
     }
@@ -23,9 +23,9 @@ internal sealed class SRem() : Operation(
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SetValue>(x[1], out var target, out var set)) return;
+        if (!x.TryAim<SetValue>(x[1], out var target, out var set, out var writer)) return;
         var before = set.Count;
-        set = set.Remove(x.Arguments.From(2));
+        set = set.Remove(x.Arguments.From(2), writer);
         x.Write(target, set, before - set.Count);
         x.Reply.Integer(before - set.Count);
     }

@@ -29,11 +29,12 @@ internal sealed class ZAdd() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set)) return;
+        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
         var options = AddOptions.Read(x.Arguments);
+        var before = set.Count;
         var score = 0.0;
         var isPut = false;
-        using var adding = new Adding(set, x.Arguments.From(options.End + 1), 2);
+        using var adding = new Adding(set, x.Arguments.From(options.End + 1), 2, writer);
         for (var i = options.End; i < x.Count; i += 2)
         {
             score = FloatText.Read(x[i]);
@@ -44,7 +45,7 @@ internal sealed class ZAdd() : Operation(
 
         if (options.Increments) x.Event = ZIncrBy.ItsEvent;
         x.Write(target, result, adding.Changes);
-        if (!options.Increments) x.Reply.Integer(options.CountsChanges ? adding.Changes : result.Count - set.Count);
+        if (!options.Increments) x.Reply.Integer(options.CountsChanges ? adding.Changes : result.Count - before);
         else if (isPut) x.Reply.Double(score);
         else x.Reply.Null();
     }
@@ -63,10 +64,10 @@ internal sealed class ZIncrBy() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set)) return;
+        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
         var score = FloatText.Read(x[2]);
         if (!AddOptions.Increment.TryDecide(ref x, set, x[3], ref score, out _, out var isChange)) return;
-        if (isChange) x.Write(target, set.Put(x[3], score), 1);
+        if (isChange) x.Write(target, set.Put(x[3], score, writer), 1);
         x.Reply.Double(score);
     }
 }
@@ -78,10 +79,11 @@ internal sealed class ZRem() : Operation(
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set)) return;
-        var rest = x.Count == 3 ? set.Remove(x[2]) : new SortedSetValue(set.Ranking.Remove(x.Arguments.From(2), 1));
-        x.Write(target, rest, set.Count - rest.Count);
-        x.Reply.Integer(set.Count - rest.Count);
+        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
+        var before = set.Count;
+        var rest = x.Count == 3 ? set.Remove(x[2], writer) : new SortedSetValue(set.Ranking.Remove(x.Arguments.From(2), 1));
+        x.Write(target, rest, before - rest.Count);
+        x.Reply.Integer(before - rest.Count);
     }
 }
 

@@ -13,13 +13,15 @@ internal sealed class Adding : IDisposable
     private static readonly KeyHash Hash = new(default);
 
     private readonly RankingEdit? _edit;
+    private readonly TreeWriter? _writer;
     private SortedSetValue _set;
 
     /// <param name="members">The first of them, and what stands behind it.</param>
     /// <param name="step">From one member to the next.</param>
-    public Adding(SortedSetValue set, RequestArguments members, int step)
+    public Adding(SortedSetValue set, RequestArguments members, int step, TreeWriter? writer = null)
     {
         _set = set;
+        _writer = writer;
         if (members.Count > step && AreDistinct(members, step)) _edit = new RankingEdit(set.Ranking, (members.Count + step - 1) / step);
     }
 
@@ -32,7 +34,7 @@ internal sealed class Adding : IDisposable
         if (!options.TryDecide(ref x, _set, member, ref score, out isPut, out var isChange)) return false;
         if (!isChange) return true;
         Changes++;
-        if (_edit is null) _set = _set.Put(member, score);
+        if (_edit is null) _set = _set.Put(member, score, _writer);
         else _edit.Put(member, SortedSetValue.NumberOf(score));
         return true;
     }

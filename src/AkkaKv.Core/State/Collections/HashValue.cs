@@ -54,8 +54,8 @@ internal readonly record struct HashValue(Tree Elements, Ranking Times, long Sta
     public long ExpiryOf(ReadOnlySpan<byte> field) => Times.TryGet(field, out var time) ? (long)time : Item.NoExpiry;
 
     /// <summary>With a field, which loses the time that it had or gets another one.</summary>
-    public HashValue Put(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAt = Item.NoExpiry) =>
-        (this with { Elements = Fields.Put(field, value).Tree }).Expire(field, expireAt);
+    public HashValue Put(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAt = Item.NoExpiry, TreeWriter? writer = null) =>
+        (this with { Elements = Fields.Put(field, value, writer).Tree }).Expire(field, expireAt);
 
     /// <summary>With fields, each with its value behind it. Those that are there keep their times.</summary>
     public HashValue Put(RequestArguments pairs)
@@ -91,8 +91,8 @@ internal readonly record struct HashValue(Tree Elements, Ranking Times, long Sta
         : this with { Times = Times.Put(fields, step, (ulong)expireAt) };
 
     /// <summary>Without any of these fields, as far as they are there.</summary>
-    public HashValue Remove(RequestArguments fields, int step = 1) =>
-        this with { Elements = Fields.Remove(fields, step).Tree, Times = Times.Remove(fields, step) };
+    public HashValue Remove(RequestArguments fields, int step = 1, TreeWriter? writer = null) =>
+        this with { Elements = Fields.Remove(fields, step, writer).Tree, Times = Times.Remove(fields, step) };
 
     /// <summary>Without some of those that are gone.</summary>
     public HashValue Sweep(int max, out int removed)

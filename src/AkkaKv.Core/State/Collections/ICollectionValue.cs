@@ -1,8 +1,8 @@
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// What a key holds that is no string. Like the trees it is made of it never changes: a write makes another one, and
-/// <see cref="Operations.Execution"/> gives that to the key.
+/// What a key holds that is no string. A write makes another one, and <see cref="Operations.Execution"/> gives that to the key. The old
+/// one stays as it is, unless the write is given a <see cref="TreeWriter"/>: that uses it up.
 /// </summary>
 /// <typeparam name="TSelf">The type itself.</typeparam>
 internal interface ICollectionValue<TSelf>

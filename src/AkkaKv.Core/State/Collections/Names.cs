@@ -27,29 +27,20 @@ internal readonly struct Names(Tree tree)
         return Tree.Find(KeyOf(name, room));
     }
 
-    public Names Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => Put(name, value, out _);
-
-    /// <param name="before">Where the name stood, or did not.</param>
-    public Names Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, out Place before)
+    public Names Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, TreeWriter? writer = null)
     {
         Span<byte> room = stackalloc byte[RoomBytes];
         var key = KeyOf(name, room);
-        before = Tree.Find(key);
-        return new Names(before.Put(key, value));
+        return new Names(Tree.Put(key, value, writer));
     }
 
     /// <summary>Without any of these names, as far as they are there.</summary>
     /// <param name="names">The first of them, and what stands behind it.</param>
     /// <param name="step">From one name to the next.</param>
-    public Names Remove(RequestArguments names, int step)
+    public Names Remove(RequestArguments names, int step, TreeWriter? writer = null)
     {
         if (names.Count == 0) return this;
-        if (names.Count <= step)
-        {
-            var place = Find(names[0]);
-            return place.IsFound ? new Names(place.Remove()) : this;
-        }
-
+        if (names.Count <= step) return new Names(Tree.Remove(KeyOf(names[0], stackalloc byte[RoomBytes]), writer));
         using var edit = new TreeEdit(names.Count);
         for (var i = 0; i < names.Count; i += step) Remove(edit, names[i]);
         return new Names(edit.ApplyTo(Tree));

@@ -6,8 +6,8 @@ namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
 /// A page is an array that holds elements in their order, back to back, each as the length of its key, the length of its value, key and
-/// value. It never changes. To find an element is to hop over those before it, a nanosecond or two for each; so a page needs no index,
-/// and to change one is to copy what is in front, the element, and what is behind.
+/// value. To find an element is to hop over those before it, a nanosecond or two for each; so a page needs no index, and to
+/// change one is to copy what is in front, the element, and what is behind.
 /// </summary>
 internal static class Page
 {

@@ -4,7 +4,7 @@ namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
 /// A place in a tree and the way there: an element, or where one would stand. It goes on from element to element in both directions, and it
-/// says where the tree is to change. What it shows stays as it is, whatever becomes of the collection.
+/// says where the tree is to change. It is good as long as its tree is.
 /// </summary>
 internal struct Place
 {
@@ -104,7 +104,14 @@ internal struct Place
     /// <summary>Nodes on the way here.</summary>
     internal readonly int Depth => _depth;
 
-    internal readonly Step this[int level] => _way[level];
+    /// <summary>That in which it is.</summary>
+    internal readonly Tree Tree => new(_depth > 0 ? _way[0].Children : _page.Length > 0 ? _page : null, _bytes);
+
+    internal Step this[int level]
+    {
+        readonly get => _way[level];
+        set => _way[level] = value;
+    }
 
     internal readonly bool IsOnFirstPage => Turn(-1) < 0;
 
@@ -168,7 +175,7 @@ internal struct Place
 
     /// <summary>A page that takes the place of this one, and has so many elements more. Those of a root are not counted.</summary>
     internal readonly Child ChildOf(byte[] page, int more) =>
-        Child.Of(page, _depth == 0 ? 0 : _way[_depth - 1].Children[_way[_depth - 1].Index].Count + more);
+        Child.Of(page, _depth == 0 ? 0 : _way[_depth - 1].Child.Count + more);
 
     private object Descend(Child[] children, int index)
     {
@@ -216,5 +223,8 @@ internal struct Place
         private Step _first;
     }
 
-    internal readonly record struct Step(Child[] Children, int Index);
+    internal readonly record struct Step(Child[] Children, int Index)
+    {
+        public ref Child Child => ref Children[Index];
+    }
 }

@@ -59,28 +59,28 @@ internal readonly record struct Ranking(Tree Members, Tree Order)
         return place.IsFound;
     }
 
-    public Ranking Put(ReadOnlySpan<byte> name, ulong number)
+    public Ranking Put(ReadOnlySpan<byte> name, ulong number, TreeWriter? writer = null)
     {
         Span<byte> room = stackalloc byte[RoomBytes];
         Span<byte> bytes = stackalloc byte[NumberBytes];
         BinaryPrimitives.WriteUInt64BigEndian(bytes, number);
-        var members = new Names(Members).Put(name, bytes, out var before).Tree;
-        var order = before.IsFound ? Order.Find(KeyOf(name, before.Value, room)).Remove() : Order;
-        var key = KeyOf(name, bytes, room);
-        return new Ranking(members, order.Find(key).Put(key, []));
+        var key = Names.KeyOf(name, stackalloc byte[RoomBytes]);
+        var place = Members.Find(key);
+        var order = place.IsFound ? Order.Remove(KeyOf(name, place.Value, room), writer) : Order;
+        return new Ranking(writer?.Put(ref place, key, bytes) ?? place.Put(key, bytes), order.Put(KeyOf(name, bytes, room), [], writer));
     }
 
     /// <summary>Without a name, if it is there.</summary>
-    public Ranking Remove(ReadOnlySpan<byte> name)
+    public Ranking Remove(ReadOnlySpan<byte> name, TreeWriter? writer = null)
     {
         if (IsEmpty) return this;
         var place = new Names(Members).Find(name);
         if (!place.IsFound) return this;
-        Span<byte> room = stackalloc byte[RoomBytes];
-        return new Ranking(place.Remove(), Order.Find(KeyOf(name, place.Value, room)).Remove());
+        var order = Order.Remove(KeyOf(name, place.Value, stackalloc byte[RoomBytes]), writer);
+        return new Ranking(writer?.Remove(ref place) ?? place.Remove(), order);
     }
 
-    /// <summary>With one number for many names, see <see cref="Names.Remove(RequestArguments, int)"/>.</summary>
+    /// <summary>With one number for many names, see <see cref="Names.Remove(RequestArguments, int, TreeWriter)"/>.</summary>
     public Ranking Put(RequestArguments names, int step, ulong number)
     {
         using var edit = new RankingEdit(this, names.Count);
@@ -88,7 +88,7 @@ internal readonly record struct Ranking(Tree Members, Tree Order)
         return edit.Complete();
     }
 
-    /// <summary>Without any of these names, see <see cref="Names.Remove(RequestArguments, int)"/>.</summary>
+    /// <summary>Without any of these names, see <see cref="Names.Remove(RequestArguments, int, TreeWriter)"/>.</summary>
     public Ranking Remove(RequestArguments names, int step)
     {
         if (IsEmpty || names.Count == 0) return this;

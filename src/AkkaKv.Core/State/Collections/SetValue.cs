@@ -20,17 +20,17 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
     public bool Has(ReadOnlySpan<byte> member) => Members.Find(member).IsFound;
 
     /// <summary>With a member that is not there.</summary>
-    public SetValue Add(ReadOnlySpan<byte> member) => new(Members.Put(member, []).Tree);
+    public SetValue Add(ReadOnlySpan<byte> member, TreeWriter? writer = null) => new(Members.Put(member, [], writer).Tree);
 
     /// <summary>With all of these members, whichever of them are there already.</summary>
-    public SetValue Add(RequestArguments members)
+    public SetValue Add(RequestArguments members, TreeWriter? writer = null)
     {
-        if (members.Count == 1) return Has(members[0]) ? this : Add(members[0]);
+        if (members.Count == 1) return Has(members[0]) ? this : Add(members[0], writer);
         using var edit = new TreeEdit(members.Count);
         for (var i = 0; i < members.Count; i++) Names.Put(edit, members[i], []);
         return new SetValue(edit.ApplyTo(Elements));
     }
 
     /// <summary>Without any of these members.</summary>
-    public SetValue Remove(RequestArguments members) => new(Members.Remove(members, step: 1).Tree);
+    public SetValue Remove(RequestArguments members, TreeWriter? writer = null) => new(Members.Remove(members, step: 1, writer).Tree);
 }

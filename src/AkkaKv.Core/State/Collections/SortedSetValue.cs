@@ -71,10 +71,11 @@ internal readonly record struct SortedSetValue(Ranking Ranking) : ICollectionVal
     /// <summary>How many members come before this one; -1 if it is not there.</summary>
     public long RankOf(ReadOnlySpan<byte> member) => Ranking.TryGet(member, out var number) ? Ranking.Find(member, number).Index : -1;
 
-    public SortedSetValue Put(ReadOnlySpan<byte> member, double score) => new(Ranking.Put(member, NumberOf(score)));
+    public SortedSetValue Put(ReadOnlySpan<byte> member, double score, TreeWriter? writer = null) =>
+        new(Ranking.Put(member, NumberOf(score), writer));
 
     /// <summary>Without a member, if it is there.</summary>
-    public SortedSetValue Remove(ReadOnlySpan<byte> member) => new(Ranking.Remove(member));
+    public SortedSetValue Remove(ReadOnlySpan<byte> member, TreeWriter? writer = null) => new(Ranking.Remove(member, writer));
 
     /// <summary>How many have less than a score, or <paramref name="orEqual"/> not more.</summary>
     public long CountBelow(double score, bool orEqual) => Ranking.Find([], NumberOf(score) + (orEqual ? 1UL : 0)).Index;

@@ -9,6 +9,16 @@ internal static class Splicing
     /// <summary>Children of a node.</summary>
     public const int ChildrenMax = 16;
 
+    /// <summary>A page that is shorter becomes one with a neighbour, if that has room.</summary>
+    private const int SmallPageBytes = Page.BytesMax / 4;
+
+    /// <summary>True if the page of a place is neither cut, nor joined, nor dropped when it has so many bytes more, or fewer.</summary>
+    public static bool KeepsShape(in Place place, int growth)
+    {
+        var length = place.InPage.Length + growth;
+        return length > 0 && length <= BytesMaxAt(place) && (growth >= 0 || place.Depth == 0 || length >= SmallPageBytes);
+    }
+
     /// <summary>The page, or the pages, that take the place of one when what is between a place and an end becomes an element.</summary>
     public static Parts Write(in Place place, int end, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
@@ -17,8 +27,7 @@ internal static class Splicing
         var front = page.AsSpan(0, start);
         var back = page.AsSpan(end);
         var length = Page.LengthOf(key, value);
-        var bytesMax = place.Depth == 0 ? Page.OnlyPageBytesMax : Page.BytesMax;
-        if (front.Length + length + back.Length <= bytesMax || length == front.Length + length + back.Length)
+        if (front.Length + length + back.Length <= BytesMaxAt(place) || length == front.Length + length + back.Length)
         {
             parts.Add(place.ChildOf(Page.Join(front, key, value, back), end == start ? 1 : 0));
             return parts;
@@ -94,18 +103,20 @@ internal static class Splicing
         if (all.Length == 0) return;
         if (all.Length <= ChildrenMax)
         {
-            parts.Add(Child.Of(all));
+            parts.Add(Child.Of(all, isOwn: true));
             return;
         }
 
         // Behind the last one more will come.
         var cut = to == children.Length ? ChildrenMax : all.Length / 2;
-        parts.Add(Child.Of(all[..cut]));
-        parts.Add(Child.Of(all[cut..]).At(all[cut]));
+        parts.Add(Child.Of(all[..cut], isOwn: true));
+        parts.Add(Child.Of(all[cut..], isOwn: true).At(all[cut]));
     }
 
+    private static int BytesMaxAt(in Place place) => place.Depth == 0 ? Page.OnlyPageBytesMax : Page.BytesMax;
+
     private static bool IsSmall(in Child child) =>
-        Child.Below(child.Node) is { } children ? children.Length < ChildrenMax / 4 : ((byte[])child.Node).Length < Page.BytesMax / 4;
+        Child.Below(child.Node) is { } children ? children.Length < ChildrenMax / 4 : ((byte[])child.Node).Length < SmallPageBytes;
 
     /// <summary>Makes one child of two neighbours, if it would not soon have to be cut again.</summary>
     public static bool TryMerge(in Child left, in Child right, out Child merged)

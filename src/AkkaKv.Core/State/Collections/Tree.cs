@@ -1,10 +1,10 @@
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// What is under hashes, sets, sorted sets and lists: elements in an order, by their keys or just by place, in a counted B+ tree that never
-/// changes. A write makes a new one, which shares all with the old one but a page and the nodes above it, some 2 KB in a tree of a million.
-/// So whoever has a tree has one moment for as long as he likes: a reader on another thread, a capture, a copy. Nobody has to lock,
-/// to register or to say that he is done, and an old object never refers to a young one, which keeps collections of garbage short.
+/// What is under hashes, sets, sorted sets and lists: elements in an order, by their keys or just by place, in a counted B+ tree. A write
+/// makes a new one, which shares all with the old one but a page and the nodes above it, some 2 KB in a tree of a million. So whoever has
+/// a tree has one moment for as long as he likes: a reader on another thread, a capture, a copy. Only what nobody else has is changed in
+/// place, by the <see cref="TreeWriter"/>.
 /// <para>
 /// The root is null when it is empty, a page as long as it is small, and then an array of up to 16 children: pages, or such arrays again.
 /// How a tree is divided depends on its history, its order does not: so nothing but the order may be seen outside.
@@ -33,6 +33,20 @@ internal readonly record struct Tree(object? Root, long Bytes)
             for (; left > 0 && place.IsFound && place.Key.Length <= 68 && place.Value.Length <= 64; left--) place.MoveNext();
             return !place.IsFound;
         }
+    }
+
+    /// <summary>The tree with an element, in place of the one that has its key, if one does.</summary>
+    public Tree Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, TreeWriter? writer)
+    {
+        var place = Find(key);
+        return writer?.Put(ref place, key, value) ?? place.Put(key, value);
+    }
+
+    /// <summary>The tree without a key, if it is there.</summary>
+    public Tree Remove(ReadOnlySpan<byte> key, TreeWriter? writer)
+    {
+        var place = Find(key);
+        return place.IsFound ? writer?.Remove(ref place) ?? place.Remove() : this;
     }
 
     /// <summary>The tree without the elements at these places, which are in their order.</summary>

@@ -21,7 +21,7 @@ internal sealed class TreeBuilder
         var rest = new TreeBuilder();
         var index = 0L;
         if (tree.Root is byte[] page) rest.AddWithout(Child.Of(page), ref places, ref index);
-        else if (tree.Root is Child[] children) rest.AddWithout(Child.Of(children), ref places, ref index);
+        else if (Child.Below(tree.Root) is { } children) rest.AddWithout(Child.Of(children), ref places, ref index);
         return rest.Complete();
     }
 
@@ -67,7 +67,7 @@ internal sealed class TreeBuilder
 
     private void AddWithout(in Child child, ref ReadOnlySpan<long> places, ref long index)
     {
-        if (child.Node is Child[] children)
+        if (Child.Below(child.Node) is { } children)
         {
             foreach (ref readonly var below in children.AsSpan()) AddWithout(below, ref places, ref index);
             return;

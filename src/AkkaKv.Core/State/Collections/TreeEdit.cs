@@ -36,7 +36,8 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         Sort();
         _bytes = tree.Bytes;
         var level = new List<Child>();
-        Change(tree.Root is Child[] children ? Child.Of(children) : Child.Of((byte[]?)tree.Root ?? []), 0, _count, level, isRoot: true);
+        var top = Child.Below(tree.Root) is { } children ? Child.Of(children) : Child.Of((byte[]?)tree.Root ?? []);
+        Change(top, 0, _count, level, isRoot: true);
         while (level.Count > 1)
         {
             var above = new List<Child>();
@@ -45,7 +46,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         }
 
         var root = level.Count == 0 ? null : level[0].Node;
-        while (root is Child[] { Length: 1 } only) root = only[0].Node;
+        while (Child.Below(root) is [var only]) root = only.Node;
         return new Tree(root, _bytes);
     }
 
@@ -113,19 +114,21 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
             return;
         }
 
-        if (child.Node is byte[] page)
+        if (Child.Below(child.Node) is not { } children)
         {
-            ChangePage(child, page, from, to, into, isRoot);
+            ChangePage(child, (byte[])child.Node, from, to, into, isRoot);
             return;
         }
 
-        var children = (Child[])child.Node;
+        var isBehindChange = false;
         var below = new List<Child>(children.Length + 1);
         for (var i = 0; i < children.Length; i++)
         {
             var end = i + 1 == children.Length ? to : FirstIn(children[i + 1], from, to);
-            Change(i == 0 ? children[0].At(child) : children[i], from, end, below);
-            from = end;
+            var next = i == 0 ? children[0].At(child) : children[i];
+            if (from < end || isBehindChange) Change(next, from, end, below);
+            else below.Add(next); // To see if it is small, it would have to be fetched from memory.
+            (isBehindChange, from) = (from < end, end);
         }
 
         Group(below, into);

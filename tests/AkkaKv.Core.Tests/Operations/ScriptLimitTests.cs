@@ -1,0 +1,59 @@
+using System.Buffers;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.State;
+using AkkaKv.Core.Tests.Replication;
+using AkkaKv.Core.Tests.State;
+
+namespace AkkaKv.Core.Tests.Operations;
+
+/// <summary>Where a script ends is the same for servers of all versions that share a log (R22, R24).</summary>
+public sealed class ScriptLimitTests
+{
+    private const string Calls = "for i = 1, 400000 do math.floor(i) end return 1";
+
+    private readonly TestLog _log = new();
+
+    [Fact]
+    public void What_older_entries_could_compute_newer_ones_can_with_the_long_limit()
+    {
+        Assert.Equal("1", _log.Do("EVAL", Calls, "0"));
+        Upgrade();
+        Assert.Equal("\"short\"", _log.Do("SCRIPT", "LIMIT"));
+        Assert.StartsWith("-ERR the script asks for more", _log.Do("EVAL", Calls, "0"), StringComparison.Ordinal);
+
+        Assert.Equal("\"long\"", _log.Do("SCRIPT", "LIMIT", "LONG"));
+        Assert.Equal("1", _log.Do("EVAL", Calls, "0"));
+        Assert.Equal("\"short\"", _log.Do("SCRIPT", "LIMIT", "short"));
+    }
+
+    [Theory]
+    [InlineData("local sum = 0 for i = 1, 1000000 do sum = sum + i end return 1")]
+    [InlineData("for i = 1, 15000 do redis.call('hset', KEYS[1], i, i) end return 1")]
+    public void The_short_limit_is_enough_for(string script)
+    {
+        Upgrade();
+        Assert.Equal("1", _log.Do("EVAL", script, "1", "k"));
+    }
+
+    [Fact]
+    public void The_limit_outlasts_flushes_and_snapshots()
+    {
+        Upgrade();
+        Conversation.Hold(_log, "SCRIPT LIMIT LONG = \"long\"\nSCRIPT FLUSH = OK\nFLUSHALL = OK");
+        var reader = new SnapshotReader();
+        reader.Append(TestStore.Encode(_log.State));
+
+        var restored = new TestLog(reader.Complete());
+        restored.Session = restored.OpenSession(slot: 0, incarnation: 2);
+        Assert.Equal("\"long\"", restored.Do("SCRIPT", "LIMIT"));
+    }
+
+    private void Upgrade()
+    {
+        var (writer, request) = (new OperationWriter(), new ArrayBufferWriter<byte>());
+        RaiseLevel.Write(writer, 2);
+        RequestCodec.Write(request, 0, 0, 0, writer.Count, writer.Written);
+        _log.State.Apply(_log.NextEntry(request.WrittenMemory), _log);
+    }
+}
