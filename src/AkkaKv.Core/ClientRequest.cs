@@ -19,4 +19,10 @@ public sealed class ClientRequest(ReadOnlyMemory<byte> commands, int count, ICli
 
     /// <summary>The one before <see cref="ClientReply.TookLong"/>, and this one is likely to.</summary>
     public bool GivesWay { get; init; }
+
+    /// <summary>
+    /// The memory of <see cref="Commands"/> and <c>RequestCodec.HeaderBytes</c> in front of it, for a request too long to be copied on
+    /// the replica's thread; or empty. The replica writes the header there once, and sets this to empty: the bytes may be in a log then.
+    /// </summary>
+    public Memory<byte> Frame { get; set; }
 }

@@ -42,39 +42,6 @@ internal sealed partial class ClientSession
     private volatile bool _isClosing;
     private int _answersLeft;
 
-    private enum Step
-    {
-        /// <summary>The command was answered, or joined the run of writes.</summary>
-        Next,
-
-        /// <summary>Nothing more can be done with the input there is.</summary>
-        Receive,
-
-        /// <summary>The run of writes must be carried out first.</summary>
-        Submit,
-
-        /// <summary>The current command needs the replica's word on its key.</summary>
-        AskKey,
-
-        /// <summary>The current command needs the replica's word on the whole map.</summary>
-        AskStore,
-
-        /// <summary>The current command may take long.</summary>
-        GoAway,
-
-        /// <summary>Others have their turn before the current command goes on.</summary>
-        Again,
-
-        /// <summary>The current command waits for other servers.</summary>
-        Wait,
-
-        /// <summary>Enough replies have gathered, and others wait for their turn.</summary>
-        Send,
-
-        /// <summary>The connection ends.</summary>
-        Close,
-    }
-
     /// <summary>True when the reply being written is too large already: the rest need not be written.</summary>
     public bool IsReplyTooLarge => Replies.Length - _mark > Gateway.Settings.ReplyBytesMax;
 
@@ -151,6 +118,8 @@ internal sealed partial class ClientSession
         {
             if (_run.IsFull(_currentBytes) || !IsObservedLikeRun())
                 return Step.Submit;
+            if (LacksRoom(_currentBytes))
+                return Step.MakeRoom;
             if (_run.IsEmpty)
                 _refusal = ReplyTable.RefusalOfGrowth(Gateway.View.Status);
             _run.Add(operation, arguments, _refusal, Client.Database, isMuted: Client.TakeSilence(), Client.RestrictedName);
@@ -198,7 +167,7 @@ internal sealed partial class ClientSession
     {
         var wasFound = _findings is not null;
         var step = wasFound ? Step.GoAway : Answer(_current!, CurrentArguments);
-        if (!wasFound && !_hasTurn && _findings?.IsLong == true)
+        if (!wasFound && _line is null && _findings?.IsLong == true)
             return step; // Others may be in front of it.
         if (step is Step.Next or Step.GoAway)
             FinishRead(ReplyStatus.Committed);
@@ -381,7 +350,8 @@ internal sealed partial class ClientSession
     {
         if (_current == CommandTable.Exec)
             Client.Transaction = null;
-        LeaveLine();
+        if (_line is not null && _run.Frame.IsEmpty)
+            LeaveLine(); // A long write has its turn until it is answered.
         if (!_isCounted)
             CountWrite(_current!);
         _isCounted = false;

@@ -44,9 +44,13 @@ internal sealed partial class ClientSession
         var isAside = command is LocalCommand && !command.Is(CommandFlags.PubSub) && objection is null && TakesLong(command, arguments);
         objection ??= isAside || command.Is(CommandFlags.NoMulti)
             ? NotInTransaction
-            : transaction.Add(command, arguments, _currentBytes, Client.RestrictedName);
+            : transaction.Objection(command, arguments, _currentBytes);
         if (objection is not null)
             transaction.Refuse();
+        else if (command is Operation && LacksRoom(_currentBytes, transaction.MovedFor(_currentBytes)))
+            return Step.MakeRoom;
+        else
+            transaction.Add(command, arguments, _currentBytes, Client.RestrictedName);
         _run.Answer(objection is null ? ReadyReply.Queued : ReadyReply.Error(objection), Client.TakeSilence());
         return Step.Next;
     }
@@ -65,6 +69,8 @@ internal sealed partial class ClientSession
             return null;
         if (ready is null && (_run.IsFull((int)transaction.Bytes) || !IsObservedLikeRun()))
             return Step.Submit;
+        if (ready is null && LacksRoom((int)transaction.Bytes))
+            return Step.MakeRoom;
 
         var isMuted = Client.TakeSilence();
         if (ready is not null)

@@ -16,13 +16,7 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
     /// <summary>The same for what is on its way to this server's disk.</summary>
     private const int LookAtDiskAfter = 5;
 
-    /// <summary>Results of this length are not copied on the loop's thread, which others wait for.</summary>
-    private const int CopiedAtOnceMax = 1024 * 1024;
-
     private bool _wantsStore;
-
-    /// <summary>It has its turn among those who ask for very much.</summary>
-    private bool _hasTurn;
     private volatile bool _isHeldUp;
     private LogIndex? _waitsSince;
     private long _waitsUntil;
@@ -44,7 +38,9 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
     {
         try
         {
-            if (_call.Results.Length > 0)
+            if (_roomWanted > 0)
+                MakeRoom();
+            else if (_call.Results.Length > 0)
                 WriteResults();
             else
                 _wantsStore = AnswerLong() is Step.AskStore or Step.AskKey;
@@ -109,49 +105,6 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
         Continue();
     }
 
-    /// <summary>Called when it is the session's turn in the line. Callable from any thread.</summary>
-    public void CallToTurn() => Post(Signals.Turn);
-
-    private void TakeTurn()
-    {
-        if (_phase != Phase.InLine)
-        {
-            Gateway.LongLine.Leave(); // It has hung up.
-            return;
-        }
-
-        _hasTurn = true;
-        BeginTurn();
-        Continue();
-    }
-
-    /// <summary>
-    /// False for who asks for very much when it is not his turn. He begins anew when it is: what was found for him may be gone by then, and
-    /// would be kept for nobody else.
-    /// </summary>
-    private bool MayGoOn()
-    {
-        var isLong = _findings?.IsLong == true
-            || (_current is Operation operation ? operation.AsksForMuch(CurrentArguments) : _current!.Is(CommandFlags.Walks));
-        if (_hasTurn || !isLong)
-            return true;
-        _phase = Phase.InLine;
-        _hasTurn = Gateway.LongLine.TryEnter(this);
-        if (_hasTurn)
-            return true;
-        _findings?.Dispose();
-        _findings = null;
-        return false;
-    }
-
-    private void LeaveLine()
-    {
-        if (!_hasTurn)
-            return;
-        _hasTurn = false;
-        Gateway.LongLine.Leave();
-    }
-
     private void GoAway()
     {
         if (MayGoOn())
@@ -178,8 +131,8 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
 
         _phase = Phase.Asking;
         Volatile.Write(ref _giveUpAt, Loop.Now + _giveUpMilliseconds);
-        var count = _run.Count;
-        _call.Submit(Gateway.KeyValue, _run.Take(), count);
+        var (count, frame) = (_run.Count, _run.Frame);
+        _call.Submit(Gateway.KeyValue, _run.Take(), count, frame);
         if (_waiter is { } waiter)
             Gateway.Waiting.Pass(waiter);
         return false;
@@ -224,6 +177,8 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
         }
 
         Volatile.Write(ref _giveUpAt, Never);
+        if (!_call.IsRead)
+            LeaveLine();
         if (_findings is not null)
         {
             GoAway();

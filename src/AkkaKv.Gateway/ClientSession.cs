@@ -287,6 +287,10 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
                 case Step.GoAway:
                     GoAway();
                     return;
+                case Step.MakeRoom:
+                    if (HasTurnIn(Gateway.LongWrites))
+                        GoOnElsewhere();
+                    return;
                 case Step.Wait:
                     WriteMessages();
                     if (TrySend())
@@ -361,8 +365,9 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
 
         if (_phase != Phase.Parting)
             LetMessagesGo();
+        if (_phase != Phase.InLine)
+            LeaveLine(); // Otherwise when its turn comes.
         _phase = Phase.Ended;
-        LeaveLine();
         CountTurn();
         TryHold(0);
         Gateway.CountLeft(Interlocked.Exchange(ref _leavingBytes, -1)); // From now on it cannot be dismissed.

@@ -92,6 +92,12 @@ internal sealed class GatewayContext
     /// <summary>For what may take a tenth of a second and more. Half of the processors are for all others.</summary>
     public LongLine LongLine { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
 
+    /// <summary>
+    /// For writes of more than a megabyte, until they are answered. So many keep the leader busy (rule R18); more of them would
+    /// only be copied, to wait there or be refused.
+    /// </summary>
+    public LongLine LongWrites { get; } = new(4);
+
     /// <summary>Does the arithmetic of TLS for clients that connect.</summary>
     public Greeter Greeter { get; } = Greeter.ForThisMachine();
 

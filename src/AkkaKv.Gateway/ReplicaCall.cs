@@ -40,10 +40,10 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) :
     /// <summary>True when the replica never answered: the connection must end, because an answer may still come.</summary>
     public bool IsAbandoned { get; private set; }
 
-    public void Submit(IActorRef keyValue, ReadOnlyMemory<byte> commands, int count)
+    public void Submit(IActorRef keyValue, ReadOnlyMemory<byte> commands, int count, Memory<byte> frame)
     {
         Begin(isRead: false);
-        keyValue.Tell(new ClientRequest(commands, count, this) { GivesWay = _tookLong }, ActorRefs.NoSender);
+        keyValue.Tell(new ClientRequest(commands, count, this) { GivesWay = _tookLong, Frame = frame }, ActorRefs.NoSender);
     }
 
     public void Read(IActorRef keyValue, ReadScope scope, ReadOnlyMemory<byte> key)

@@ -66,21 +66,35 @@ internal sealed class TransactionQueue(GatewaySettings settings)
 
     public void Refuse() => IsRefused = true;
 
-    /// <summary>Adds a command. Null, or why it cannot be a part of a transaction; others may follow all the same.</summary>
-    /// <param name="command">What it is.</param>
-    /// <param name="arguments">What the client sent; copied.</param>
-    /// <param name="requestBytes">How long that is.</param>
-    /// <param name="user">Whose rights a script has; null for all.</param>
-    public string? Add(Declaration command, RequestArguments arguments, int requestBytes, string? user)
+    /// <summary>Bytes that have to move before there is room for so many more.</summary>
+    public int MovedFor(int bytes) => _commands.Free < bytes ? _commands.Length : 0;
+
+    /// <summary>Makes room for the command that comes next.</summary>
+    public Span<byte> Reserve(int bytes) => _commands.Reserve(bytes);
+
+    /// <summary>Why a command of so many bytes cannot be a part of it, or null; others may follow all the same.</summary>
+    public string? Objection(Declaration command, RequestArguments arguments, int requestBytes)
     {
         if (Bytes + requestBytes > BytesMax)
             return $"ERR a transaction cannot have more than {BytesMax} bytes";
         if (Count == Limits.CommandsPerRequestMax)
             return $"ERR a transaction cannot have more than {Limits.CommandsPerRequestMax} commands";
         if (command is Operation operation)
+            return operation.Misfit(arguments, settings.KeyBytesMax, settings.ValueBytesMax);
+        return LocalCommands?.Count == LocalCommandsMax
+            ? $"ERR a transaction cannot have more than {LocalCommandsMax} commands that are not about data"
+            : null;
+    }
+
+    /// <summary>Adds a command to which there is no <see cref="Objection"/>.</summary>
+    /// <param name="command">What it is.</param>
+    /// <param name="arguments">What the client sent; copied.</param>
+    /// <param name="requestBytes">How long that is.</param>
+    /// <param name="user">Whose rights a script has; null for all.</param>
+    public void Add(Declaration command, RequestArguments arguments, int requestBytes, string? user)
+    {
+        if (command is Operation operation)
         {
-            if (operation.Misfit(arguments, settings.KeyBytesMax, settings.ValueBytesMax) is { } error)
-                return error;
             if (operation is ScriptOperation && user is not null)
                 ScriptOnAnyKeys.Write(_commands, operation, arguments, settings.ValueBytesMax, _database, user);
             else
@@ -88,19 +102,16 @@ internal sealed class TransactionQueue(GatewaySettings settings)
             OnlyReads &= operation.OnlyReads(arguments);
             Writes |= Pause.IsWrite(operation, arguments);
             NeedsMemory |= operation.Is(CommandFlags.DenyOutOfMemory | CommandFlags.Grows);
-            return null;
+            return;
         }
 
         LocalCommands ??= [];
-        if (LocalCommands.Count == LocalCommandsMax)
-            return $"ERR a transaction cannot have more than {LocalCommandsMax} commands that are not about data";
         if (command == CommandTable.Select && DatabaseIndex.Check(arguments, 1) is null)
             _database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
         LocalCommands.Add(new QueuedCommand(Count, (LocalCommand)command, arguments));
         _watchedBytes += requestBytes;
         OnlyReads = false;
         Writes |= Pause.IsWrite(command, arguments);
-        return null;
     }
 
     /// <summary>Notes a key as it is now.</summary>

@@ -57,6 +57,19 @@ internal sealed class WriteRun(GatewaySettings settings, WideScripts wideScripts
         _length > 0 && (_length >= Limits.CommandsPerRequestMax || _commands.Length + requestBytes > Limits.EntryBytesTarget
             || (_exceptions.Count > 0 && _exceptions[^1].Transaction is not null));
 
+    /// <summary>See <see cref="OperationWriter.Frame"/>; to be asked before <see cref="Take"/>.</summary>
+    public Memory<byte> Frame => _commands.Count > 0 ? _commands.Frame : default;
+
+    /// <summary>Makes room for a long request, which comes next and alone.</summary>
+    public Span<byte> Reserve(int bytes) => _commands.Reserve(bytes);
+
+    /// <summary>Gives up that room, unless something was written to it.</summary>
+    public void Unreserve()
+    {
+        if (_commands.Count == 0)
+            _commands.Reset();
+    }
+
     /// <summary>Adds a command, or what is wrong with it.</summary>
     /// <param name="refusal">Why commands that need memory are refused at this time; null when they are not.</param>
     /// <param name="database">Where it is done.</param>

@@ -11,6 +11,9 @@ public sealed class ReceiveBuffer : IDisposable
     private const int BytesAtFirst = 4 * 1024;
     private const int BytesUsual = 64 * 1024;
 
+    /// <summary>More is not taken at once: memory that is new takes its time, and other connections wait for that.</summary>
+    private const int RoomBytesMax = 512 * 1024;
+
     private byte[] _buffer = [];
     private int _bytesWanted = BytesAtFirst;
     private int _start;
@@ -50,7 +53,7 @@ public sealed class ReceiveBuffer : IDisposable
                 Replace(_buffer.Length * 2);
         }
 
-        return _buffer.AsSpan(_end);
+        return _buffer.AsSpan(_end, Math.Min(_buffer.Length - _end, RoomBytesMax));
     }
 
     public void Filled(int bytes)

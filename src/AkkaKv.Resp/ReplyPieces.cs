@@ -17,11 +17,14 @@ internal sealed class ReplyPieces
     /// <summary>Bytes of all of them.</summary>
     public int Length => _pieces.Count == 0 ? 0 : _pieces[^1].End;
 
-    public void Add(ReadOnlyMemory<byte> bytes)
+    public void Add(ReadOnlyMemory<byte> bytes, bool isLent = false)
     {
         if (!bytes.IsEmpty)
-            _pieces.Add(new Piece(checked(Length + bytes.Length), bytes));
+            _pieces.Add(new Piece(checked(Length + bytes.Length), bytes, isLent));
     }
+
+    /// <summary>All of them for good: what lies in a buffer is copied, what was lent is not.</summary>
+    public ReadOnlyMemory<byte>[] Keep() => [.. _pieces.Select(static piece => piece.IsLent ? piece.Bytes : piece.Bytes.ToArray())];
 
     /// <summary>Takes a buffer that nothing more is written to, and gives it back when all is forgotten.</summary>
     public void Own(byte[] buffer) => _buffers.Add(buffer);
@@ -42,7 +45,7 @@ internal sealed class ReplyPieces
         while (_pieces.Count > 0 && _pieces[^1].Start >= length)
             _pieces.RemoveAt(_pieces.Count - 1);
         if (Length > length)
-            _pieces[^1] = new Piece(length, _pieces[^1].Bytes[..(length - _pieces[^1].Start)]);
+            _pieces[^1] = _pieces[^1] with { End = length, Bytes = _pieces[^1].Bytes[..(length - _pieces[^1].Start)] };
     }
 
     public void Clear()
@@ -56,7 +59,8 @@ internal sealed class ReplyPieces
 
     /// <param name="End">Bytes up to its end.</param>
     /// <param name="Bytes">What it is.</param>
-    private readonly record struct Piece(int End, ReadOnlyMemory<byte> Bytes)
+    /// <param name="IsLent">It never changes, and lies in no buffer of the writer.</param>
+    private readonly record struct Piece(int End, ReadOnlyMemory<byte> Bytes, bool IsLent)
     {
         public int Start => End - Bytes.Length;
     }

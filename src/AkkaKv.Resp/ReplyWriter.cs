@@ -51,6 +51,9 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     public ReadOnlyMemory<byte> From(int offset) =>
         offset < _before ? _pieces!.From(offset) : _buffer.AsMemory(_start, _end - _start)[(offset - _before)..];
 
+    /// <summary>What was written since <see cref="Clear"/>, in pieces that stay as they are. What was lent is not copied.</summary>
+    public ReadOnlyMemory<byte>[] Keep() => EndPiece().Keep();
+
     /// <summary>Forgets everything that was written, and gives back the memory of an unusually large reply.</summary>
     public void Clear()
     {
@@ -267,7 +270,7 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
             return;
         }
 
-        EndPiece().Add(bytes);
+        EndPiece().Add(bytes, isLent: true);
         _before += bytes.Length;
     }
 

@@ -28,6 +28,7 @@ internal static partial class LibC
     public const int NonBlocking = 0x800;
     public const short PollIn = 1;
 
+    public const int DontNeed = 4;
     public const int LockExclusive = 2;
     public const int LockNonBlocking = 4;
     public const int Unlock = 8;
@@ -43,6 +44,10 @@ internal static partial class LibC
 
     [LibraryImport("libc", EntryPoint = "ftruncate", SetLastError = true)]
     public static partial int SetLength(SafeFileHandle file, long length);
+
+    /// <summary>A hint, which changes no byte; returns the error number itself.</summary>
+    [LibraryImport("libc", EntryPoint = "posix_fadvise")]
+    public static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
 
     /// <summary>Returns the error number itself.</summary>
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]

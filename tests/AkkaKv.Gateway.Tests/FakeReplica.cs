@@ -39,6 +39,9 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>Submissions that arrived: the number of commands in each.</summary>
     public List<int> Submissions { get; } = [];
 
+    /// <summary>While there is this, submissions of more than a megabyte come here, and the test answers them.</summary>
+    public BlockingCollection<ClientRequest>? LongSubmissions { get; set; }
+
     public int ReadsAsked { get; set; }
 
     /// <summary>Reads that came since <see cref="HoldReads"/>.</summary>
@@ -209,6 +212,12 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         private void OnRequest(ClientRequest request)
         {
             _replica.Gate.Wait(TimeSpan.FromSeconds(30));
+            if (request.Commands.Length > Limits.EntryBytesTarget && _replica.LongSubmissions is { } held)
+            {
+                held.Add(request);
+                return;
+            }
+
             lock (_replica.Submissions)
                 _replica.Submissions.Add(request.Count);
             if (_replica.Refusal is { } status)

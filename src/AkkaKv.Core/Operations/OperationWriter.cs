@@ -21,6 +21,9 @@ public sealed class OperationWriter
     private byte[] _buffer = new byte[256];
     private int _missing;
 
+    /// <summary>Where in the buffer the commands begin: see <see cref="Frame"/>.</summary>
+    private int _start;
+
     /// <summary>Commands written since the last <see cref="Take"/> or <see cref="Reset"/>.</summary>
     public int Count { get; private set; }
 
@@ -28,7 +31,30 @@ public sealed class OperationWriter
     public int Length { get; private set; }
 
     /// <summary>The bytes written so far; valid until the next call of any other member.</summary>
-    public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, Length);
+    public ReadOnlySpan<byte> Written => _buffer.AsSpan(_start, Length);
+
+    /// <summary>
+    /// After <see cref="Reserve"/>: the commands with room for the header of their request in front, see <see cref="ClientRequest.Frame"/>.
+    /// Empty otherwise.
+    /// </summary>
+    public Memory<byte> Frame => _start == 0 ? default : _buffer.AsMemory(0, _start + Length);
+
+    /// <summary>Bytes that can be written before those that are there have to move.</summary>
+    public int Free => _buffer.Length - _start - Length;
+
+    /// <summary>Makes room for so many bytes more, all at once: what is long is then copied once on its way into the log.</summary>
+    /// <returns>The room; what is in it does not matter.</returns>
+    public Span<byte> Reserve(int bytes)
+    {
+        if (Free < bytes)
+        {
+            var buffer = GC.AllocateUninitializedArray<byte>(checked(RequestCodec.HeaderBytes + Length + Math.Max(Length, bytes)));
+            Written.CopyTo(buffer.AsSpan(RequestCodec.HeaderBytes));
+            (_buffer, _start) = (buffer, RequestCodec.HeaderBytes);
+        }
+
+        return _buffer.AsSpan(_start + Length, bytes);
+    }
 
     /// <summary>Writes a command as its client sent it.</summary>
     /// <param name="operation">What it is.</param>
@@ -75,7 +101,7 @@ public sealed class OperationWriter
     /// <summary>Returns the commands in an array of their own, and starts anew.</summary>
     public ReadOnlyMemory<byte> Take()
     {
-        var commands = _buffer.Length > BytesKeptMax ? _buffer.AsMemory(0, Length) : Written.ToArray(); // It is not used again.
+        var commands = IsKept ? Written.ToArray() : _buffer.AsMemory(_start, Length);
         Reset();
         return commands;
     }
@@ -86,12 +112,16 @@ public sealed class OperationWriter
         Length = 0;
         Count = 0;
         _missing = 0;
-        if (_buffer.Length > BytesKeptMax) _buffer = new byte[256];
+        if (!IsKept) (_buffer, _start) = (new byte[256], 0);
     }
+
+    /// <summary>The buffer is used again; a long one goes with its commands.</summary>
+    private bool IsKept => _buffer.Length <= BytesKeptMax && _start == 0;
 
     private Span<byte> Room(int bytes)
     {
-        if (_buffer.Length - Length < bytes) Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, checked(Length + bytes)));
-        return _buffer.AsSpan(Length);
+        var end = _start + Length;
+        if (Free < bytes) Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, checked(end + bytes)));
+        return _buffer.AsSpan(end);
     }
 }

@@ -40,14 +40,19 @@ public static class RequestCodec
     public static void Write(
         IBufferWriter<byte> output, long sessionId, long sequence, long low, int count, ReadOnlySpan<byte> commands)
     {
-        var header = output.GetSpan(HeaderBytes);
+        WriteHeader(output.GetSpan(HeaderBytes), sessionId, sequence, low, count, commands.Length);
+        output.Advance(HeaderBytes);
+        output.Write(commands);
+    }
+
+    /// <summary>Writes what stands in front of commands of so many bytes.</summary>
+    public static void WriteHeader(Span<byte> header, long sessionId, long sequence, long low, int count, int length)
+    {
         BinaryPrimitives.WriteInt64LittleEndian(header, sessionId);
         BinaryPrimitives.WriteInt64LittleEndian(header[8..], sequence);
         BinaryPrimitives.WriteInt64LittleEndian(header[16..], low);
         BinaryPrimitives.WriteInt32LittleEndian(header[24..], count);
-        BinaryPrimitives.WriteInt32LittleEndian(header[28..], commands.Length);
-        output.Advance(HeaderBytes);
-        output.Write(commands);
+        BinaryPrimitives.WriteInt32LittleEndian(header[28..], length);
     }
 
     /// <summary>

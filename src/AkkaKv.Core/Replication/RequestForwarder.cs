@@ -295,7 +295,9 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
             isAlone = request.IsPatient;
         }
 
-        var buffer = new ArrayBufferWriter<byte>(Math.Max(1, bytes));
+        var frame = bytes > 0 && _pending[end - 1] is { } last && last.Request.Frame.Length == bytes ? last.Request.Frame : default;
+        var requests = frame.IsEmpty ? new byte[bytes] : frame;
+        var room = requests.Span;
         var again = _cursor < _missedBefore;
         var underWay = _bytesUnderWay + _patient.Bytes + bytes;
         for (; _cursor < end; _cursor++)
@@ -303,10 +305,10 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
             if (_pending[_cursor] is not { } request) continue;
             request.BytesUnderWay = underWay;
             request.Retries = 0;
-            Write(buffer, _cursor, request, now);
+            room = room[Write(room, _cursor, request, now)..];
         }
 
-        if (bytes > 0) ready.ToLeader(_epoch.Leader, new Message.Forward(_epoch, buffer.WrittenMemory, again));
+        if (bytes > 0) ready.ToLeader(_epoch.Leader, new Message.Forward(_epoch, requests, again));
     }
 
     private void Repeat(Ready ready, Instant now)
@@ -318,20 +320,24 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
             if (_pending[sequence] is not { } request) continue;
             if (request.SentAt + settings.RetryAfter(request.BytesUnderWay, request.Retries) > now) continue;
             request.Retries++;
-            Write(buffer, sequence, request, now);
+            buffer.Advance(Write(buffer.GetSpan(RequestCodec.HeaderBytes + request.Length), sequence, request, now));
         }
 
         if (buffer.WrittenCount > 0) ready.ToLeader(_epoch.Leader, new Message.Forward(_epoch, buffer.WrittenMemory, Again: false));
     }
 
-    private void Write(ArrayBufferWriter<byte> buffer, long sequence, PendingRequest request, Instant now)
+    /// <returns>How many bytes of the room it takes.</returns>
+    private int Write(Span<byte> room, long sequence, PendingRequest request, Instant now)
     {
-        RequestCodec.Write(buffer, _session, sequence, _pending.Low, request.Request.Count, request.Request.Commands.Span);
+        var commands = request.Request.Commands.Span;
+        RequestCodec.WriteHeader(room, _session, sequence, _pending.Low, request.Request.Count, commands.Length);
+        if (!commands.Overlaps(room)) commands.CopyTo(room[RequestCodec.HeaderBytes..]);
+        request.Request.Frame = default;
         request.Sent = true;
         request.SentAt = now;
-        if (request.Turn == _turn) return;
+        if (request.Turn != _turn && !request.IsPatient) _bytesUnderWay += request.Length;
         request.Turn = _turn;
-        if (!request.IsPatient) _bytesUnderWay += request.Length;
+        return RequestCodec.HeaderBytes + commands.Length;
     }
 
     private void Complete(long sequence, ClientReply reply) => Take(sequence)?.Request.Sink.OnReply(reply);

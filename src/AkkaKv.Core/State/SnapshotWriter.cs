@@ -16,6 +16,9 @@ public sealed class SnapshotWriter(Capture capture)
     private ReadOnlyMemory<Item> _items;
     private int _database;
 
+    /// <summary>What is so long that it ends the block: it goes to the output from where it lies.</summary>
+    private ReadOnlyMemory<byte> _last;
+
     /// <summary>The next element of a collection that is under way.</summary>
     private Place _element;
 
@@ -134,12 +137,12 @@ public sealed class SnapshotWriter(Capture capture)
         }
         else
         {
-            while (_result < session.Results.Count && _block.WrittenCount < SnapshotFormat.BlockBytesTarget)
+            while (_result < session.Results.Count && !IsFull)
             {
                 var (sequence, results) = session.Results[_result++];
                 PutInt64(sequence);
                 PutInt32(results.Length);
-                _block.Write(results.Span);
+                PutLast(results);
             }
         }
 
@@ -153,11 +156,13 @@ public sealed class SnapshotWriter(Capture capture)
         return kind;
     }
 
+    private bool IsFull => _block.WrittenCount + _last.Length >= SnapshotFormat.BlockBytesTarget;
+
     private bool HasItems() => _element.IsFound || !_items.IsEmpty || capture.TryNext(out _items);
 
     private bool FillItems()
     {
-        while (_block.WrittenCount < SnapshotFormat.BlockBytesTarget)
+        while (!IsFull)
         {
             if (!HasItems() || capture.Database != _database) break;
             if (_element.IsFound)
@@ -177,13 +182,21 @@ public sealed class SnapshotWriter(Capture capture)
             PutInt32(collection is null ? item.Value.Length : checked((int)collection.Elements.Count));
             if (!_kept.IsEmpty) PutInt32(checked((int)_kept.Count));
             _block.Write(item.Key);
-            _block.Write(item.Value);
+            if (item.IsLong) PutLast(item.ValueArray);
+            else _block.Write(item.Value);
             _element = collection is null ? default : collection.Elements.First;
             if (!_element.IsFound) GoToKept();
             _itemsWritten++;
         }
 
         return _block.WrittenCount > 0;
+    }
+
+    /// <summary>Bytes with which a record ends.</summary>
+    private void PutLast(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Length >= SnapshotFormat.BlockBytesTarget) _last = bytes;
+        else _block.Write(bytes.Span);
     }
 
     private void PutElement()
@@ -202,17 +215,21 @@ public sealed class SnapshotWriter(Capture capture)
     private void WriteBlock(IBufferWriter<byte> output, SnapshotBlock kind)
     {
         var payload = _block.WrittenSpan;
+        var length = payload.Length + _last.Length;
         var head = output.GetSpan(SnapshotFormat.BlockHeadBytes);
         head[0] = (byte)kind;
-        BinaryPrimitives.WriteInt32LittleEndian(head[1..], payload.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(head[1..], length);
         BinaryPrimitives.WriteUInt32LittleEndian(head[5..], SnapshotFormat.Checksum(Length, head[..5]));
         output.Advance(SnapshotFormat.BlockHeadBytes);
         output.Write(payload);
-        BinaryPrimitives.WriteUInt32LittleEndian(output.GetSpan(sizeof(uint)), SnapshotFormat.Checksum(Length, payload));
+        output.Write(_last.Span);
+        var checksum = Crc32C.Append(SnapshotFormat.Checksum(Length, payload), _last.Span);
+        BinaryPrimitives.WriteUInt32LittleEndian(output.GetSpan(sizeof(uint)), checksum);
         output.Advance(sizeof(uint));
-        Length += SnapshotFormat.BlockHeadBytes + payload.Length + SnapshotFormat.BlockTailBytes;
+        Length += SnapshotFormat.BlockHeadBytes + length + SnapshotFormat.BlockTailBytes;
         _blocks++;
         _block.ResetWrittenCount();
+        _last = default;
     }
 
     private void PutOctet(byte value)

@@ -43,6 +43,10 @@ internal sealed record BadClient(string Name, params string[] Request)
         while (!stop.IsCancellationRequested)
         {
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+
+            // Or its own kernel would take 4 MiB for each connection that the server does not read, on the cores of the servers.
+            if (NeverReads)
+                socket.SendBufferSize = BatchBytes;
             try
             {
                 await socket.ConnectAsync(server, stop).ConfigureAwait(false);

@@ -1,4 +1,6 @@
+using System.Buffers;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
 using static AkkaKv.Core.Tests.State.TestLog;
@@ -35,5 +37,57 @@ public sealed class LongValueTests
         // The reply is still on its way.
         _log.Run(static writer => writer.Set("k"u8, Bytes(new string('x', Length))));
         for (var at = 0; at < reply.Length; at += reply.From(at).Length) Assert.False(reply.From(at).Span.Contains((byte)'x'));
+    }
+
+    [Theory]
+    [InlineData("GETEX k PERSIST", "")]
+    [InlineData("GETEX k EX 100", "")]
+    [InlineData("SET k other NX GET", "")]
+    [InlineData("GETDEL k", "")]
+    [InlineData("EXEC", "*2\r\n+OK\r\n")]
+    public void In_the_log_no_replica_copies_it_and_it_is_remembered_as_it_was(string command, string before)
+    {
+        _log.Run(static writer => writer.Set("k"u8, new byte[Length]));
+        var session = _log.OpenSession(slot: 1, incarnation: 1);
+        var request = _log.RequestBytes(session, 1, 1, writer =>
+        {
+            if (command == "EXEC") writer.Transaction([], "SET other v", "GET k");
+            else writer.Add(command.Split(' '));
+        });
+        byte[] expected = [.. Bytes($"{before}${Length}\r\n"), .. new byte[Length], .. "\r\n"u8];
+        var results = new LastResults();
+
+        var allocated = GC.GetAllocatedBytesForCurrentThread();
+        _log.State.Apply(_log.NextEntry(request), results);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, Length / 8);
+
+        _log.Do("SETRANGE", "k", "100", "x");
+        var restored = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture()));
+        Assert.True(results.Bytes.Span.SequenceEqual(expected));
+        restored.State.Apply(restored.NextEntry(request), results);
+        Assert.True(results.Bytes.Span.SequenceEqual(expected));
+        Assert.True(_log.Get("k") == restored.Get("k"));
+    }
+
+    [Fact]
+    public void A_snapshot_writes_it_from_where_it_lies()
+    {
+        for (var i = 0; i < 100; i++) _log.Do("SET", $"k{i}", new string('v', i % 30 == 0 ? Length : 10));
+        var (output, writer) = (new ArrayBufferWriter<byte>(5 * Length), new SnapshotWriter(_log.State.BeginCapture()));
+
+        var allocated = GC.GetAllocatedBytesForCurrentThread();
+        while (writer.WriteNext(output)) Assert.Equal(output.WrittenCount, writer.Length);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, Length / 8);
+        var restored = new TestLog(SnapshotTests.Read(output.WrittenSpan.ToArray(), Length));
+        for (var i = 0; i < 100; i++) Assert.True(_log.Get($"k{i}") == restored.Get($"k{i}"));
+    }
+
+    private sealed class LastResults : IResultSink
+    {
+        public ReadOnlyMemory<byte> Bytes { get; private set; }
+
+        public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work) =>
+            Bytes = results;
     }
 }

@@ -100,8 +100,7 @@ public sealed class LongRequestTests
     public void Who_took_long_rests_for_as_long_and_others_go_on()
     {
         var (now, took, epoch) = (new Instant(1_000_000_000), TimeSpan.FromMilliseconds(40), new Epoch(1, 0, 1));
-        var settings = new ReplicationSettings { Self = new ReplicaId(0), ReplicaCount = 3, Configuration = 1 };
-        var (forwarder, ready) = (new RequestForwarder(settings, 7, new EntryTrail(settings.Times, new TestClock())), new Ready());
+        var (forwarder, ready) = (NewForwarder(), new Ready());
         var greedy = new TestReply();
         forwarder.Add(RequestOf(greedy, givesWay: false), now);
         forwarder.Send(epoch, ready, now);
@@ -122,6 +121,43 @@ public sealed class LongRequestTests
         forwarder.Rest(now + took, took); // Others took long as well.
         forwarder.Send(epoch, ready, now + took);
         Assert.Single(ready.Send);
+    }
+
+    /// <summary>Otherwise an entry that is in a log would change there.</summary>
+    [Fact]
+    public void A_long_request_is_forwarded_from_where_it_lies_but_only_once()
+    {
+        var (now, epoch) = (new Instant(1_000_000_000), new Epoch(1, 0, 1));
+        var (forwarder, ready, writer) = (NewForwarder(), new Ready(), new OperationWriter());
+        writer.Reserve(Long.Length + 100);
+        writer.Add("SET", "k", Long);
+        var frame = writer.Frame;
+        forwarder.Add(new ClientRequest(writer.Take(), 1, new TestReply()) { Frame = frame }, now);
+        forwarder.Send(epoch, ready, now);
+        forwarder.OnResult(0, 7, RequestOutcome.Executed, ":1\r\n"u8.ToArray(), 0);
+        Assert.True(Forwarded(1).Overlaps(frame.Span));
+        var logged = frame.ToArray();
+
+        forwarder.OnResult(1, 1, RequestOutcome.Executed, default, 0); // It was crowded out, and gets another number.
+        Assert.False(Forwarded(2).Overlaps(frame.Span));
+        Assert.True(frame.Span.SequenceEqual(logged));
+
+        ReadOnlySpan<byte> Forwarded(long sequence)
+        {
+            ready.Clear();
+            forwarder.Send(epoch, ready, now);
+            var requests = Assert.IsType<Message.Forward>(Assert.Single(ready.Send).Message).Requests.Span;
+            var rest = requests;
+            Assert.True(RequestCodec.Validate(requests, new OperationReader()));
+            Assert.True(RequestCodec.TryRead(ref rest, out var request) && request.Sequence == sequence);
+            return requests;
+        }
+    }
+
+    private static RequestForwarder NewForwarder()
+    {
+        var settings = new ReplicationSettings { Self = new ReplicaId(0), ReplicaCount = 3, Configuration = 1 };
+        return new RequestForwarder(settings, 7, new EntryTrail(settings.Times, new TestClock()));
     }
 
     private static ClientRequest RequestOf(TestReply reply, bool givesWay)

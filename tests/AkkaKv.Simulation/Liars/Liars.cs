@@ -96,6 +96,14 @@ internal static class Liars
                 Budget = new EntryBudget(WorkBytes: 1, SessionResultBytes: 28),
             },
         },
+        new("a request that is in a log gets another number where it lies")
+        {
+            Meddle = static server =>
+            {
+                if (server.LastSubmission is var (request, frame)) request.Frame = frame;
+            },
+            Change = static plan => Hard(plan, Storm) with { Budget = new EntryBudget(WorkBytes: 1, SessionResultBytes: 28) },
+        },
         new("one replica removes keys to make room as it likes")
         {
             Meddle = static server => OwnMind.Decide(server),

@@ -71,6 +71,7 @@ internal sealed record Lie(string Name)
         ["8 commit on a majority only"] = 1,
         ["9 commit beyond what was checked"] = 6,
         ["a replica declines leases for ever"] = 3,
+        ["a request that is in a log gets another number where it lies"] = 1,
         ["a server that starts says again what scripts have published"] = 6,
         ["a step more for a function of scripts at one replica"] = 2,
         ["scripts of one replica draw what they like"] = 1,

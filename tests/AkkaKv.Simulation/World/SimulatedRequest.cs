@@ -67,7 +67,11 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     {
         (_server, _commands) = (server, commands);
         var replica = server.Replica!;
-        var submission = new ClientRequest(commands, _operations.Count, this);
+
+        // As a session does with long requests: logs and messages share this memory, however often the request is sent or submitted anew.
+        byte[] frame = [.. new byte[RequestCodec.HeaderBytes], .. commands.Span];
+        var submission = new ClientRequest(frame.AsMemory(RequestCodec.HeaderBytes), _operations.Count, this) { Frame = frame };
+        server.LastSubmission = (submission, frame);
         server.PostToReplica(() => replica.Submit(submission));
     }
 

@@ -55,6 +55,9 @@ internal sealed partial class SimulatedServer
 
     public Replica? Replica { get; private set; }
 
+    /// <summary>What a client has submitted last, and the frame that it came with.</summary>
+    public (ClientRequest Request, byte[] Frame)? LastSubmission { get; set; }
+
     public LeaderInstance? Leader { get; private set; }
 
     /// <summary>What this run of the leader has committed, as far as the checkers have seen.</summary>
