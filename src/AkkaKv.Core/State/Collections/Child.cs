@@ -52,12 +52,6 @@ internal struct Child
     /// <summary>The children of a node; null for a page, or for nothing. Unlike <c>as</c> it is no call into the runtime.</summary>
     public static Child[]? Below(object? node) => node is not null && node.GetType() == typeof(Child[]) ? (Child[])node : null;
 
-    /// <summary>As <see cref="Page.Fetch"/>, for the steps of a search by halves. Two children share a line of the cache.</summary>
-    public static void Fetch(Child[] children)
-    {
-        for (var i = 1; i < children.Length; i += 2) _ = Volatile.Read(in children[i]._order);
-    }
-
     /// <summary>Elements below all of them.</summary>
     public static long Sum(ReadOnlySpan<Child> children)
     {

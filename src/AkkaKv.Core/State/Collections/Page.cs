@@ -20,18 +20,6 @@ internal static class Page
     /// <summary>The same for the only page of a small collection, which so does without a node above it.</summary>
     public const int OnlyPageBytesMax = 4096;
 
-    private const int CacheLineBytes = 64;
-
-    /// <summary>
-    /// Has the processor fetch all of a page from memory at once. Each hop has to wait for the one before it, and with that for one line
-    /// of the cache after the other.
-    /// </summary>
-    public static void Fetch(byte[] page)
-    {
-        if (page.Length > OnlyPageBytesMax) return; // One large element.
-        for (var at = 0; at < page.Length; at += CacheLineBytes) _ = Volatile.Read(ref page[at]);
-    }
-
     /// <summary>The element at a place.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Element Read(ReadOnlySpan<byte> page, int at)

@@ -27,8 +27,6 @@ internal struct Place
         var order = Child.OrderOf(key);
         while (Child.Below(root) is { } children)
         {
-            Child.Fetch(children);
-
             // The last one that begins at the key or before it.
             var (first, count) = (0, children.Length);
             while (count > 1)
@@ -180,14 +178,11 @@ internal struct Place
     private object Descend(Child[] children, int index)
     {
         _way[_depth++] = new Step(children, index);
+        Cache.Fetch(children[index].Node);
         return children[index].Node;
     }
 
-    private void Enter(object? page)
-    {
-        _page = page is null ? [] : (byte[])page;
-        Page.Fetch(_page);
-    }
+    private void Enter(object? page) => _page = page is null ? [] : (byte[])page;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Look() => _element = Page.Read(_page, Start);
@@ -209,6 +204,8 @@ internal struct Place
         var node = Descend(_way[level].Children, _way[level].Index + direction);
         while (Child.Below(node) is { } children) node = Descend(children, direction > 0 ? 0 : children.Length - 1);
         Enter(node);
+        var (pages, index) = _way[_depth - 1];
+        if ((uint)(index + direction) < (uint)pages.Length) Cache.Fetch(pages[index + direction].Node);
         Start = direction > 0 ? 0 : _page.Length;
         return true;
     }
