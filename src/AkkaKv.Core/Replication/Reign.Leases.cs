@@ -56,6 +56,7 @@ internal sealed partial class Reign
     {
         var wake = IsAdopted ? _heartbeatAt : now + _settings.HeartbeatInterval;
         if (now < _sealFrom && !_requests.IsEmpty) wake = Instant.Min(wake, _sealFrom);
+        if (now < _sealLongFrom && !_requests.IsEmpty) wake = Instant.Min(wake, _sealLongFrom);
         foreach (var progress in _progress)
         {
             if (progress.Pace.RestsUntil is { } rested && now < rested) wake = Instant.Min(wake, rested);

@@ -41,7 +41,10 @@ internal sealed partial class Reign
     private LogIndex _barrier = LogIndex.End;
     private Instant? _agreedAt;
     private Message.Replicate? _newest;
+
+    /// <summary>While somebody is far behind: when the next entry of short requests may be made, and when the next long one.</summary>
     private Instant _sealFrom = LongAgo;
+    private Instant _sealLongFrom = LongAgo;
 
     public Reign(
         ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, ClusterId cluster, Takeover takeover)
@@ -186,19 +189,24 @@ internal sealed partial class Reign
         {
             var inFlight = _log.Last.Index - committed;
             if (inFlight >= _settings.EntriesInFlightMax || (inFlight > 0 && _requests.Bytes < _settings.OverlapBytes)) return;
-            var payload = _requests.Take(mayBeLong: _log.BytesAfter(committed) <= Limits.BytesBeforeLongRequestMax);
+            var mayBeLong = _sealLongFrom <= now && _log.BytesAfter(committed) <= Limits.BytesBeforeLongRequestMax;
+            var payload = _requests.Take(mayBeLong);
             if (payload.IsEmpty) return;
             AppendEntry(EntryKind.Requests, payload);
             _settings.Times.Queue.Add(_queuedAt, now);
             _underWay.Enqueue((_log.Last.Index, now));
             _queuedAt = now;
-            if (IsSomebodyFarBehind(now)) _sealFrom = now + ReplicationSettings.SlowestTransfer(payload.Length);
+            if (!IsSomebodyFarBehind(now)) continue;
+            var next = now + ReplicationSettings.SlowestTransfer(payload.Length);
+            if (payload.Length > Limits.EntryBytesTarget) _sealLongFrom = next;
+            else _sealFrom = next;
         }
     }
 
     /// <summary>
     /// A replica that follows, but no longer from what is in memory here, would soon need a snapshot, and its clients would wait for
-    /// that. New entries come more slowly then, yet no more slowly than anything that is in use can follow.
+    /// that. New entries come more slowly then, yet no more slowly than anything that is in use can follow. The time that a long value
+    /// needs, half a second for 8 MiB, is waited for by long requests alone.
     /// </summary>
     private bool IsSomebodyFarBehind(Instant now)
     {

@@ -31,6 +31,33 @@ public sealed class LongRequestTests
         Assert.All(values, static value => Assert.Equal(ReplyStatus.Committed, value.Status));
     }
 
+    /// <summary>Long values come more slowly while a server lacks 16 MiB, and one that is longer is lacked by all at first.</summary>
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, false)]
+    [InlineData(1, true)]
+    public void Who_writes_little_does_not_wait_while_long_values_are_held_back(int times, bool isOneBehind)
+    {
+        var cluster = StartedCluster();
+        cluster.Servers[2].DiskHangs = isOneBehind;
+        cluster.Put(1, "short", "v");
+        cluster.Run(200); // Who does not follow has lost its lease by now.
+        var value = string.Concat(Enumerable.Repeat(Long, times));
+        var values = Enumerable.Range(0, 4 / times + 1).Select(_ => cluster.Put(1, "long", value)).ToList();
+
+        var milliseconds = 0;
+        while (values[^1].Status is null)
+        {
+            var (reply, began) = (cluster.Put(0, "short", "v"), milliseconds);
+            for (; reply.Status is null; milliseconds++) cluster.Run(1);
+            Assert.Equal(ReplyStatus.Committed, reply.Status);
+            Assert.InRange(milliseconds - began, 0, 30);
+        }
+
+        Assert.All(values, static value => Assert.Equal(ReplyStatus.Committed, value.Status));
+        Assert.Equal(times > 1 || isOneBehind, milliseconds >= 1500);
+    }
+
     [Fact]
     public void Long_values_that_wait_leave_room_for_short_ones()
     {
