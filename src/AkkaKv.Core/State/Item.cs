@@ -70,8 +70,11 @@ public abstract class Item
     /// <summary>The key in an array of its own, if it has one; nobody writes to it, so other items may share it.</summary>
     internal virtual byte[]? KeyArray => null;
 
-    /// <summary>The array that holds just the value, if there is one.</summary>
+    /// <summary>The array that begins with the value and holds nothing else, if there is one.</summary>
     internal virtual byte[]? ValueArray => null;
+
+    /// <summary>The value beyond this call, where it lies if it has an array: that changes unless the item is kept.</summary>
+    internal ReadOnlyMemory<byte> ValueMemory => ValueArray?.AsMemory(0, Value.Length) ?? Value.ToArray();
 
     /// <summary>False when somebody else may look at its value as long as he likes, so that it must not change.</summary>
     internal virtual bool OwnsValue => true;
@@ -105,7 +108,7 @@ public abstract class Item
     /// <param name="keyArray">An array that holds just the key and never changes, if there is one.</param>
     /// <param name="hash">Of the key.</param>
     /// <param name="value">The value.</param>
-    /// <param name="valueArray">An array that holds just the value and that nobody else has, if there is one.</param>
+    /// <param name="valueArray">An array that begins with the value and that nobody else has, if there is one.</param>
     /// <param name="version">Index of the entry that writes it.</param>
     /// <param name="expireAt">Unix milliseconds, or <see cref="NoExpiry"/>.</param>
     internal static Item Create(
@@ -115,24 +118,29 @@ public abstract class Item
         keyArray ??= key.ToArray();
         valueArray ??= value.ToArray();
         return expireAt == NoExpiry
-            ? new LargeItem(keyArray, hash, valueArray, version)
-            : new ExpiringItem(keyArray, hash, valueArray, version, expireAt);
+            ? new LargeItem(keyArray, hash, valueArray, value.Length, version)
+            : new ExpiringItem(keyArray, hash, valueArray, value.Length, version, expireAt);
     }
 }
 
 /// <summary>An item whose key and value are arrays.</summary>
-internal class LargeItem(byte[] key, ulong hash, byte[] value, LogIndex version) : Item(hash, version)
+/// <param name="length">Of the value, with which its array begins.</param>
+internal class LargeItem(byte[] key, ulong hash, byte[] value, int length, LogIndex version) : Item(hash, version)
 {
+    /// <summary>Room behind a value into which it may grow: two bytes are what an item has left to count it.</summary>
+    public const int SpareBytesMax = ushort.MaxValue;
+
     /// <summary>Larger arrays have a heap of their own, where what is free is used again.</summary>
     private const int MovedBytesMax = 80_000;
 
+    private readonly ushort _spare = checked((ushort)(value.Length - length));
     private bool _isShared;
 
     public sealed override ReadOnlySpan<byte> Key => key;
 
-    public sealed override ReadOnlySpan<byte> Value => value;
+    public sealed override ReadOnlySpan<byte> Value => value.AsSpan(0, value.Length - _spare);
 
-    public override long MemoryBytes => HeapSize.Slot + HeapSize.LargeItem + HeapSize.OfBytes(key.Length) + HeapSize.OfBytes(value.Length);
+    public override long MemoryBytes => HeapSize.Slot + HeapSize.LargeItem + HeapSize.OfBytes(key.Length) + HeapSize.OfBytes(Value.Length);
 
     internal sealed override byte[] KeyArray => key;
 
@@ -156,22 +164,22 @@ internal class LargeItem(byte[] key, ulong hash, byte[] value, LogIndex version)
         return this;
     }
 
-    internal sealed override Item Move() => value.Length > MovedBytesMax || !OwnsValue ? this : Copy(key.ToArray(), value.ToArray());
+    internal sealed override Item Move() => value.Length > MovedBytesMax || !OwnsValue ? this : Copy(key.ToArray(), Value.ToArray());
 
-    private protected virtual LargeItem Copy(byte[] newKey, byte[] newValue) => new(newKey, Hash, newValue, Version);
+    private protected virtual LargeItem Copy(byte[] newKey, byte[] newValue) => new(newKey, Hash, newValue, newValue.Length, Version);
 
     internal sealed override bool TryOpen(int length, LogIndex version, out Span<byte> bytes)
     {
-        bytes = value;
-        if (length != value.Length || !OwnsValue) return false;
+        bytes = value.AsSpan(0, value.Length - _spare);
+        if (length != bytes.Length || !OwnsValue) return false;
         Version = version;
         return true;
     }
 }
 
 /// <summary>An item with an expiry, and its place in the <see cref="ExpiryIndex"/>, which belongs to the writer alone.</summary>
-internal sealed class ExpiringItem(byte[] key, ulong hash, byte[] value, LogIndex version, long expireAt)
-    : LargeItem(key, hash, value, version), IExpiring
+internal sealed class ExpiringItem(byte[] key, ulong hash, byte[] value, int length, LogIndex version, long expireAt)
+    : LargeItem(key, hash, value, length, version), IExpiring
 {
     public override long ExpireAt => expireAt;
 
@@ -182,5 +190,5 @@ internal sealed class ExpiringItem(byte[] key, ulong hash, byte[] value, LogInde
     public int HeapIndex { get; set; } = -1;
 
     private protected override LargeItem Copy(byte[] newKey, byte[] newValue) =>
-        new ExpiringItem(newKey, Hash, newValue, Version, expireAt);
+        new ExpiringItem(newKey, Hash, newValue, newValue.Length, Version, expireAt);
 }

@@ -82,7 +82,7 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
         }
 
         var isShared = !ReferenceEquals(source, target.Item) || !source.OwnsValue || IsKept(source);
-        var item = Item.Create(target.Key, target.Item?.KeyArray, target.Hash, array, array, version, expireAt);
+        var item = Item.Create(target.Key, target.Item?.KeyArray, target.Hash, source.Value, array, version, expireAt);
         if (isShared && ReferenceEquals(item.ValueArray, array))
         {
             source.Keep();
@@ -93,8 +93,8 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     }
 
     /// <summary>
-    /// Opens the value of a key for changes in place. It is copied first if it grows, if a capture has it, or if somebody looks at it who
-    /// takes his time. The expiry stays.
+    /// Opens the value of a key for changes in place. It is copied first if a capture has it, if somebody looks at it who takes his time,
+    /// or if it outgrows its array; then it gets room for a sixteenth more, as what has grown goes on growing. The expiry stays.
     /// </summary>
     /// <param name="target">The key.</param>
     /// <param name="length">Of the new value, at least that of the old one. What is new is zero.</param>
@@ -109,9 +109,16 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
             return value;
         }
 
-        var array = new byte[length];
-        old?.Value.CopyTo(array);
-        var item = Item.Create(target.Key, old?.KeyArray, target.Hash, array, array, version, old?.ExpireAt ?? Item.NoExpiry);
+        var array = old?.ValueArray;
+        if (array is null || array.Length < length || IsKept(old!) || !old!.OwnsValue)
+        {
+            var spare = 0 < before && before < length ? Math.Min(length / 16, LargeItem.SpareBytesMax) : 0;
+            array = new byte[length + spare];
+            old?.Value.CopyTo(array);
+        }
+
+        var expireAt = old?.ExpireAt ?? Item.NoExpiry;
+        var item = Item.Create(target.Key, old?.KeyArray, target.Hash, array.AsSpan(0, length), array, version, expireAt);
         Put(old, item);
         Invariant.Holds(item.TryOpen(length, version, out value));
         return value;

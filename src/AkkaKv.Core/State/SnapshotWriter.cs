@@ -182,7 +182,7 @@ public sealed class SnapshotWriter(Capture capture)
             PutInt32(collection is null ? item.Value.Length : checked((int)collection.Elements.Count));
             if (!_kept.IsEmpty) PutInt32(checked((int)_kept.Count));
             _block.Write(item.Key);
-            if (item.IsLong) PutLast(item.ValueArray);
+            if (item.IsLong) PutLast(item.ValueMemory);
             else _block.Write(item.Value);
             _element = collection is null ? default : collection.Elements.First;
             if (!_element.IsFound) GoToKept();

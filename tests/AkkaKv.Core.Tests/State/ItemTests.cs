@@ -82,6 +82,45 @@ public sealed class ItemTests
         Assert.Equal("xxx", log.Get("k")![..3]);
     }
 
+    [Theory]
+    [InlineData("APPEND k x")]
+    [InlineData("SETRANGE k # x")]
+    public void A_value_that_grows_is_seldom_copied(string command)
+    {
+        var log = new TestLog();
+        log.Run(writer => writer.Set("k"u8, Filled(100_000, (byte)'a')));
+        var arrays = new HashSet<byte[]>();
+        for (var length = 100_000; length < 110_000; length++)
+        {
+            Assert.Equal($"{length + 1}", log.Do(command.Replace("#", $"{length}", StringComparison.Ordinal).Split(' ')));
+            arrays.Add(log.State.Find("k"u8)!.ValueArray!);
+        }
+
+        Assert.InRange(arrays.Count, 1, 2);
+        Assert.Equal(new string('a', 100_000) + new string('x', 10_000), log.Get("k"));
+    }
+
+    /// <summary>What one of them writes behind a value must not turn up in a gap that another one leaves there.</summary>
+    [Fact]
+    public void Room_to_grow_is_shared_with_no_copy_no_capture_and_nothing_that_was_taken_back()
+    {
+        var log = new TestLog();
+        log.Run(writer => writer.Set("a"u8, Filled(1000, (byte)'a')));
+        log.Do("APPEND", "a", "1");
+        log.Do("COPY", "a", "b");
+        log.Do("APPEND", "a", "2");
+        log.Do("SETRANGE", "b", "1002", "3");
+        Assert.Equal(("12", "1\03"), (log.Get("a")![1000..], log.Get("b")![1000..]));
+
+        var capture = log.State.BeginCapture();
+        log.Do("SETRANGE", "a", "1001", "45");
+        Assert.Equal("12", new TestLog(SnapshotTests.Copy(capture)).Get("a")![1000..]);
+
+        Assert.StartsWith("-", log.Do("EVAL", "redis.call('append', 'a', '6') while true do end", "1", "a"), StringComparison.Ordinal);
+        log.Do("SETRANGE", "a", "1004", "7");
+        Assert.Equal("145\07", log.Get("a")![1000..]);
+    }
+
     [Fact]
     public void A_value_that_two_keys_share_changes_for_one_of_them_alone()
     {

@@ -33,7 +33,7 @@ internal static class SortPattern
         if (field.IsEmpty)
         {
             if (item?.Type != ItemType.String) return false;
-            value = item.ValueArray ?? item.Value.ToArray();
+            value = item.ValueMemory;
             return true;
         }
 
