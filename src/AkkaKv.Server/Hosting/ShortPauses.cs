@@ -9,7 +9,7 @@ namespace AkkaKv.Server.Hosting;
 internal sealed class ShortPauses
 {
     /// <summary>Of objects that have survived once, and are moved together the next time. The runtime lets 80 MB gather.</summary>
-    private const long SurvivorBytesMax = 4L << 20;
+    private const long SurvivorBytesMax = 2L << 20;
 
     private readonly long _survivorBytes;
 
