@@ -42,7 +42,7 @@ internal sealed class Publications(IActorRef carrier)
         {
             if (_gathered.WrittenCount > 0 && _gathered.WrittenCount + bytes > BytesMax)
                 return false;
-            _gathered.GetSpan(1)[0] = (byte)kind;
+            _gathered.GetSpan(bytes)[0] = (byte)kind; // Room for all of it: what is long is copied once.
             _gathered.Advance(1);
             Write(channel);
             Write(content);

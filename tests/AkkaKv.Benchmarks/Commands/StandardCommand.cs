@@ -11,7 +11,7 @@ internal static class StandardCommand
     public const string Help = """
         standard [--peers | --peers-only] [--only W1,W7,...] [--warmup SECONDS] [--seconds 10] [--threads 1]
                  [--port 21000] [--out DIRECTORY] [--update FILE ...]
-          Starts three servers and runs the workloads of the README, W1 to W7, and those on collections, X1 to X8, against them; with
+          Starts three servers and runs the workloads of the README, W1 to W7, and those on collections, X1 to Y3, against them; with
           --peers against etcd and Redis as well, as far as etcd and redis-server are on the PATH. After the warm-up of each, stores and
           workloads take turns of a second. Prints each result as a line of JSON on standard error, and tables in Markdown.
           With --out results are kept there, and a later run with --only replaces its own alone. With --update the tables of all that

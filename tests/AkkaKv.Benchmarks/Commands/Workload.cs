@@ -12,6 +12,7 @@ internal sealed record Workload(string Name, string Title, int Connections, int 
     private static readonly CollectionCommands Hashes = new("HSET hash:# key value", "HGET hash:# key");
     private static readonly CollectionCommands Lists = new("LPUSH list:# value", "LRANGE list:# 0 99");
     private static readonly CollectionCommands Rankings = new("ZADD zset:# score key", "ZRANGE zset:# 0 99");
+    private static readonly CollectionCommands Ranks = Rankings with { Get = "ZRANK zset:# key" };
 
     public static readonly IReadOnlyList<Workload> Standard =
     [
@@ -29,7 +30,10 @@ internal sealed record Workload(string Name, string Title, int Connections, int 
         new("X5", "HGET, 64 connections", 64, 1, 0) { Collections = Hashes },
         new("X6", "LRANGE 100, 64 connections", 64, 1, 0) { Collections = Lists },
         new("X7", "ZRANGE 100, 64 connections", 64, 1, 0) { Collections = Rankings },
-        new("X8", "ZRANK, 64 connections", 64, 1, 0) { Collections = Rankings with { Get = "ZRANK zset:# key" } },
+        new("X8", "ZRANK, 64 connections", 64, 1, 0) { Collections = Ranks },
+        new("Y1", "LRANGE 100, 16 x 16 to one server", 16, 16, 0) { Collections = Lists, HasOneServer = true },
+        new("Y2", "ZRANGE 100, 16 x 16 to one server", 16, 16, 0) { Collections = Rankings, HasOneServer = true },
+        new("Y3", "ZRANK, 16 x 16 to one server", 16, 16, 0) { Collections = Ranks, HasOneServer = true },
     ];
 
     /// <summary>What is done to collections of a thousand elements; null for strings.</summary>

@@ -32,6 +32,10 @@ internal static class WorstCommand
         new("SET of 8 MiB, 8 connections", "SET", "long", BadClient.Value) { Connections = 8 },
         new("GETEX of 8 MiB", "GETEX", "long", "PERSIST"),
         new("SETRANGE in 8 MiB", "SETRANGE", "long", "8388600", "x"),
+        new("GETRANGE of 8 MiB", "GETRANGE", "long", "1", "-1"),
+        new("APPEND to 7 MiB", "APPEND", "growing", "x"),
+        new("PUBLISH of 8 MiB", "PUBLISH", "channel", BadClient.Value),
+        new("MSET of 65,000 keys", ["MSET", .. Enumerable.Range(0, 130_000).Select(static number => $"key:{number}")]),
         new("BITOP on 8 MiB", "BITOP", "NOT", "other", "long"),
         new("MGET of 56 MiB, 150 connections, never read", "MGET", "long", "long", "long", "long", "long", "long", "long")
         {
@@ -105,11 +109,12 @@ internal static class WorstCommand
         return most;
     }
 
-    /// <summary>Makes what bad clients ask for: a long value, and four collections of a million elements.</summary>
+    /// <summary>Makes what bad clients ask for: two long values, and four collections of a million elements.</summary>
     private static async Task FillAsync(LocalCluster cluster)
     {
         using var client = new KvClient("127.0.0.1", cluster.Servers[0].Port, TimeSpan.FromSeconds(30));
         await client.AskAsync("SETRANGE", "long", "8388600", "x").ConfigureAwait(false);
+        await client.AskAsync("SETRANGE", "growing", "7340032", "x").ConfigureAwait(false);
         for (var i = 0; i < Elements; i += ElementsAtOnce)
         {
             var names = Enumerable.Range(i, ElementsAtOnce).Select(static number => $"member:{number:D7}").ToList();
