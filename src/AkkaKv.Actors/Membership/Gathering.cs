@@ -15,14 +15,19 @@ internal sealed class Gathering
     /// <summary>How long a silent server may still be founding. Longer than a word counts, with time for it to travel.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
+    /// <summary>News of a member that has just joined may take as long to get about.</summary>
+    private static readonly TimeSpan MissedMax = TimeSpan.FromSeconds(2);
+
     private readonly ReplicaId _self;
     private readonly (Presence Said, Instant At)?[] _heard;
+    private readonly (Instant First, Instant Last)?[] _missed;
     private ReplicaId _founder;
 
     public Gathering(ReplicaId self, int servers)
     {
         _self = _founder = self;
         _heard = new (Presence, Instant)?[servers];
+        _missed = new (Instant, Instant)?[servers];
     }
 
     /// <summary>Another server was heard.</summary>
@@ -70,6 +75,18 @@ internal sealed class Gathering
         if (member is { } known)
             return known.From;
         return Founder(now) == _self && votes > _heard.Length / 2 ? _self : null;
+    }
+
+    /// <summary>
+    /// A member of what seems a larger cluster misses this server. Whoever has just joined seems so for a moment, and several may join one
+    /// after the other: only one that goes on saying it is believed.
+    /// </summary>
+    /// <returns>True if this server is in the wrong cluster.</returns>
+    public bool IsMissedForLong(ReplicaId by, Instant now)
+    {
+        var first = _missed[by.Slot] is { } before && now - before.Last <= MissedMax ? before.First : now;
+        _missed[by.Slot] = (first, now);
+        return now - first >= MissedMax;
     }
 
     private Presence? Heard(ReplicaId server, TimeSpan within, Instant now) =>

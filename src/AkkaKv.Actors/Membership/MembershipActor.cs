@@ -26,9 +26,6 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     /// <summary>A member lets a server in when that one's last process is out, and does not say so.</summary>
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>News of a member that has just joined may take as long to get about.</summary>
-    private static readonly TimeSpan MissedMax = TimeSpan.FromSeconds(2);
-
     /// <summary>The leader's singleton manager makes ready first; told to stop at the same time, it would not answer.</summary>
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(50);
 
@@ -42,8 +39,6 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     private readonly Gathering _gathering;
     private Instant _asked;
     private bool _hasJoined;
-    private Instant _missedFirst;
-    private Instant _missedLast;
 
     /// <summary>Made by <see cref="Props"/>; public because the engine makes actors by public constructors only.</summary>
     public MembershipActor(ImmutableArray<Address> servers, ReplicaId self, IClock clock)
@@ -133,7 +128,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         }
         else if (said.Members > Members || (said.Members == Members && said.From < _self))
         {
-            OnMissed();
+            OnMissed(said.From);
         }
         else
         {
@@ -174,13 +169,9 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
             Timers.StartSingleTimer(message, message, wait);
     }
 
-    private void OnMissed()
+    private void OnMissed(ReplicaId by)
     {
-        var now = _clock.Now;
-        if (now - _missedLast > MissedMax)
-            _missedFirst = now;
-        _missedLast = now;
-        if (now - _missedFirst < MissedMax)
+        if (!_gathering.IsMissedForLong(by, _clock.Now))
             return;
 
         _log.Warning("The other servers are a cluster without this one; it leaves its own and joins them");

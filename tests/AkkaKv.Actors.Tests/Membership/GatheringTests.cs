@@ -16,6 +16,27 @@ public sealed class GatheringTests
     public void Alone_none_of_three_founds() => Assert.Null(new Gathering(First, 3).Decide(At(0)));
 
     [Fact]
+    public void Who_is_missed_for_a_moment_by_one_and_then_by_another_stays()
+    {
+        var third = new Gathering(Third, 3);
+
+        Assert.False(third.IsMissedForLong(Second, At(0)));
+        Assert.False(third.IsMissedForLong(Second, At(150)));
+        Assert.False(third.IsMissedForLong(First, At(2100)));
+        Assert.False(third.IsMissedForLong(Second, At(2200)));
+    }
+
+    [Fact]
+    public void Who_is_missed_by_the_same_server_second_after_second_is_in_the_wrong_cluster()
+    {
+        var third = new Gathering(Third, 3);
+
+        Assert.False(third.IsMissedForLong(First, At(0)));
+        Assert.False(third.IsMissedForLong(First, At(1010)));
+        Assert.True(third.IsMissedForLong(First, At(2020)));
+    }
+
+    [Fact]
     public void Two_of_three_are_enough_and_the_first_of_them_founds()
     {
         var (second, third) = (new Gathering(Second, 3), new Gathering(Third, 3));
