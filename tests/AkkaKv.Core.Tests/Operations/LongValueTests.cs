@@ -70,6 +70,20 @@ public sealed class LongValueTests
     }
 
     [Fact]
+    public void Bitop_again_and_again_writes_in_place_and_leaves_nothing_of_the_last_result()
+    {
+        _log.Run(static writer => writer.Set("k"u8, new byte[Length]));
+        _log.Do("SET", "short", "s");
+        _log.Do("BITOP", "NOT", "result", "k");
+        var array = _log.State.Find("result"u8)!.ValueArray;
+
+        Assert.Equal($"{Length}", _log.Do("BITOP", "OR", "result", "short", "k"));
+
+        Assert.Same(array, _log.State.Find("result"u8)!.ValueArray);
+        Assert.Equal("s", _log.Get("result")!.TrimEnd('\0'));
+    }
+
+    [Fact]
     public void A_snapshot_writes_it_from_where_it_lies()
     {
         for (var i = 0; i < 100; i++) _log.Do("SET", $"k{i}", new string('v', i % 30 == 0 ? Length : 10));

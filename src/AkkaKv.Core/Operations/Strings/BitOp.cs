@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -59,16 +60,21 @@ internal sealed class BitOp() : Operation(
         }
 
         if (!x.TryVisit(looked / Limits.ElementBytes)) return;
-        var result = new byte[length];
+
+        // Made aside and copied: the same command again then overwrites its result in place, and needs no memory that is new.
+        var room = ArrayPool<byte>.Shared.Rent(length);
+        var result = room.AsSpan(0, length);
         var rule = RuleOf(x.Arguments);
         if (rule?.WithFirst is not null) sources = [.. sources[1..], sources[0]];
         sources[0]?.Value.CopyTo(result);
+        result[(sources[0]?.Value.Length ?? 0)..].Clear();
         if (rule is null) Invert(result);
         else Combine(rule, result, sources);
 
         var target = x.Aim(x[2]);
         if (length > 0) x.Write(target, result, Item.NoExpiry);
         else if (target.Item is { } old) x.Remove(old);
+        ArrayPool<byte>.Shared.Return(room);
         x.Reply.Integer(length);
     }
 
@@ -84,12 +90,12 @@ internal sealed class BitOp() : Operation(
     }
 
     /// <summary>Piece by piece, so that the result stays close to the processor while one value after the other comes by.</summary>
-    private static void Combine(Rule rule, byte[] result, Item?[] sources)
+    private static void Combine(Rule rule, Span<byte> result, Item?[] sources)
     {
         var twice = rule.Others == Combination.One ? new byte[Math.Min(PieceBytes, result.Length)] : [];
         for (var start = 0; start < result.Length; start += PieceBytes)
         {
-            var piece = result.AsSpan(start, Math.Min(PieceBytes, result.Length - start));
+            var piece = result.Slice(start, Math.Min(PieceBytes, result.Length - start));
             for (var i = 1; i < sources.Length; i++)
             {
                 var combination = i == sources.Length - 1 ? rule.WithFirst ?? rule.Others : rule.Others;
