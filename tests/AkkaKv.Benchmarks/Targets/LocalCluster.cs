@@ -10,7 +10,6 @@ namespace AkkaKv.Benchmarks.Targets;
 /// <summary>Three AkkaKv servers on this machine, each a process of its own, with their data in a directory that goes with them.</summary>
 internal sealed class LocalCluster : Target
 {
-    private const int Count = 3;
     private const string CommitIndex = "akkakv_commit_index";
     private const string SupervisedVariable = "AKKAKV_SUPERVISED";
 
@@ -18,12 +17,13 @@ internal sealed class LocalCluster : Target
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
 
-    private readonly ChildProcess?[] _children = new ChildProcess?[Count];
+    private readonly ChildProcess?[] _children;
     private readonly string _config;
     private readonly int _basePort;
 
-    private LocalCluster(int basePort, string settings)
+    private LocalCluster(int basePort, string settings, int count)
     {
+        _children = new ChildProcess?[count];
         _basePort = basePort;
         Root = Directory.CreateTempSubdirectory("akkakv-benchmark-").FullName;
         _config = Path.Combine(Root, "cluster.conf");
@@ -48,17 +48,20 @@ internal sealed class LocalCluster : Target
 
     public override IEnumerable<ChildProcess> Processes => _children.OfType<ChildProcess>();
 
+    private int Count => _children.Length;
+
     /// <summary>Starts the servers and waits until all are ready.</summary>
     /// <param name="basePort">The first of 30 ports.</param>
     /// <param name="settings">More lines for the akkakv section of the configuration.</param>
-    public static async Task<LocalCluster> StartAsync(int basePort, string settings = "")
+    /// <param name="count">Of the servers.</param>
+    public static async Task<LocalCluster> StartAsync(int basePort, string settings = "", int count = 3)
     {
-        var cluster = new LocalCluster(basePort, settings);
+        var cluster = new LocalCluster(basePort, settings, count);
         try
         {
-            for (var i = 0; i < Count; i++)
+            for (var i = 0; i < count; i++)
                 cluster.Start(i);
-            for (var i = 0; i < Count; i++)
+            for (var i = 0; i < count; i++)
                 await cluster.WaitUntilReadyAsync(i).ConfigureAwait(false);
             return cluster;
         }

@@ -10,11 +10,11 @@ namespace AkkaKv.Benchmarks.Worst;
 internal static class WorstCommand
 {
     public const string Help = """
-        worst [--only TEXT,...] [--seconds 5] [--port 21000] [--update FILE ...]
+        worst [--only TEXT,...] [--alone] [--seconds 5] [--port 21000] [--update FILE ...]
           Starts three servers and lets one client after another ask for the worst, as fast as it can, while others read and write small
           values at every server: how long these wait, and how much memory the largest server takes. The first row is without a bad client.
           With --only those whose name contains one of the texts; with --update the table takes the place of the block "worst" in these
-          documents.
+          documents. With --alone there is one server, which shares cores and disk with no other, and the block is "worst-alone".
         """;
 
     private const int Elements = 1_000_000;
@@ -60,9 +60,10 @@ internal static class WorstCommand
     {
         var (only, time, port) = (flags.List("--only"), flags.Seconds("--seconds", 5), flags.Number("--port", 21_000));
         var documents = new Documents(flags.Texts("--update"));
+        var isAlone = flags.Has("--alone");
         flags.RefuseOthers();
 
-        await using var cluster = await LocalCluster.StartAsync(port).ConfigureAwait(false);
+        await using var cluster = await LocalCluster.StartAsync(port, count: isAlone ? 1 : 3).ConfigureAwait(false);
         await FillAsync(cluster).ConfigureAwait(false);
         using var others = new Bystanders(cluster);
         var table = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
@@ -81,7 +82,7 @@ internal static class WorstCommand
                 $"| {client.Name} | {Describe(reads)} | {Describe(writes)} | {Describe(syncs)} | {refused} | {memory / 1e6:F0} |"));
         }
 
-        documents.Update("worst", _ => $"{table}\n{Machine.Describe()} Version {Machine.Version}.");
+        documents.Update(isAlone ? "worst-alone" : "worst", _ => $"{table}\n{Machine.Describe()} Version {Machine.Version}.");
         return 0;
     }
 
