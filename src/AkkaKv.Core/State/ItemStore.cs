@@ -109,6 +109,7 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
             return value;
         }
 
+        // The room behind a value is still zero: no value becomes shorter in its array, and what may be taken back is written to a copy.
         var array = old?.ValueArray;
         if (array is null || array.Length < length || IsKept(old!) || !old!.OwnsValue)
         {
