@@ -93,6 +93,8 @@ internal sealed class WaitingRoom : IChangeListener
             if (LogIndex.Min(waiter.UntoldUpTo, written) > state.AppliedIndex && IsInFront(waiter.Places[i], 1))
                 return true;
             var item = state.Find(waiter.Keys[i], waiter.Database);
+            if (item is null && state.Peek(waiter.Keys[i], waiter.Database) is not null && IsInFront(waiter.Places[i], 1))
+                return true; // It is being written just now, and only the log knows what will be left.
             if (waiter.IsNew && item is not null && item.Type != waiter.Awaiting.Awaited)
                 return true;
             if (waiter.Awaiting.OfferIn(arguments, i, item, state.AppliedIndex) is > 0 and var offer && IsInFront(waiter.Places[i], offer))

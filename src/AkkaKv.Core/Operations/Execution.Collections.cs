@@ -25,15 +25,14 @@ internal ref partial struct Execution
     public readonly bool TryAim<T>(ReadOnlySpan<byte> key, out Target target, out T value, out TreeWriter writer)
         where T : struct, ICollectionValue<T>
     {
-        target = _store!.Aim(key, Now, isForWriter: true);
-        writer = _databases!.Writer;
-        writer.TurnTo(target.Item as CollectionItem);
+        target = Aim(key);
+        writer = _store!.WriterFor(target);
         return TryRead(target.Item, out value);
     }
 
     /// <summary>Gives a key a collection, or takes the key away when that is empty. The expiry stays.</summary>
     /// <param name="target">The key.</param>
-    /// <param name="value">The collection.</param>
+    /// <param name="value">What was made of its collection. It has no tree of another key's: that is for <see cref="Replace"/>.</param>
     /// <param name="elements">How many elements were written or removed; nothing happens when none was.</param>
     public void Write<T>(scoped in Target target, T value, long elements)
         where T : struct, ICollectionValue<T>
@@ -41,10 +40,9 @@ internal ref partial struct Execution
         _made += elements * Limits.ElementWriteBytes;
         if (elements == 0) return;
         var item = target.Item as CollectionItem;
-        var index = value.IsEmpty ? null : value.Index;
-        var isFree = _databases!.Writer.Owns(value.Elements, index);
-        _databases.Writer.TurnTo(null);
-        if (!value.IsEmpty) _store!.Write(target, T.Type, value.Elements, index, Index, item?.ExpireAt ?? Item.NoExpiry, isFree);
+        var expireAt = item?.ExpireAt ?? Item.NoExpiry;
+        if (!value.IsEmpty) _store!.Write(target, T.Type, value.Elements, value.Index, Index, expireAt, isChange: true);
+        else _databases!.Writer.TurnTo(null);
         if (_notes is not null && (item is not null || !value.IsEmpty)) Tell(target, value.IsEmpty ? null : T.Type);
         if (value.IsEmpty) Remove(item);
     }
@@ -62,7 +60,7 @@ internal ref partial struct Execution
             return;
         }
 
-        _store!.Write(target, T.Type, value.Elements, value.Index, Index, expireAt);
+        _store!.Write(target, T.Type, value.Elements, value.Index, Index, expireAt, isChange: false);
         if (_notes is null) return;
         TellOverwritten(target, T.Type);
         Tell(target, T.Type);

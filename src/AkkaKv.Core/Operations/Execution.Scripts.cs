@@ -102,7 +102,7 @@ internal ref partial struct Execution
         _made += Limits.ElementWriteBytes;
         var store = _databases!.Open(Databases.OfScripts);
         var target = store.Aim(shelf, Now);
-        if (!content.IsEmpty) store.Write(target, ItemType.Hash, content.Elements, null, Index, Item.NoExpiry);
+        if (!content.IsEmpty) store.Write(target, ItemType.Hash, content.Elements, null, Index, Item.NoExpiry, isChange: false);
         else if (target.Item is not null) store.Remove(target.Item);
     }
 }

@@ -183,7 +183,13 @@ internal ref partial struct Execution
     /// <summary>What a key holds; null when it is absent.</summary>
     public readonly Item? Find(ReadOnlySpan<byte> key)
     {
-        if (_store is not null) return _store.Aim(key, Now).Item;
+        if (_store is not null)
+        {
+            // What a writing command finds may become a part of what it writes.
+            var found = _store.Aim(key, Now).Item;
+            return found is CollectionItem && _operation?.Is(CommandFlags.ReadOnly) != true ? found.Keep() : found;
+        }
+
         var item = _state is not null ? _state.Find(key, Database) : _findings is null ? _item : _findings.Find(Arguments, key);
         if (IsUse && item is not null) item.Usage = item.Usage.Used(UsageClock, (ulong)Chance);
         return item;

@@ -15,7 +15,6 @@ internal sealed class Changes
 
     /// <summary>Transactions that are under way, and scripts, which may be in one.</summary>
     private int _depth;
-    private bool _areNoted;
 
     /// <summary>Changes before the innermost of them.</summary>
     private int _before;
@@ -23,24 +22,27 @@ internal sealed class Changes
     /// <summary>What became of commands, of this one too.</summary>
     public Outcomes Outcomes { get; } = new();
 
+    /// <summary>True while something may be taken back.</summary>
+    public bool AreNoted { get; private set; }
+
     /// <returns>What <see cref="End"/> wants to know.</returns>
     public Start Begin()
     {
         var start = new Start(_before, Outcomes.Now);
         _before = _changes.Count;
         _depth++;
-        _areNoted = true;
+        AreNoted = true;
         return start;
     }
 
     /// <summary>True if an item may have to come back: it must be replaced and not changed.</summary>
-    public bool Keep(Item item) => _areNoted && !(_made.TryGetValue(item, out var made) && made >= _before);
+    public bool Keep(Item item) => AreNoted && !(_made.TryGetValue(item, out var made) && made >= _before);
 
     /// <summary>An item took the place of another one; either may be missing.</summary>
     public void Note(ItemStore store, Item? old, Item? item)
     {
         if (store.Number != Databases.OfScripts) Outcomes.Note();
-        if (!_areNoted) return;
+        if (!AreNoted) return;
         if (old is not null && item is not null && !Keep(old))
         {
             // Thousands of writes to one collection are one change.
@@ -57,14 +59,14 @@ internal sealed class Changes
     public void Note(ItemStore store, StoreContents former)
     {
         Outcomes.Note();
-        if (_areNoted) _changes.Add(new Change(store, null, null, former));
+        if (AreNoted) _changes.Add(new Change(store, null, null, former));
     }
 
     /// <param name="start">What <see cref="Begin"/> returned.</param>
     /// <param name="takesBack">Nothing of it happened.</param>
     public void End(in Start start, bool takesBack)
     {
-        _areNoted = false;
+        AreNoted = false;
         for (var i = _changes.Count - 1; takesBack && i >= _before; i--) _changes[i].TakeBack();
         if (takesBack)
         {
@@ -73,8 +75,8 @@ internal sealed class Changes
         }
 
         _before = start.Outer;
-        _areNoted = --_depth > 0;
-        if (_areNoted) return;
+        AreNoted = --_depth > 0;
+        if (AreNoted) return;
         _changes.Clear();
         _made.Clear();
         if (_changes.Capacity <= ChangesKept) return;
@@ -89,6 +91,7 @@ internal sealed class Changes
     {
         public void TakeBack()
         {
+            (Old as CollectionItem)?.Claim.GiveBack();
             if (Former is not null) Store.Exchange(Former);
             else if (Old is not null) Store.Put(Item, Old);
             else Store.Remove(Item!);

@@ -1,45 +1,45 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Who has the trees of a collection: nobody, readers for a moment, anybody for ever, or the writer for ever. Nobody waits: a writer who
-/// comes second copies what he changes, and a reader who does has been overtaken by a write, so his read would not count anyway.
+/// Who has the trees of a collection: readers for a moment, anybody for ever, or the writer. Nobody waits: a writer who comes second copies
+/// what he changes, and a reader who does has been overtaken by a write, so his read would not count anyway.
 /// </summary>
-/// <param name="isFree">False for trees that somebody else may have already.</param>
-internal struct Claim(bool isFree)
+/// <param name="isKept">True for trees that somebody else may have already.</param>
+internal struct Claim(bool isKept)
 {
-    private const short Free = 0;
-    private const short Kept = -1;
-    private const short Taken = -2;
+    private const int Kept = 1 << 14;
+    private const int Taken = 1 << 13;
 
-    /// <summary>One of these, or how many threads look at them. Two bytes are what an item has to spare.</summary>
-    private short _state = isFree ? Free : Kept;
+    /// <summary>These, and below them how many threads look at the trees. Two bytes are what an item has to spare.</summary>
+    private short _state = (short)(isKept ? Kept : 0);
+
+    /// <summary>True while somebody is between <see cref="TryLook"/> and <see cref="EndLook"/>.</summary>
+    public bool IsLookedAt => (Volatile.Read(ref _state) & (Taken - 1)) != 0;
 
     /// <summary>They do not change until <see cref="EndLook"/>; false if the writer has them.</summary>
-    public bool TryLook() => TryCount(1);
+    public bool TryLook() => TryChange(unless: Taken, looks: 1);
 
-    public void EndLook() => TryCount(-1);
+    public void EndLook() => TryChange(looks: -1);
 
     /// <summary>They never change; false if the writer has them.</summary>
-    public bool TryKeep()
+    public bool TryKeep() => TryChange(unless: Taken, becomes: Kept);
+
+    /// <summary>Nobody but the writer will begin to look at them; false if they are kept.</summary>
+    public bool TryTake() => TryChange(unless: Kept, becomes: Taken);
+
+    /// <summary>The writer has changed nothing of them, and never will: readers may still be on what he made of them.</summary>
+    public void GiveBack() => TryChange(becomes: Kept);
+
+    /// <param name="unless">The state in which nothing changes.</param>
+    /// <param name="becomes">The state that takes the place of the present one, if one does.</param>
+    private bool TryChange(int unless = 0, int becomes = 0, int looks = 0)
     {
         while (true)
         {
             var state = Volatile.Read(ref _state);
-            if (state < Free) return state == Kept;
-            Interlocked.CompareExchange(ref _state, Kept, state);
-        }
-    }
-
-    /// <summary>Nobody but the writer will look at them again; false if somebody may.</summary>
-    public bool TryTake() => Interlocked.CompareExchange(ref _state, Taken, Free) == Free;
-
-    private bool TryCount(int more)
-    {
-        while (true)
-        {
-            var state = Volatile.Read(ref _state);
-            if (state < Free) return state == Kept;
-            if (Interlocked.CompareExchange(ref _state, (short)(state + more), state) == state) return true;
+            if ((state & unless) != 0) return false;
+            var next = (short)(becomes == 0 ? state + looks : (state & (Taken - 1)) | becomes);
+            if (next == state || Interlocked.CompareExchange(ref _state, next, state) == state) return true;
         }
     }
 }

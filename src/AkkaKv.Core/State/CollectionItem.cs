@@ -5,13 +5,19 @@ namespace AkkaKv.Core.State;
 /// <summary>An item that holds a collection. Each write makes another one, which may take over its trees.</summary>
 /// <param name="elements">In an order that is the same everywhere.</param>
 /// <param name="index">See <see cref="ICollectionValue{TSelf}.Index"/>.</param>
-/// <param name="isFree">Nobody else has the roots of its trees.</param>
+/// <param name="ownSince">See <see cref="OwnSince"/>; null if others may have any of it.</param>
 internal sealed class CollectionItem(
-    byte[] key, ulong hash, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isFree = false)
+    byte[] key, ulong hash, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, long? ownSince = null)
     : Item(hash, version), IExpiring
 {
-    /// <summary>Whoever looks at the trees on another thread than the replica's, or has them beyond the next write, needs it.</summary>
-    public Claim Claim = new(isFree);
+    /// <summary>
+    /// Whoever looks at the trees on another thread than the replica's, or has them beyond the next write, needs it. A hash whose fields
+    /// expire is always kept: readers get items of their own for it (<see cref="AsOf"/>).
+    /// </summary>
+    public Claim Claim = new(isKept: ownSince is null || index is FieldTimes);
+
+    /// <summary>Nobody else keeps what the <see cref="TreeWriter"/> made in this moment or later; with 0, nothing of it.</summary>
+    public long OwnSince { get; } = ownSince ?? 0;
 
     public override ReadOnlySpan<byte> Key => key;
 

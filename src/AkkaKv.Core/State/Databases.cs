@@ -71,7 +71,7 @@ internal sealed class Databases
     public ItemStore Open(int number)
     {
         if (_stores[number] is { } store) return store;
-        store = new ItemStore(number, new KeyTable(_cluster, _captures), _changes, Notes);
+        store = new ItemStore(number, new KeyTable(_cluster, _captures), _changes, Notes, Writer);
         Volatile.Write(ref _stores[number], store);
         return store;
     }

@@ -20,13 +20,13 @@ internal static class HeapSize
     public const int LargeItem = 56;
 
     /// <summary>A <see cref="State.CollectionItem"/> without its key and its elements.</summary>
-    public const int CollectionItem = 80;
+    public const int CollectionItem = 96;
 
     /// <summary>A <see cref="Collections.SortedOrder"/> without its elements.</summary>
-    public const int SortedOrder = 32;
+    public const int SortedOrder = 40;
 
     /// <summary>A <see cref="Collections.FieldTimes"/> without its elements.</summary>
-    public const int FieldTimes = 72;
+    public const int FieldTimes = 88;
 
     /// <summary>What an <see cref="ExpiringItem"/> has beyond that, and its place in a heap that doubles when it is full.</summary>
     public const int Expiry = 20;

@@ -6,7 +6,7 @@ namespace AkkaKv.Core.State;
 /// The table and the expiry index as one thing, for the writer. A command first takes aim at a key, which removes an item that
 /// the stamp of the entry has expired: whoever acts on the absence of a key makes it absent for everybody.
 /// </summary>
-internal sealed class ItemStore(int number, KeyTable table, Changes changes, ChangeNotes notes)
+internal sealed class ItemStore(int number, KeyTable table, Changes changes, ChangeNotes notes, TreeWriter writer)
 {
     /// <summary>That of its database.</summary>
     public int Number => number;
@@ -33,10 +33,7 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     public long ExpiredFields { get; set; }
 
     /// <summary>Looks a key up to use it. What it finds is good until the next change of the same key.</summary>
-    /// <param name="isForWriter">
-    /// A collection goes to the <see cref="TreeWriter"/> and nowhere else. Otherwise it stays as it is: it may become a part of others.
-    /// </param>
-    public Target Aim(ReadOnlySpan<byte> key, long stamp, bool isForWriter = false)
+    public Target Aim(ReadOnlySpan<byte> key, long stamp)
     {
         var hash = Table.Hash(key);
         var item = Table.Find(key, hash);
@@ -47,7 +44,6 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
             return new Target(key, hash, null);
         }
 
-        if (item is CollectionItem collection && (!isForWriter || IsKept(item))) Invariant.Holds(collection.Claim.TryKeep());
         item.Usage = item.Usage.Used(Clock, ((ulong)stamp * 0x9E3779B97F4A7C15) >> 32);
         return new Target(key, hash, item);
     }
@@ -71,7 +67,9 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     {
         if (source is CollectionItem collection)
         {
-            Write(target, collection.Type, collection.Elements, collection.Index, version, expireAt);
+            var isChange = ReferenceEquals(source, target.Item);
+            if (!isChange) source.Keep();
+            Write(target, collection.Type, collection.Elements, collection.Index, version, expireAt, isChange);
             return;
         }
 
@@ -125,13 +123,23 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
         return value;
     }
 
+    /// <summary>The writer, turned to the collection of a key.</summary>
+    public TreeWriter WriterFor(scoped in Target target)
+    {
+        if (!Table.HasCaptures && !Changes.AreNoted) writer.EndLoans();
+        writer.TurnTo(target.Item as CollectionItem, target.Item is { } item && IsKept(item));
+        return writer;
+    }
+
     /// <summary>Gives a key a collection.</summary>
-    /// <param name="isFree">Nobody else has the roots of its trees.</param>
+    /// <param name="isChange">Its trees are made of those that the key had, and have nothing of any other key's.</param>
     public void Write(
-        in Target target, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isFree = false)
+        in Target target, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isChange)
     {
         var key = target.Item?.KeyArray ?? target.Key.ToArray();
-        Put(target.Item, new CollectionItem(key, target.Hash, type, elements, index, version, expireAt, isFree));
+        var ownSince = isChange ? WriterFor(target).Take() : (long?)null;
+        writer.TurnTo(null);
+        Put(target.Item, new CollectionItem(key, target.Hash, type, elements, index, version, expireAt, ownSince));
     }
 
     public void Remove(Item item)
@@ -204,7 +212,7 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     {
         var hash = Table.Hash(head.Key);
         if (Table.Find(head.Key, hash) is not null) return false;
-        Put(null, new CollectionItem(head.Key, hash, head.Type, elements, index, head.Version, head.ExpireAt));
+        Put(null, new CollectionItem(head.Key, hash, head.Type, elements, index, head.Version, head.ExpireAt, ownSince: 0));
         return true;
     }
 

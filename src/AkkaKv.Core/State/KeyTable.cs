@@ -45,17 +45,15 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
 
     public TableContents Contents => new(_shards, _count, _itemBytes, _used);
 
-    private bool HasCaptures => _captures.Count > 0;
+    /// <summary>One that is closed counts until the next change.</summary>
+    public bool HasCaptures => _captures.Count > 0;
 
     /// <summary>
     /// 32 bits, which items keep: enough for the places of four billion. The first of them choose the shard, the last ones the slot.
     /// </summary>
     public ulong Hash(ReadOnlySpan<byte> key) => _hash.Compute(key) >> 32;
 
-    /// <summary>
-    /// True if a capture may look at an item, which then must not change: if it is older than the last capture that began. One that is
-    /// closed counts until the next change.
-    /// </summary>
+    /// <summary>True if a capture may look at an item, which then must not change: if it is older than the last that began.</summary>
     public bool IsCaptured(Item item) => HasCaptures && item.Version <= _captures[^1].Position.Index;
 
     /// <summary>The item of a key, or null. Callable from any thread.</summary>

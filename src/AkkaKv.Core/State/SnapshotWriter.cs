@@ -167,7 +167,7 @@ public sealed class SnapshotWriter(Capture capture)
             if (!HasItems() || capture.Database != _database) break;
             if (_element.IsFound)
             {
-                PutElement();
+                PutElements();
                 continue;
             }
 
@@ -199,11 +199,14 @@ public sealed class SnapshotWriter(Capture capture)
         else _block.Write(bytes.Span);
     }
 
-    private void PutElement()
+    /// <summary>Elements stand in a snapshot as they do in pages.</summary>
+    private void PutElements()
     {
-        Page.Write(_block.GetSpan(Page.LengthOf(_element.Key, _element.Value)), _element.Key, _element.Value);
-        _block.Advance(Page.LengthOf(_element.Key, _element.Value));
-        if (!_element.MoveNext()) GoToKept();
+        // Pages differ between replicas, so the element with which a block is full must not depend on them.
+        var rest = _element.InPage.AsSpan(_element.Start);
+        var isWhole = rest.Length < SnapshotFormat.BlockBytesTarget - _block.WrittenCount;
+        _block.Write(isWhole ? rest : rest[..(_element.End - _element.Start)]);
+        if (!(isWhole ? _element.MoveToNextPage() : _element.MoveNext())) GoToKept();
     }
 
     private void GoToKept()

@@ -70,6 +70,19 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
         return left.Count == right.Count ? null : $"{left.Count} and {right.Count} items and sessions";
     }
 
+    /// <summary>What fails if a collection that a map has now is changed before it is called. The map does not know of it.</summary>
+    public static Action WatchCollections(KeyValueState state)
+    {
+        var items = new List<Item>();
+        state.Scan(0, int.MaxValue, items);
+        items.RemoveAll(static item => item is not CollectionItem);
+        var before = items.ConvertAll(Describe);
+        return () =>
+        {
+            if (!before.SequenceEqual(items.Select(Describe))) throw new SafetyViolationException("a collection changed under a capture");
+        };
+    }
+
     private static string Describe(Item item)
     {
         if (item is not CollectionItem collection) return System.Text.Encoding.ASCII.GetString(item.Value);

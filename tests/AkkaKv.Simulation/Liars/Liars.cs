@@ -114,6 +114,11 @@ internal static class Liars
             Meddle = OwnMind.ForgetClaims,
             Change = static plan => Hard(plan, Faults.None),
         },
+        new("one replica takes back what it has lent to a snapshot")
+        {
+            Meddle = static server => (server.Replica is { } replica ? DatabasesOf(replica.State) : null)?.Writer.EndLoans(),
+            Change = static plan => Hard(plan, Storm),
+        },
         new("a step more for a function of scripts at one replica")
         {
             Meddle = OtherLibrary.WithCostlyFloor,
@@ -221,7 +226,7 @@ internal static class Liars
             if (server.Id.Slot != 1 || server.Replica?.State is not { } state) return;
             var items = new List<Item>();
             state.Scan(0, int.MaxValue, items);
-            foreach (var item in items.OfType<CollectionItem>()) item.Claim = new Claim(isFree: true);
+            foreach (var item in items.OfType<CollectionItem>()) item.Claim = new Claim(isKept: false);
         }
 
         /// <summary>Makes room now and then.</summary>

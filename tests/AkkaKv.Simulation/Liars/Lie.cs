@@ -84,6 +84,7 @@ internal sealed record Lie(string Name)
         ["older snapshot goes before the newer one is in force"] = 5,
         ["one replica does more of an entry than the others"] = 1,
         ["one replica removes keys to make room as it likes"] = 1,
+        ["one replica takes back what it has lent to a snapshot"] = 479,
         ["one replica writes in place to collections that others have"] = 3,
         ["snapshot is in force before it is synced"] = 3,
         ["transactions are cut in two"] = 1,

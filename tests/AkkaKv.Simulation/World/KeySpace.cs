@@ -26,7 +26,7 @@ internal sealed class KeySpace
     /// <param name="seed">Decides what holds them.</param>
     public KeySpace(int count, ReferenceState reference, ulong seed)
     {
-        _kinds = (seed % 3) switch { 0 => "kfmf", 1 => "kles", _ => "ksem" };
+        _kinds = seed % 16 == 15 ? "n" : (seed % 3) switch { 0 => "kfmf", 1 => "kles", _ => "ksem" };
         _reference = reference;
         _keys = new string[count + 1];
         _generations = new int[count + 1];

@@ -15,7 +15,8 @@ internal abstract class Register
 {
     private static readonly Register Key = new KeyRegister();
     private static readonly Register Field = new FieldRegister();
-    private static readonly Register Score = new ScoreRegister();
+    private static readonly Register Score = new ScoreRegister(memberBytes: 0);
+    private static readonly Register ScoreOnItsOwnPage = new ScoreRegister(memberBytes: Page.OnlyPageBytesMax / 2);
     private static readonly Register Member = new MemberRegister();
     private static readonly Register List = new ListRegister();
     private static readonly Register Entry = new EntryRegister();
@@ -25,6 +26,7 @@ internal abstract class Register
     {
         'f' or 'y' => Field,
         'm' => Score,
+        'n' => ScoreOnItsOwnPage,
         's' => Member,
         'l' => List,
         'e' => Entry,
@@ -126,7 +128,8 @@ internal abstract class Register
         }
     }
 
-    private sealed class ScoreRegister : Register
+    /// <param name="memberBytes">Names are filled up to so many.</param>
+    private sealed class ScoreRegister(int memberBytes) : Register
     {
         private const string SortedSet = "zset";
 
@@ -136,12 +139,14 @@ internal abstract class Register
         {
             if (item is not CollectionItem collection) return null;
             var set = SortedSetValue.Of(collection.Elements, collection.Index, stamp: 0);
-            return set.TryGetScore(Encoding.ASCII.GetBytes(name), out var score) ? score.ToString(CultureInfo.InvariantCulture) : null;
+            var member = Encoding.ASCII.GetBytes(name.PadRight(memberBytes, '.'));
+            return set.TryGetScore(member, out var score) ? score.ToString(CultureInfo.InvariantCulture) : null;
         }
 
         public override void Write(
             OperationWriter commands, OperationKind kind, string name, string value, string? expected, int? milliseconds)
         {
+            name = name.PadRight(memberBytes, '.');
             if (kind == OperationKind.Delete) commands.Add("ZREM", SortedSet, name);
             else if (kind == OperationKind.Increment) commands.Add("ZINCRBY", SortedSet, "1", name);
             else if (kind == OperationKind.SetIfAbsent) commands.Add("ZADD", SortedSet, "NX", value, name);

@@ -151,10 +151,12 @@ internal sealed partial class SimulatedServer
         if (replica.State.AppliedIndex == LogIndex.Zero || replica.State.AppliedIndex <= _store!.Log.Base.Index) return;
         _capture = replica.State.BeginCapture();
         _snapshotAt = _capture.Position.Index;
-        var life = Life;
+        var (life, check) = (Life, Checks.ReferenceState.WatchCollections(replica.State));
         Timeline.After(Timeline.Milliseconds(_random.NextDouble() * 30), () =>
         {
-            if (life == Life) Survives(WriteOwnSnapshot);
+            if (life != Life) return;
+            check();
+            Survives(WriteOwnSnapshot);
         });
     }
 

@@ -19,10 +19,10 @@ internal abstract class Push(int code, string name, string summary, bool isLeft,
 
     internal sealed override void Run(ref Execution x)
     {
-        if (!x.TryAim<ListValue>(x[1], out var target, out var list)) return;
+        if (!x.TryAim<ListValue>(x[1], out var target, out var list, out var writer)) return;
         if (makesList || !list.IsEmpty)
         {
-            for (var i = 2; i < x.Count; i++) list = list.Push(x[i], isLeft);
+            for (var i = 2; i < x.Count; i++) list = list.Push(x[i], isLeft, writer);
             x.Write(target, list, x.Count - 2);
         }
 

@@ -22,7 +22,7 @@ internal sealed class XAdd() : Operation(
     internal override void Run(ref Execution x)
     {
         var options = Trimming.Read(x.Arguments, isAdd: true);
-        if (!x.TryAim<StreamValue>(x[1], out var target, out var stream)) return;
+        if (!x.TryAim<StreamValue>(x[1], out var target, out var stream, out var writer)) return;
         if (options.NeedsStream && !stream.IsThere)
         {
             x.Reply.Null();
@@ -41,7 +41,7 @@ internal sealed class XAdd() : Operation(
             return;
         }
 
-        stream = stream.Add(id, Fields.Encode(x.Arguments, options.End + 1));
+        stream = stream.Add(id, Fields.Encode(x.Arguments, options.End + 1), options.MayRefuse ? null : writer);
         if (!options.TryTrim(ref x, ref stream, out var removed)) return;
         x.Write(target, stream, 1);
         x.Event = "xtrim";

@@ -23,6 +23,9 @@ internal struct Trimming
     /// <summary>The stream must be there already.</summary>
     public bool NeedsStream { get; private set; }
 
+    /// <summary>True if <see cref="TryTrim"/> may fail, and the stream must then be as it was.</summary>
+    public readonly bool MayRefuse => _references == References.Removed;
+
     /// <summary>What is wrong; null when nothing is.</summary>
     public string? Error { get; private set; }
 

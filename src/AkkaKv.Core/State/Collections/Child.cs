@@ -14,13 +14,11 @@ internal struct Child
     /// <summary>As much of that key as tells it from the one in front; null if <see cref="_order"/> does.</summary>
     private readonly byte[]? _key;
 
-    /// <summary><see cref="Count"/>, and <see cref="IsOwn"/> in the bit below it: so two children share a line of the cache.</summary>
-    private long _countAndOwn;
-
-    private Child(object node, long countAndOwn, ulong order, byte[]? key)
+    private Child(object node, long count, long made, ulong order, byte[]? key)
     {
         Node = node;
-        _countAndOwn = countAndOwn;
+        Count = count;
+        Made = made;
         _order = order;
         _key = key;
     }
@@ -29,25 +27,17 @@ internal struct Child
     public object Node { get; private set; }
 
     /// <summary>Elements below.</summary>
-    public readonly long Count => _countAndOwn >> 1;
+    public long Count { get; private set; }
 
-    /// <summary>No other node has this child. To be believed only in a node that is the own of a <see cref="TreeWriter"/>.</summary>
-    public readonly bool IsOwn => (_countAndOwn & 1) != 0;
+    /// <summary>The moment in which the <see cref="TreeWriter"/> made the page or the node; 0 if somebody else did.</summary>
+    public long Made { get; private set; }
 
     public static Child Of(byte[] page) => Of(page, Page.Count(page));
 
     /// <param name="count">Of its elements.</param>
-    public static Child Of(byte[] page, long count) => new(page, count << 1, 0, null);
+    public static Child Of(byte[] page, long count) => new(page, count, 0, 0, null);
 
-    public static Child Of(Child[] children, bool isOwn = false) => new(children, (Sum(children) << 1) + (isOwn ? 1 : 0), 0, null);
-
-    /// <summary>Another node with the same children, which so are not its own.</summary>
-    public static Child[] Share(Child[] children)
-    {
-        var copy = children.AsSpan().ToArray();
-        foreach (ref var child in copy.AsSpan()) child._countAndOwn &= ~1L;
-        return copy;
-    }
+    public static Child Of(Child[] children) => new(children, Sum(children), 0, 0, null);
 
     /// <summary>The children of a node; null for a page, or for nothing. Unlike <c>as</c> it is no call into the runtime.</summary>
     public static Child[]? Below(object? node) => node is not null && node.GetType() == typeof(Child[]) ? (Child[])node : null;
@@ -70,23 +60,23 @@ internal struct Child
     }
 
     /// <summary>The same child with a copy of what is below it.</summary>
-    public readonly Child With(object copy) => new(copy, _countAndOwn, _order, _key);
+    public readonly Child With(object copy) => new(copy, Count, Made, _order, _key);
 
     /// <summary>Takes a copy that nobody else has in place of what is below it.</summary>
-    public void Own(object copy) => (Node, _countAndOwn) = (copy, _countAndOwn | 1);
+    public void Own(object copy, long made) => (Node, Made) = (copy, made);
 
     /// <summary>There are so many elements more below it, or fewer.</summary>
-    public void Grow(long elements) => _countAndOwn += elements << 1;
+    public void Grow(long elements) => Count += elements;
 
     /// <summary>The same child where another one stood.</summary>
-    public readonly Child At(in Child other) => new(Node, _countAndOwn, other._order, other._key);
+    public readonly Child At(in Child other) => new(Node, Count, Made, other._order, other._key);
 
     /// <summary>The same child between two keys: it begins behind the left one, and not behind the right one.</summary>
     public readonly Child Between(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
         var order = OrderOf(right);
         var isClear = OrderOf(left) < order || right.IsEmpty;
-        return new Child(Node, _countAndOwn, order, isClear ? null : right[..(left.CommonPrefixLength(right) + 1)].ToArray());
+        return new Child(Node, Count, Made, order, isClear ? null : right[..(left.CommonPrefixLength(right) + 1)].ToArray());
     }
 
     /// <summary>True if a key belongs here or further on.</summary>

@@ -14,7 +14,11 @@ internal readonly record struct ListValue(Tree Elements) : ICollectionValue<List
     public static ListValue Of(Tree elements, ICollectionIndex? index, long stamp) => new(elements);
 
     /// <summary>With another element at one of its ends.</summary>
-    public ListValue Push(ReadOnlySpan<byte> element, bool isLeft) => new(Elements.At(isLeft ? 0 : long.MaxValue).Insert([], element));
+    public ListValue Push(ReadOnlySpan<byte> element, bool isLeft, TreeWriter? writer = null)
+    {
+        var place = isLeft ? Elements.First : Elements.End;
+        return new(writer?.Insert(ref place, [], element) ?? place.Insert([], element));
+    }
 
     /// <summary>What is left from one place up to another, which is not part of it.</summary>
     public ListValue Between(long start, long end)

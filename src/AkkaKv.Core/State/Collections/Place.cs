@@ -10,9 +10,7 @@ internal struct Place
 {
     private Way _way;
     private int _depth;
-
-    /// <summary>Of the whole tree.</summary>
-    private long _bytes;
+    private Tree _tree;
     private byte[] _page;
     private Element _element;
 
@@ -22,7 +20,7 @@ internal struct Place
     /// <param name="key">Where this key stands or would; keys have an order then.</param>
     public static Place Of(Tree tree, ReadOnlySpan<byte> key)
     {
-        var place = new Place { _bytes = tree.Bytes };
+        var place = new Place { _tree = tree };
         var root = tree.Root;
         var order = Child.OrderOf(key);
         while (Child.Below(root) is { } children)
@@ -48,7 +46,7 @@ internal struct Place
     /// <param name="index">Elements in front of it, 0 or more; the end of the tree if there are not so many.</param>
     public static Place Of(Tree tree, long index)
     {
-        var place = new Place { _bytes = tree.Bytes };
+        var place = new Place { _tree = tree };
         var root = tree.Root;
         while (Child.Below(root) is { } children)
         {
@@ -103,7 +101,7 @@ internal struct Place
     internal readonly int Depth => _depth;
 
     /// <summary>That in which it is.</summary>
-    internal readonly Tree Tree => new(_depth > 0 ? _way[0].Children : _page.Length > 0 ? _page : null, _bytes);
+    internal readonly Tree Tree => _tree;
 
     internal Step this[int level]
     {
@@ -154,22 +152,22 @@ internal struct Place
 
     /// <summary>The tree with an element here, in place of the one that stands here, if one does.</summary>
     public readonly Tree Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        new(Splicing.Rebuild(this, Splicing.Write(this, End, key, value)), _bytes - (End - Start) + Page.LengthOf(key, value));
+        new(Splicing.Rebuild(this, Splicing.Write(this, End, key, value)), _tree.Bytes - (End - Start) + Page.LengthOf(key, value));
 
     /// <summary>The tree with another element in front of this one.</summary>
     public readonly Tree Insert(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        new(Splicing.Rebuild(this, Splicing.Write(this, Start, key, value)), _bytes + Page.LengthOf(key, value));
+        new(Splicing.Rebuild(this, Splicing.Write(this, Start, key, value)), _tree.Bytes + Page.LengthOf(key, value));
 
     /// <summary>The tree without the element that stands here.</summary>
     public readonly Tree Remove()
     {
         var parts = default(Splicing.Parts);
         if (End - Start < _page.Length) parts.Add(ChildOf(Page.Join(_page.AsSpan(0, Start), _page.AsSpan(End)), IsFound ? -1 : 0));
-        return new Tree(Splicing.Rebuild(this, parts), _bytes - (End - Start));
+        return new Tree(Splicing.Rebuild(this, parts), _tree.Bytes - (End - Start));
     }
 
     /// <summary>The tree without what stands from here up to another place in it, which is not in front of this one.</summary>
-    public readonly Tree RemoveTo(in Place end) => Cutting.Remove(this, end, _bytes);
+    public readonly Tree RemoveTo(in Place end) => Cutting.Remove(this, end, _tree.Bytes);
 
     /// <summary>A page that takes the place of this one, and has so many elements more. Those of a root are not counted.</summary>
     internal readonly Child ChildOf(byte[] page, int more) =>

@@ -26,7 +26,7 @@ internal sealed class SparePages
 
     public void Add(byte[] page)
     {
-        if (page.Length > Page.OnlyPageBytesMax) return;
+        if (page.Length is 0 or > Page.OnlyPageBytesMax) return;
         if (_bytes > BytesMax)
         {
             _pages.Clear();

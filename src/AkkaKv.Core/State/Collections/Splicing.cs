@@ -103,14 +103,14 @@ internal static class Splicing
         if (all.Length == 0) return;
         if (all.Length <= ChildrenMax)
         {
-            parts.Add(Child.Of(all, isOwn: true));
+            parts.Add(Child.Of(all));
             return;
         }
 
         // Behind the last one more will come.
         var cut = to == children.Length ? ChildrenMax : all.Length / 2;
-        parts.Add(Child.Of(all[..cut], isOwn: true));
-        parts.Add(Child.Of(all[cut..], isOwn: true).At(all[cut]));
+        parts.Add(Child.Of(all[..cut]));
+        parts.Add(Child.Of(all[cut..]).At(all[cut]));
     }
 
     private static int BytesMaxAt(in Place place) => place.Depth == 0 ? Page.OnlyPageBytesMax : Page.BytesMax;

@@ -15,7 +15,7 @@ internal sealed record StreamRecord(StreamId Last, StreamId Deleted, long Added,
     private const int FigureBytes = (2 * StreamId.Bytes) + sizeof(long);
 
     /// <summary>The object without its groups.</summary>
-    private const int HeapBytes = 72;
+    private const int HeapBytes = 80;
 
     /// <summary>For snapshots the figures stand in front of the groups.</summary>
     private static ReadOnlySpan<byte> KeyOfFigures => [0, 0, 0, 0];

@@ -69,11 +69,11 @@ internal readonly record struct StreamValue(Tree Elements, StreamRecord Record) 
     public long AddedUpTo(StreamId id) => id < Record.Deleted ? -1 : Record.Added - CountAfter(id);
 
     /// <summary>With an entry whose id is greater than all others.</summary>
-    public StreamValue Add(StreamId id, ReadOnlySpan<byte> fields)
+    public StreamValue Add(StreamId id, ReadOnlySpan<byte> fields, TreeWriter? writer = null)
     {
         Span<byte> key = stackalloc byte[StreamId.Bytes];
         id.Write(key);
-        return new StreamValue(Elements.Find(key).Put(key, fields), Record with { Last = id, Added = Record.Added + 1 });
+        return new StreamValue(Elements.Put(key, fields, writer), Record with { Last = id, Added = Record.Added + 1 });
     }
 
     /// <summary>Without an entry that stands somewhere.</summary>

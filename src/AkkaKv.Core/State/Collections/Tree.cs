@@ -12,7 +12,8 @@ namespace AkkaKv.Core.State.Collections;
 /// </summary>
 /// <param name="Root">All there is of it, to be kept in an item.</param>
 /// <param name="Bytes">Of its elements, as they stand in pages: the same on all replicas, which what it takes on the heap is not.</param>
-internal readonly record struct Tree(object? Root, long Bytes)
+/// <param name="Made">The <see cref="Child.Made"/> of the root.</param>
+internal readonly record struct Tree(object? Root, long Bytes, long Made = 0)
 {
     /// <summary>Pages that a new tree can take over in the time in which one element is removed from this one.</summary>
     private const int PagesOfRemoval = 16;

@@ -4,8 +4,11 @@ namespace AkkaKv.Core.State.Collections;
 /// Changes single elements in place, where nobody else can see that: so a write leaves next to nothing to the garbage collector. What
 /// somebody else may have is copied first, as by <see cref="Place.Put"/>, and is the writer's own from then on.
 /// <para>
-/// A root is its own if it made it, or got it by <see cref="Claim.TryTake"/>; a child is if the node above is, and says so
-/// (<see cref="Child.IsOwn"/>). The copy of a node says so of none. Thus a whole tree is given away by giving away its root, in no time.
+/// Who may have what is told by age. The writer counts moments, and each of its copies says in which one it was made
+/// (<see cref="Child.Made"/>); what was made otherwise counts as older than all. A moment ends when the writer finds that somebody has a
+/// collection. If he has it for ever, what is older is never changed again (<see cref="CollectionItem.OwnSince"/>). If it is only lent, to
+/// a capture, to a transaction that may put it back, or to a reader who is not done, that holds until all loans are over. Thus a whole
+/// tree is given away, and taken back, in no time.
 /// </para>
 /// <para>A change uses up the tree that it is made to, and all places in it. The replica's thread only.</para>
 /// </summary>
@@ -13,97 +16,118 @@ internal sealed class TreeWriter
 {
     private readonly SparePages _spare = new();
 
-    /// <summary>Whose trees are about to be changed, until the first change.</summary>
-    private CollectionItem? _item;
+    /// <summary>Items that were taken while readers looked at them: one for each thread at most, besides those that are done.</summary>
+    private readonly List<CollectionItem> _lookedAt = [];
+    private long _now;
 
-    /// <summary>Its own roots: a sorted set has two.</summary>
-    private (object? One, object? Other) _roots;
+    /// <summary>What was made before may be lent, in whatever collection; 0 when nothing is.</summary>
+    private long _lentBefore;
+
+    /// <summary>Whose trees are about to be changed; null for a key that is absent.</summary>
+    private CollectionItem? _item;
+    private bool _isLent;
+
+    /// <summary>That of the item that will take its place; null until it is taken.</summary>
+    private long? _ownSince;
 
     /// <summary>Turns to the trees of an item, or to none. After a change another item must take its place.</summary>
-    public void TurnTo(CollectionItem? item) => (_item, _roots) = (item, default);
+    /// <param name="isLent">A capture or a transaction needs it as it is.</param>
+    public void TurnTo(CollectionItem? item, bool isLent = false)
+    {
+        if (item is null || item != _item) _ownSince = null;
+        (_item, _isLent) = (item, isLent);
+    }
 
-    /// <summary>True if nobody else has the roots of a collection.</summary>
-    public bool Owns(Tree elements, ICollectionIndex? index) =>
-        Owns(elements.Root) && (index is null || (index is SortedOrder order && Owns(order.Members.Root)));
+    /// <summary>No capture is open and no transaction is under way. Readers may still hold the loans up.</summary>
+    public void EndLoans()
+    {
+        if (_lentBefore == 0) return;
+        _lookedAt.RemoveAll(static item => !item.Claim.IsLookedAt);
+        if (_lookedAt.Count == 0) _lentBefore = 0;
+    }
+
+    /// <summary>Takes the trees from the item to which it is turned, unless it has: nobody begins to look at them from now on.</summary>
+    /// <returns>The <see cref="CollectionItem.OwnSince"/> of the item that must take its place.</returns>
+    public long Take() => _ownSince ??= _item is null ? 0 : TakeFrom(_item);
 
     /// <inheritdoc cref="Place.Put"/>
-    public Tree Put(ref Place place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
-    {
-        var length = Page.LengthOf(key, value);
-        if (!TryMakeRoom(ref place, length, out var tree, out var room)) return Adopt(place, place.Put(key, value));
-        Page.Write(room, key, value);
-        return tree;
-    }
+    public Tree Put(ref Place place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        TryWrite(ref place, place.End, key, value, out var tree) ? tree : place.Put(key, value);
+
+    /// <inheritdoc cref="Place.Insert"/>
+    public Tree Insert(ref Place place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        TryWrite(ref place, place.Start, key, value, out var tree) ? tree : place.Insert(key, value);
 
     /// <inheritdoc cref="Place.Remove"/>
-    public Tree Remove(ref Place place) => TryMakeRoom(ref place, 0, out var tree, out _) ? tree : Adopt(place, place.Remove());
+    public Tree Remove(ref Place place) => TryMakeRoom(ref place, place.End, 0, out var tree, out _) ? tree : place.Remove();
 
-    private bool Owns(object? root) => root is not null && (root == _roots.One || root == _roots.Other);
-
-    private void Exchange(object? root, object? next)
+    private long TakeFrom(CollectionItem item)
     {
-        if (root != next) _roots = (next, _roots.One == root ? _roots.Other : _roots.One);
+        if (!item.Claim.TryTake()) return ++_now;
+        var isLookedAt = item.Claim.IsLookedAt;
+        if (isLookedAt)
+        {
+            _lookedAt.RemoveAll(static item => !item.Claim.IsLookedAt);
+            _lookedAt.Add(item);
+        }
+
+        if (isLookedAt || _isLent) _lentBefore = ++_now;
+        return item.OwnSince;
     }
 
-    /// <summary>Room for an element of so many bytes in place of what stands there; false if pages must be cut or joined.</summary>
-    private bool TryMakeRoom(ref Place place, int length, out Tree tree, out Span<byte> room)
+    private bool TryWrite(ref Place place, int end, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out Tree tree)
     {
-        var isOwn = OwnWayTo(ref place);
-        var (old, growth) = (place.InPage, length - (place.End - place.Start));
-        tree = default;
+        if (!TryMakeRoom(ref place, end, Page.LengthOf(key, value), out tree, out var room)) return false;
+        Page.Write(room, key, value);
+        return true;
+    }
+
+    /// <summary>
+    /// Room for an element of so many bytes in place of what stands from a place up to an end; false if pages must be cut or joined.
+    /// </summary>
+    private bool TryMakeRoom(ref Place place, int end, int length, out Tree tree, out Span<byte> room)
+    {
+        Invariant.Holds(_item is not null || _ownSince is not null || place.Tree.IsEmpty);
+        var ownSince = Math.Max(Take(), _lentBefore);
+        var (old, growth) = (place.InPage, length - (end - place.Start));
+        tree = place.Tree;
         room = default;
         if (!Splicing.KeepsShape(place, growth)) return false;
 
+        var more = (length > 0 ? 1 : 0) - (end > place.Start ? 1 : 0);
+        var made = tree.Made;
+        for (var level = 0; level < place.Depth; level++)
+        {
+            if (made < ownSince)
+            {
+                place[level] = place[level] with { Children = place[level].Children.AsSpan().ToArray() };
+                Link(ref tree, place, level, place[level].Children);
+            }
+
+            ref var child = ref place[level].Child;
+            if (more != 0) child.Grow(more);
+            made = child.Made;
+        }
+
         var page = old;
-        if (!isOwn || growth != 0)
+        if (made < ownSince || growth != 0)
         {
             page = _spare.Take(old.Length + growth);
             old.AsSpan(0, place.Start).CopyTo(page);
-            old.AsSpan(place.End).CopyTo(page.AsSpan(place.Start + length));
-            Link(place, place.Depth, page);
-            if (isOwn) _spare.Add(old);
+            old.AsSpan(end).CopyTo(page.AsSpan(place.Start + length));
+            Link(ref tree, place, place.Depth, page);
+            if (made >= ownSince) _spare.Add(old);
         }
 
-        var more = (length > 0 ? 1 : 0) - (place.IsFound ? 1 : 0);
-        for (var level = 0; more != 0 && level < place.Depth; level++) place[level].Child.Grow(more);
-        tree = new Tree(place.Depth == 0 ? page : place.Tree.Root, place.Tree.Bytes + growth);
+        tree = tree with { Bytes = tree.Bytes + growth };
         room = page.AsSpan(place.Start, length);
         return true;
     }
 
-    /// <summary>Copies the nodes above a place that are not its own yet.</summary>
-    /// <returns>True if the page is its own.</returns>
-    private bool OwnWayTo(ref Place place)
-    {
-        if (_item?.Claim.TryTake() == true) _roots = (_item.Elements.Root, (_item.Index as SortedOrder)?.Members.Root);
-        _item = null;
-        var isOwn = Owns(place.Tree.Root);
-        for (var level = 0; level < place.Depth; level++)
-        {
-            if (!isOwn)
-            {
-                var copy = Child.Share(place[level].Children);
-                Link(place, level, copy);
-                place[level] = place[level] with { Children = copy };
-            }
-
-            isOwn = place[level].Child.IsOwn;
-        }
-
-        return isOwn;
-    }
-
     /// <summary>Puts a copy where the node or page is that has so many nodes above it.</summary>
-    private void Link(in Place place, int depth, object copy)
+    private void Link(ref Tree tree, in Place place, int depth, object copy)
     {
-        if (depth == 0) Exchange(place.Tree.Root, copy);
-        else place[depth - 1].Child.Own(copy);
-    }
-
-    /// <summary>The root of a spliced tree is new, unless the old one has given way to its last child, which others may have.</summary>
-    private Tree Adopt(in Place place, Tree spliced)
-    {
-        if (place.Depth == 0 || place[0].Children.Length > 2) Exchange(place.Tree.Root, spliced.Root);
-        return spliced;
+        if (depth == 0) tree = new Tree(copy, tree.Bytes, _now);
+        else place[depth - 1].Child.Own(copy, _now);
     }
 }

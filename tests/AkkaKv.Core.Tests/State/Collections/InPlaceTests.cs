@@ -16,7 +16,8 @@ public sealed class InPlaceTests
     public static TheoryData<ItemType, int> Collections => new()
     {
         { ItemType.Hash, 20 }, { ItemType.Hash, 1500 }, { ItemType.Set, 20 }, { ItemType.Set, 1500 },
-        { ItemType.SortedSet, 20 }, { ItemType.SortedSet, 1500 },
+        { ItemType.SortedSet, 20 }, { ItemType.SortedSet, 1500 }, { ItemType.List, 20 }, { ItemType.List, 1500 },
+        { ItemType.Stream, 20 }, { ItemType.Stream, 1500 },
     };
 
     [Theory]
@@ -66,13 +67,10 @@ public sealed class InPlaceTests
     {
         Write(type, names, 2 * names);
         var before = TextOf(_log.State.Peek(Key));
-        var (writer, bytes, reader) = (new SnapshotWriter(_log.State.BeginCapture()), new ArrayBufferWriter<byte>(), new SnapshotReader());
 
-        do Write(type, names, 100);
-        while (writer.WriteNext(bytes));
+        var restored = Restored(() => Write(type, names, 100));
 
-        reader.Append(bytes.WrittenSpan);
-        Assert.Equal(before, TextOf(reader.Complete().Find(Key)));
+        Assert.Equal(before, TextOf(restored.Find(Key)));
     }
 
     [Theory]
@@ -105,16 +103,102 @@ public sealed class InPlaceTests
         static void LookTwice(Item? item) => Assert.Equal(TextOf(item), TextOf(item));
     }
 
-    [Fact]
-    public void Short_reads_cost_the_next_write_no_copy()
+    /// <summary>Or each page would be copied once more after each of these, and moved twice by the garbage collector.</summary>
+    [Theory]
+    [InlineData("a read")]
+    [InlineData("a read that is overtaken")]
+    [InlineData("a read in the log")]
+    [InlineData("a snapshot")]
+    [InlineData("a script")]
+    [InlineData("several fields")]
+    [InlineData("an expiry")]
+    [InlineData("a restart")]
+    public void What_is_over_costs_later_writes_no_copy(string before)
     {
+        Write(ItemType.Hash, 1500, 3000);
         _log.Do("HSET", "k", "field", "1");
-        var page = ((CollectionItem)_log.State.Peek(Key)!).Elements.Root;
+        var (log, runs) = (_log, 0);
+        _ = before switch
+        {
+            "a read" => log.State.TryReadOne(Key, static _ => { }, out _),
+            "a read that is overtaken" => log.State.TryReadOne(Key, item => Write(ItemType.Hash, 1500, runs++ == 0 ? 1 : 0), out _),
+            "a read in the log" => log.Do("HGET", "k", "field"),
+            "a snapshot" => Restored(() => Write(ItemType.Hash, 1500, 1)),
+            "a script" => log.Do("EVAL", "return redis.call('HSET', 'k', 'other', 1)", "1", "k"),
+            "several fields" => log.Do("HSET", "k", "one", "1", "two", "2"),
+            "an expiry" => log.Do("EXPIRE", "k", "100"),
+            _ => (object)((log = new TestLog(Restored(static () => { }))).Session = log.OpenSession(slot: 0, incarnation: 2)),
+        };
+        var page = PageOfField();
 
-        Assert.True(_log.State.TryReadOne(Key, static _ => { }, out _));
-        Assert.Equal("2", _log.Do("HINCRBY", "k", "field", "1"));
+        Assert.Equal("2", log.Do("HINCRBY", "k", "field", "1"));
 
-        Assert.Same(page, ((CollectionItem)_log.State.Peek(Key)!).Elements.Root);
+        Assert.Same(page, PageOfField());
+
+        byte[] PageOfField() => new Names(((CollectionItem)log.State.Peek(Key)!).Elements).Find("field"u8).InPage;
+    }
+
+    /// <summary>Loans overlap in any way, and are mixed with what is given away. The twin copies all that it changes.</summary>
+    [Theory]
+    [MemberData(nameof(Collections))]
+    public void Whoever_has_a_collection_in_whatever_order_has_it_as_it_was(ItemType type, int names)
+    {
+        var twin = new TestLog();
+        var held = new List<(Item? Item, string Text, Capture? Capture)>();
+        for (var i = 0; i < 2 * names; i++) Do(AnyWrite(type, names));
+        for (var step = 0; step < 600; step++) Step();
+
+        void Step()
+        {
+            var key = TestLog.Bytes(_random.Below(4) == 0 ? "copy" : "k");
+            var choice = _random.Below(40);
+            if (choice < 2) held.Add((_log.State.Peek(key), TextOf(_log.State.Peek(key)), _log.State.BeginCapture()));
+            else if (choice < 3) held.Add((_log.State.Find(key), TextOf(_log.State.Peek(key)), null));
+            else if (choice < 8) LetGo();
+            else if (choice < 12) Look(key);
+            else if (choice < 16) Do("EVAL", Script(choice == 12 ? "return string.rep('x', 1e9)" : "return 1"), "1", "k");
+            else if (choice < 17) Do(_random.Below(2) == 0 ? ["COPY", "k", "copy", "REPLACE"] : ["COPY", "copy", "k", "REPLACE"]);
+            else if (choice < 19) Do("EXPIRE", "k", "1000");
+            else Do([.. AnyWrite(type, names).Select(word => word == "k" ? TestLog.Text(key) : word)]);
+            Assert.Equal(ElementsOf(twin.State.Peek(key)), ElementsOf(_log.State.Peek(key)));
+        }
+
+        void Do(params string[] words)
+        {
+            _ = (twin.State.Find(Key), twin.State.Find("copy"u8));
+            Assert.Equal(twin.Do(words), _log.Do(words));
+        }
+
+        void LetGo()
+        {
+            if (held.Count == 0) return;
+            var one = held[_random.Below(held.Count)];
+            Assert.Equal(one.Text, TextOf(one.Item));
+            one.Capture?.Dispose();
+            held.Remove(one);
+        }
+
+        void Look(byte[] key)
+        {
+            var steps = _random.Below(8);
+            _log.State.TryReadOne(key, item =>
+            {
+                var before = TextOf(item);
+                while (steps-- > 0) Step();
+                Assert.Equal(before, TextOf(item));
+            }, out _);
+        }
+
+        string Script(string end) =>
+            string.Concat(Enumerable.Range(0, 5).Select(_ => $"redis.call('{string.Join("', '", AnyWrite(type, names))}') ")) + end;
+
+        static int ElementsOf(Item? item)
+        {
+            var hash = default(HashCode);
+            for (var place = (item as CollectionItem)?.Elements.First ?? default; place.IsFound; place.MoveNext())
+                hash.AddBytes(place.InPage.AsSpan(place.Start..place.End));
+            return hash.ToHashCode();
+        }
     }
 
     /// <summary>Trees grow and shrink through all their heights, and are given away at any time.</summary>
@@ -127,6 +211,7 @@ public sealed class InPlaceTests
     {
         var (random, writer) = (new Prng((ulong)seed), new TreeWriter());
         var (own, copied) = (default(Tree), default(Tree));
+        writer.Take();
         var moments = new List<(Tree Own, Tree Copied)>();
         for (var step = 0; step < 20_000; step++)
         {
@@ -139,10 +224,19 @@ public sealed class InPlaceTests
             Assert.Equal((copied.Count, copied.Bytes, copied.Find(key).Index), (own.Count, own.Bytes, own.Find(key).Index));
             if (random.Below(stepsOfMoment) > 0) continue;
             moments.Add((own, copied));
-            writer.TurnTo(null);
+            writer.TurnTo(new CollectionItem(Key, 0, ItemType.Hash, own, null, LogIndex.Zero, Item.NoExpiry));
         }
 
         Assert.All(moments, static moment => Assert.Equal(TextOf(moment.Copied), TextOf(moment.Own)));
+    }
+
+    private KeyValueState Restored(Action meanwhile)
+    {
+        var (writer, bytes, reader) = (new SnapshotWriter(_log.State.BeginCapture()), new ArrayBufferWriter<byte>(), new SnapshotReader());
+        do meanwhile();
+        while (writer.WriteNext(bytes));
+        reader.Append(bytes.WrittenSpan);
+        return reader.Complete();
     }
 
     private Item CopyBy(string command)
@@ -153,7 +247,7 @@ public sealed class InPlaceTests
 
     private void Write(ItemType type, int names, int times)
     {
-        for (var i = 0; i < times; i++) Assert.Matches("^[01]$", _log.Do(AnyWrite(type, names)));
+        for (var i = 0; i < times; i++) Assert.DoesNotMatch("^-", _log.Do(AnyWrite(type, names)));
     }
 
     private string[] AnyWrite(ItemType type, int names)
@@ -163,6 +257,8 @@ public sealed class InPlaceTests
         {
             ItemType.Hash => adds ? ["HSET", "k", name, number] : ["HDEL", "k", name],
             ItemType.Set => [adds ? "SADD" : "SREM", "k", name],
+            ItemType.List => [(_random.Below(2) == 0 ? "L" : "R") + (adds ? "PUSH" : "POP"), "k", adds ? name : "1"],
+            ItemType.Stream => adds ? ["XADD", "k", "*", name, number] : ["XADD", "k", "MAXLEN", $"{names}", "*", name, number],
             _ => adds ? ["ZADD", "k", number, name] : ["ZREM", "k", name],
         };
     }
