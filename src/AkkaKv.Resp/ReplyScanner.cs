@@ -29,6 +29,8 @@ public sealed class ReplyScanner
         consumed = 0;
         while (true)
         {
+            if (_depth > 0)
+                PassShortStrings(input, ref _remaining[_depth - 1]);
             var status = ScanOne(input, out var children);
             if (status != OperationStatus.Done)
                 return status;
@@ -50,6 +52,24 @@ public sealed class ReplyScanner
             _position = 0;
             return OperationStatus.Done;
         }
+    }
+
+    /// <summary>What most arrays consist of, in a fraction of the time. The last element, and any that is unusual, is left.</summary>
+    private void PassShortStrings(ReadOnlySpan<byte> input, ref long remaining)
+    {
+        const int DigitsMax = 4;
+        var (at, left) = (_position, remaining);
+        for (; left > 1 && input.Length - at > DigitsMax + 2 && input[at] == '$' && input[at + 1] - '0' is > 0 and <= 9; left--)
+        {
+            var (length, end) = (0, at + 1);
+            for (; end <= at + DigitsMax && char.IsAsciiDigit((char)input[end]); end++)
+                length = (10 * length) + input[end] - '0';
+            if (input[end] != '\r' || input[end + 1] != '\n' || input.Length - end < length + 4)
+                break;
+            at = end + length + 4;
+        }
+
+        (_position, remaining) = (at, left);
     }
 
     private OperationStatus ScanOne(ReadOnlySpan<byte> input, out long children)

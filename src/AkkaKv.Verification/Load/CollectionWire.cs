@@ -26,8 +26,8 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
     : Wire(data)
 {
     private readonly ReplyScanner _scanner = new();
-    private readonly string[] _put = commands.Put.Split(' ');
-    private readonly string[] _get = commands.Get.Split(' ');
+    private readonly Template _put = Template.Of(commands.Put, data.ValueBytes);
+    private readonly Template _get = Template.Of(commands.Get, data.ValueBytes);
 
     private readonly byte[] _preface =
         password is null ? [] : Encoding.UTF8.GetBytes($"*2\r\n$4\r\nAUTH\r\n${Encoding.UTF8.GetByteCount(password)}\r\n{password}\r\n");
@@ -89,40 +89,55 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
         return OperationStatus.Done;
     }
 
-    private int Write(Span<byte> output, string[] words, int key, int version)
+    private int Write(Span<byte> output, Template template, int key, int version)
     {
-        var at = Encoding.ASCII.GetBytes($"*{words.Length}\r\n", output);
-        foreach (var word in words)
+        template.Bytes.CopyTo(output);
+        foreach (var (gap, at) in template.Gaps)
         {
-            var isName = word.EndsWith(":#", StringComparison.Ordinal);
-            var length = isName ? word.Length - 1 + Dataset.KeyBytes
-                : word switch { "key" => Dataset.KeyBytes, "value" => Data.ValueBytes, "score" => 10, _ => word.Length };
-            at += Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"${length}\r\n"), output[at..]);
-            var room = output.Slice(at, length);
-            if (isName)
-            {
-                Encoding.ASCII.GetBytes(word.AsSpan(0, word.Length - 1), room);
-                Dataset.WriteKey(room[(word.Length - 1)..], key / commands.Elements);
-            }
-            else if (word == "key")
-            {
-                Dataset.WriteKey(room, key);
-            }
-            else if (word == "value")
-            {
-                Data.WriteValue(room, key, version);
-            }
+            var room = output[at..];
+            if (gap == Gap.Value)
+                Data.WriteValue(room[..Data.ValueBytes], key, version);
+            else if (gap == Gap.Score)
+                Dataset.WriteDigits(room, ((long)key * 7919) + version);
             else
-            {
-                var score = ((long)key * 7919) + version;
-                Encoding.ASCII.GetBytes(word == "score" ? score.ToString("D10", CultureInfo.InvariantCulture) : word, room);
-            }
-
-            at += length;
-            "\r\n"u8.CopyTo(output[at..]);
-            at += 2;
+                Dataset.WriteKey(room, gap == Gap.Key ? key : key / commands.Elements);
         }
 
-        return at;
+        return template.Bytes.Length;
+    }
+
+    private enum Gap
+    {
+        Collection,
+        Key,
+        Value,
+        Score,
+    }
+
+    /// <summary>A request with gaps for what changes, so that it costs the load generator no more than a GET does.</summary>
+    private sealed record Template(byte[] Bytes, (Gap Gap, int At)[] Gaps)
+    {
+        public static Template Of(string command, int valueBytes)
+        {
+            var words = command.Split(' ');
+            var (text, gaps) = (new StringBuilder().Append(CultureInfo.InvariantCulture, $"*{words.Length}\r\n"), new List<(Gap, int)>());
+            foreach (var word in words)
+            {
+                (string Front, Gap Gap, int Bytes) part = word switch
+                {
+                    "key" => ("", Gap.Key, Dataset.KeyBytes),
+                    "value" => ("", Gap.Value, valueBytes),
+                    "score" => ("", Gap.Score, Dataset.Digits),
+                    [.. var name, '#'] => (name, Gap.Collection, Dataset.KeyBytes),
+                    _ => (word, default, 0),
+                };
+                text.Append(CultureInfo.InvariantCulture, $"${part.Front.Length + part.Bytes}\r\n{part.Front}");
+                if (part.Bytes > 0)
+                    gaps.Add((part.Gap, text.Length));
+                text.Append(' ', part.Bytes).Append("\r\n");
+            }
+
+            return new Template(Encoding.ASCII.GetBytes(text.ToString()), [.. gaps]);
+        }
     }
 }

@@ -15,6 +15,8 @@ public sealed class Dataset
     /// <summary>Length of every key in bytes: "key:" and ten digits.</summary>
     public const int KeyBytes = 14;
 
+    internal const int Digits = 10;
+
     private const int Shifts = 256;
 
     private readonly byte[] _pattern;
@@ -55,11 +57,14 @@ public sealed class Dataset
     public static void WriteKey(Span<byte> target, int key)
     {
         "key:"u8.CopyTo(target);
-        for (var i = KeyBytes - 1; i >= 4; i--)
-        {
-            target[i] = (byte)('0' + (key % 10));
-            key /= 10;
-        }
+        WriteDigits(target[(KeyBytes - Digits)..], key);
+    }
+
+    /// <summary>Writes the last <see cref="Digits"/> digits of a number that is not negative.</summary>
+    internal static void WriteDigits(Span<byte> target, long number)
+    {
+        for (var i = Digits - 1; i >= 0; i--, number /= 10)
+            target[i] = (byte)('0' + (number % 10));
     }
 
     public void WriteValue(Span<byte> target, int key, int version)
