@@ -17,6 +17,14 @@ public interface IChangeListener
     bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what);
 
     /// <summary>
+    /// The entry that is being applied has made a change that it wants, and nobody has an answer for that yet. Said once for an entry;
+    /// <see cref="OnApplied"/> follows, with no change if all were taken back.
+    /// </summary>
+    void OnChanging()
+    {
+    }
+
+    /// <summary>
     /// An entry was applied, and every reader sees it from now on: what it changed, in order, as far as this one wanted it.
     /// </summary>
     void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes);

@@ -29,8 +29,12 @@ internal sealed partial class ClientSession
     /// <summary>It would read ahead, but all clients together hold too much. Read by the gateway.</summary>
     private volatile bool _lacksRoom;
 
-    /// <summary>While it waits for others. A pause is over soon, and would gather what all clients say.</summary>
-    private void ListenMeanwhile() => Watch(!_isHeldUp && UnusedBytes < AheadBytesMax ? LibC.In | LibC.PeerEnded : LibC.PeerEnded);
+    /// <summary>
+    /// While it waits for others. A pause is over soon, and would gather what all clients say. Who only waits for invalidations gets his
+    /// replies even if he has ended his side.
+    /// </summary>
+    private void ListenMeanwhile() => Watch(
+        _hearsUntil != Never ? 0 : !_isHeldUp && UnusedBytes < AheadBytesMax ? LibC.In | LibC.PeerEnded : LibC.PeerEnded);
 
     private void ReadWhileWaiting()
     {

@@ -14,6 +14,15 @@ internal sealed partial class ClientSession
     /// <summary>So many receivers of a message take as long as an answer.</summary>
     private const int ReceiversOfAnswer = 4;
 
+    /// <summary>So long a command waits to be behind invalidations, in milliseconds: others may keep the publisher busy.</summary>
+    internal const int InvalidationsLateMax = 100;
+
+    /// <summary>The changes that the next reply is to be behind, see <see cref="ChangeRelay.Mark"/>; null when it is.</summary>
+    private long? _changesBefore;
+
+    /// <summary>Until when it waits for their invalidations; <see cref="Never"/> while it does not.</summary>
+    private long _hearsUntil = Never;
+
     /// <summary>The long message that is the last of what is being sent.</summary>
     private ClientMessage? _long;
 
@@ -61,6 +70,31 @@ internal sealed partial class ClientSession
         if (_run.Count == 0)
             _call.Observer = Remembering;
         return _call.Observer == Remembering;
+    }
+
+    /// <summary>Requests have arrived, or writes were answered: what the client sends next may rest on all changes so far.</summary>
+    private void MarkChanges() => _changesBefore = Gateway.TrackedKeys?.Mark;
+
+    /// <summary>
+    /// As in Redis, a client that keeps copies is told of a write before it gets the reply to what it has sent after that write was
+    /// answered. Null when the next command may begin.
+    /// </summary>
+    private Step? HearInvalidations(Declaration command)
+    {
+        if (_changesBefore is not { } mark || !_run.IsEmpty || IsAwaiting)
+            return null;
+        if (Client.Tracker is null && command != CommandTable.Tracking)
+            return null;
+        _hearsUntil = Math.Min(_hearsUntil, Loop.Now + InvalidationsLateMax);
+        if (Loop.Now < _hearsUntil && !Gateway.TrackedKeys!.HasTold(mark, this))
+        {
+            Volatile.Write(ref _looksAt, _hearsUntil);
+            return Step.Wait;
+        }
+
+        (_changesBefore, _hearsUntil) = (null, Never);
+        WriteMessages();
+        return _long is null ? null : Step.Send;
     }
 
     /// <summary>A message went to so many: who speaks to thousands has fewer answers in his turn.</summary>

@@ -86,7 +86,7 @@ internal sealed partial class ClientSession
                 _current = FindCommand();
             }
 
-            var step = Execute(_current);
+            var step = HearInvalidations(_current) ?? Execute(_current);
             if (step != Step.Next)
                 return step;
             FinishCommand();

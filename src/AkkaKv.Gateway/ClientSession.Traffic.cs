@@ -221,6 +221,7 @@ internal sealed partial class ClientSession
 
         _input.Filled(received);
         ForgetUsers();
+        MarkChanges();
         return received;
     }
 

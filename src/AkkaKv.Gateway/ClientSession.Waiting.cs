@@ -217,5 +217,6 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
         }
 
         _call.Forget();
+        MarkChanges();
     }
 }

@@ -51,6 +51,8 @@ internal static class CommandTable
 
     public static readonly Declaration Watch = Find("watch"u8)!;
 
+    public static readonly Declaration Tracking = Rows.Single(static row => row.Name == "client|tracking");
+
     /// <summary>True if a rule about one command is about one that there is.</summary>
     public static bool IsKnown(CommandRule rule) => ByName.TryGetValue(rule.Command, out var command)
         && (rule.Command == rule.Name || command is not LocalCommand { Subcommands.IsEmpty: false } parent

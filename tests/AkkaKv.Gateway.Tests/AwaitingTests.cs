@@ -227,6 +227,25 @@ public sealed class AwaitingTests : IDisposable
         Assert.Equal("[l, b]", deaf.Read().ToString());
     }
 
+    /// <summary>The script keeps its element on the way for some milliseconds, in which both mostly come, and nobody is told.</summary>
+    [Fact]
+    public void Who_stands_behind_one_who_hangs_up_gets_what_is_on_its_way()
+    {
+        var second = _fixture.Connect();
+        for (var round = 0; round < 20; round++)
+        {
+            var first = _fixture.Connect();
+            _other.Send("EVAL \"for i = 1, 2e6 do end return redis.call('RPUSH', KEYS[1], 'a')\" 1 l\r\n");
+            for (var i = 0; i < round; i++)
+                first.Do("PING");
+            first.Send("BLMOVE l l LEFT LEFT 0\r\n");
+            second.Send("BLPOP l 0\r\n");
+            first.Dispose();
+            Assert.Equal("1", _other.Read().ToString());
+            Assert.Equal("[l, a]", second.Read().ToString());
+        }
+    }
+
     /// <summary>Each change is looked at for the one key that changed.</summary>
     [Fact]
     public void Who_waits_for_very_many_keys_holds_up_nobody()

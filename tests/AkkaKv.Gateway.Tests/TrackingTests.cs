@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Resp;
 
@@ -38,6 +39,37 @@ public sealed class TrackingTests : IDisposable
         _reader.Do("GET", "a");
         Run("SET a 1");
         Assert.Equal("PONG", _reader.Do("PING"));
+    }
+
+    /// <summary>So a PING tells a client that its copies show all writes that it knows of.</summary>
+    [Theory]
+    [InlineData(false, "INCR a", "[invalidate, [a]]")]
+    [InlineData(true, "INCR a", "[invalidate, [a]]")]
+    [InlineData(false, "FLUSHDB", "[invalidate, nil]")]
+    public void What_is_asked_after_a_write_is_answered_behind_its_message(bool isOwn, string write, string message)
+    {
+        Assert.Equal("OK", _reader.Do("CLIENT", "TRACKING", "ON"));
+        for (var round = 0; round < 200; round++)
+        {
+            _reader.Do("GET", "a");
+            (isOwn ? _reader : _writer).Do(write.Split(' '));
+            var began = Stopwatch.GetTimestamp();
+            string[] heard = [_reader.Do("PING"), .. Hear(1)];
+
+            // A reply waits for no message that is later than that.
+            if (Stopwatch.GetElapsedTime(began).TotalMilliseconds < ClientSession.InvalidationsLateMax / 2)
+                Assert.Equal([message, "PONG"], heard);
+        }
+    }
+
+    [Fact]
+    public void Who_ends_his_side_behind_a_pipeline_has_all_of_it_done()
+    {
+        _reader.Send("CLIENT TRACKING ON\r\n" + string.Concat(Enumerable.Repeat("MGET a b\r\nINCR a\r\n", 100)));
+        _reader.EndSending();
+        _reader.ReadToEnd();
+
+        Assert.Equal("100", _writer.Do("GET", "a"));
     }
 
     [Fact]

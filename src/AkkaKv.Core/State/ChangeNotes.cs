@@ -9,6 +9,9 @@ internal sealed class ChangeNotes
 
     /// <summary>Each for one who wanted it then: a client may have its reply, and begin to listen, before the entry is done.</summary>
     private readonly List<(IChangeListener Listener, KeyChange Change)> _notes = [];
+
+    /// <summary>Those who have wanted any.</summary>
+    private readonly List<IChangeListener> _expectant = [];
     private readonly List<KeyChange> _ofOne = [];
     private readonly List<ScriptMessage> _messages = [];
 
@@ -34,7 +37,7 @@ internal sealed class ChangeNotes
         {
             if (!listener.IsListening || !listener.Wants(database, key, what)) continue;
             var copy = _notes.Count > 0 && _notes[^1].Change.Key is { } last && key.SequenceEqual(last) ? last : key.ToArray();
-            _notes.Add((listener, new KeyChange(database, copy, what, holds, Origin)));
+            Add(listener, new KeyChange(database, copy, what, holds, Origin));
         }
     }
 
@@ -44,7 +47,7 @@ internal sealed class ChangeNotes
         if (!IsOpen) return;
         foreach (var listener in Feed!.Listeners)
         {
-            if (listener.IsListening) _notes.Add((listener, new KeyChange(database, null, KeyEvent.Replaced, null, Origin)));
+            if (listener.IsListening) Add(listener, new KeyChange(database, null, KeyEvent.Replaced, null, Origin));
         }
     }
 
@@ -72,19 +75,28 @@ internal sealed class ChangeNotes
             Clear(_messages);
         }
 
-        if (_notes.Count == 0) return;
-        foreach (var listener in Feed!.Listeners)
+        if (_expectant.Count == 0) return;
+        foreach (var listener in _expectant)
         {
             foreach (var note in _notes)
             {
                 if (note.Listener == listener) _ofOne.Add(note.Change);
             }
 
-            if (_ofOne.Count > 0) listener.OnApplied(index, CollectionsMarshal.AsSpan(_ofOne));
+            listener.OnApplied(index, CollectionsMarshal.AsSpan(_ofOne));
             Clear(_ofOne);
         }
 
+        _expectant.Clear();
         Clear(_notes);
+    }
+
+    private void Add(IChangeListener listener, in KeyChange change)
+    {
+        _notes.Add((listener, change));
+        if (_expectant.Contains(listener)) return;
+        _expectant.Add(listener);
+        listener.OnChanging();
     }
 
     private static void Clear<T>(List<T> notes)

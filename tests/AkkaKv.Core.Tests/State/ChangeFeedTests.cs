@@ -149,6 +149,7 @@ public sealed class ChangeFeedTests
         Assert.Equal("set a, del a", _listener.Take());
         Exec(["SET b 1", "SETRANGE b 8000000 x", .. Enumerable.Repeat("GET b", 5)]);
         Assert.Equal("", _listener.Take());
+        Assert.False(_listener.IsExpecting);
     }
 
     [Fact]
@@ -200,12 +201,22 @@ public sealed class ChangeFeedTests
 
         public bool KnowsLosses { get; set; }
 
+        public bool IsExpecting { get; private set; }
+
+        public void OnChanging()
+        {
+            Assert.False(IsExpecting);
+            IsExpecting = true;
+        }
+
         public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) =>
             (KnowsLosses || what.Kind is not (KeyEvents.Overwritten or KeyEvents.TypeChanged)) && (Wanted is null || Text(key) == Wanted);
 
         public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes)
         {
             Assert.Equal(index, state.AppliedIndex);
+            Assert.True(IsExpecting);
+            IsExpecting = false;
             foreach (var change in changes)
             {
                 var key = change.Key is null ? "*" : Text(change.Key);
@@ -214,8 +225,7 @@ public sealed class ChangeFeedTests
             }
 
             // What a key holds after the last of its changes is what readers find.
-            var last = changes[^1];
-            if (last.Key is not null) Assert.Equal(state.Find(last.Key, last.Database)?.Type, last.Holds);
+            if (changes is [.., { Key: not null } last]) Assert.Equal(state.Find(last.Key, last.Database)?.Type, last.Holds);
         }
 
         public void OnReplaced() => _told.Add("all");
