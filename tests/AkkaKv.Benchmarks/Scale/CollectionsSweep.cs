@@ -80,13 +80,14 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
             {
                 // The first may have begun before.
                 await using var watch = new ClusterWatch(cluster);
-                values["longest wait with snapshots ms"] = await LongestWaitAsync(() => watch.Snapshots >= 2).ConfigureAwait(false);
+                (values["longest wait with snapshots ms"], values["cores withheld then %"]) =
+                    await LongestWaitAsync(() => watch.Snapshots >= 2).ConfigureAwait(false);
             }
 
             await cluster.StopAsync(follower).ConfigureAwait(false);
             cluster.LoseDisk(follower);
             var filled = cluster.StartAndCatchUpAsync(follower);
-            var longest = await LongestWaitAsync(() => filled.IsCompleted).ConfigureAwait(false);
+            var (longest, _) = await LongestWaitAsync(() => filled.IsCompleted).ConfigureAwait(false);
             values["lost disk filled s"] = (await filled.ConfigureAwait(false)).Level.TotalSeconds;
             values["longest wait meanwhile ms"] = longest;
         }
@@ -96,13 +97,16 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
 
         Task<LoadResult> RunAsync() => LoadRun.RunAsync(options, data, () => cluster.Wire(data, commands));
 
-        async Task<double> LongestWaitAsync(Func<bool> isOver)
+        async Task<(double Milliseconds, double PercentWithheld)> LongestWaitAsync(Func<bool> isOver)
         {
-            var longest = 0.0;
+            var longest = (Milliseconds: 0.0, PercentWithheld: 0.0);
             do
             {
+                var host = HostMeter.Take();
                 var load = await RunAsync().ConfigureAwait(false);
-                (all, longest) = (all.And(load), Math.Max(longest, load.Milliseconds(100)));
+                all = all.And(load);
+                if (load.Milliseconds(100) > longest.Milliseconds)
+                    longest = (load.Milliseconds(100), HostMeter.Take().PercentSince(host));
             }
             while (!isOver());
             return longest;
