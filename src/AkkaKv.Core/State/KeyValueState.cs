@@ -176,8 +176,15 @@ public sealed partial class KeyValueState
 
             var collection = item as CollectionItem;
             if (collection?.Claim.TryLook() == false) continue;
-            read(item);
-            collection?.Claim.EndLook();
+            try
+            {
+                read(item);
+            }
+            finally
+            {
+                collection?.Claim.EndLook(); // Or no loan would ever end.
+            }
+
             if (IsUnchanged(sequence)) return true;
         }
 
