@@ -55,6 +55,10 @@ public sealed class FieldExpiryTests
         HGETDEL h FIELDS 1 a = [nil]
         HSETEX h PXAT 1 FIELDS 1 a 1 = 1
         EXISTS h = 0
+        HSET h a 1 b 2 = 2
+        HGETEX h EX 0 FIELDS 1 a = [1]
+        HSETEX h PXAT 0 FIELDS 1 b 3 = 1
+        EXISTS h = 0
         """)]
     [InlineData("""
         HSET h a 1 b 2 c 3 d 4 a 5 = 4
@@ -169,7 +173,7 @@ public sealed class FieldExpiryTests
     [InlineData("HTTL h FIELDS 0 a", "ERR Parameter `numFields` should be greater than 0")]
     [InlineData("HTTL h FIELD 1 a", "ERR Mandatory argument FIELDS is missing or not at the right position")]
     [InlineData("HSETEX h FNX FXX FIELDS 1 a 1", "ERR syntax error")]
-    [InlineData("HSETEX h EX 0 FIELDS 1 a 1", "ERR invalid expire time in 'hsetex' command")]
+    [InlineData("HSETEX h EX -1 FIELDS 1 a 1", "ERR invalid expire time, must be >= 0")]
     [InlineData("HSETEX h FIELDS 9223372036854775807 a 1", "ERR The `numfields` parameter must match the number of arguments")]
     [InlineData("HGETEX h EX 5 PERSIST FIELDS 1 a", "ERR Mandatory argument FIELDS is missing or not at the right position")]
     public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>

@@ -53,6 +53,8 @@ public sealed class SetTests
         SMOVE a b one = 1
         EXISTS a = 0
         SMOVE none b one = 0
+        SET text 1 = OK
+        SMOVE none text one = 0
         """)]
     [InlineData("""
         SADD k1 a b c d = 4

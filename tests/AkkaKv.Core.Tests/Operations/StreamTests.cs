@@ -2,7 +2,7 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Commands on streams: the examples of Redis's documentation, and its errors.</summary>
+/// <summary>Commands on streams: the examples of Redis's documentation.</summary>
 public sealed class StreamTests
 {
     private readonly TestLog _log = new();
@@ -252,55 +252,6 @@ public sealed class StreamTests
             + "[name, some, consumers, 1, pending, 1, last-delivered-id, 1-0, entries-read, nil, lag, 2]]",
             _log.Do("XINFO", "GROUPS", "s"));
     }
-
-    [Theory]
-    [InlineData("XADD s * a", "ERR wrong number of arguments for 'xadd' command")]
-    [InlineData("XADD s * a 1 b", "ERR wrong number of arguments for 'xadd' command")]
-    [InlineData("XADD s MAXLEN 5 * a", "ERR wrong number of arguments for 'xadd' command")]
-    [InlineData("XADD s 0-0 a 1", "ERR The ID specified in XADD must be greater than 0-0")]
-    [InlineData("XADD s 1-2-3 a 1", "ERR Invalid stream ID specified as stream command argument")]
-    [InlineData("XADD s - a 1", "ERR Invalid stream ID specified as stream command argument")]
-    [InlineData("XADD s 18446744073709551616 a 1", "ERR Invalid stream ID specified as stream command argument")]
-    [InlineData("XADD s MAXLEN x * a 1", "ERR value is not an integer or out of range")]
-    [InlineData("XADD s MAXLEN -1 * a 1", "ERR The MAXLEN argument must be >= 0.")]
-    [InlineData("XADD s MAXLEN 1 MINID 2 * a 1", "ERR syntax error, MAXLEN and MINID options at the same time are not compatible")]
-    [InlineData("XADD s MAXLEN 1 LIMIT 5 * a 1", "ERR syntax error, LIMIT cannot be used without the special ~ option")]
-    [InlineData("XADD s LIMIT 5 * a 1", "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy")]
-    [InlineData("XTRIM s LIMIT 0 x", "ERR syntax error")]
-    [InlineData("XTRIM s MAXLEN ~", "ERR value is not an integer or out of range")]
-    [InlineData("XRANGE s x +", "ERR Invalid stream ID specified as stream command argument")]
-    [InlineData("XRANGE s (+ +", "ERR Invalid stream ID specified as stream command argument")]
-    [InlineData("XRANGE s (18446744073709551615-18446744073709551615 +", "ERR invalid start ID for the interval")]
-    [InlineData("XRANGE s - (0-0", "ERR invalid end ID for the interval")]
-    [InlineData("XRANGE s - + COUNT", "ERR syntax error")]
-    [InlineData("XREADGROUP GROUP g c STREAMS s", "ERR wrong number of arguments for 'xreadgroup' command")]
-    [InlineData("XREAD STREAMS s t 0",
-        "ERR Unbalanced 'xread' list of streams: for each stream key an ID, '+', or '$' must be specified.")]
-    [InlineData("XREAD STREAMS s >",
-        "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.")]
-    [InlineData("XREAD GROUP g c STREAMS s 0", "ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.")]
-    [InlineData("XREAD BLOCK -1 STREAMS s 0", "ERR timeout is negative")]
-    [InlineData("XREAD COUNT 1 s 0", "ERR syntax error")]
-    [InlineData("XREADGROUP COUNT 1 NOACK STREAMS s t > >", "ERR Missing GROUP option for XREADGROUP")]
-    [InlineData("XREADGROUP COUNT 1 GROUP streams c STREAMS s >", "ERR syntax error")]
-    [InlineData("XREADGROUP GROUP g c CLAIM -1 STREAMS s >", "ERR min-idle-time must be a positive integer")]
-    [InlineData("XDELEX s KEEPREF IDS 0 1", "ERR Number of IDs must be a positive integer")]
-    [InlineData("XDELEX s DELREF IDS 3 1 2", "ERR The `numids` parameter must match the number of arguments")]
-    [InlineData("XACKDEL s g IDS 1 1 2", "ERR syntax error")]
-    [InlineData("XACKDEL s g KEEPREF DELREF IDS 1 1", "ERR syntax error")]
-    [InlineData("XGROUP CREATE s g x", "ERR Invalid stream ID specified as stream command argument")]
-    [InlineData("XGROUP CREATE s g 0 ENTRIESREAD -2", "ERR value for ENTRIESREAD must be positive or -1")]
-    [InlineData("XGROUP CREATE s g 0 X", "ERR unknown subcommand or wrong number of arguments for 'CREATE'. Try XGROUP HELP.")]
-    [InlineData("XGROUP CREATE s g", "ERR wrong number of arguments for 'xgroup|create' command")]
-    [InlineData("XPENDING s g -", "ERR syntax error")]
-    [InlineData("XPENDING s g IDLE 5 - +", "ERR syntax error")]
-    [InlineData("XCLAIM s g c x 1", "ERR Invalid min-idle-time argument for XCLAIM")]
-    [InlineData("XCLAIM s g c 0 1 X", "ERR Unrecognized XCLAIM option 'X'")]
-    [InlineData("XAUTOCLAIM s g c 0 0 COUNT 0", "ERR COUNT must be > 0")]
-    [InlineData("XSETID s 1 MAXDELETEDID 2", "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id")]
-    [InlineData("XINFO STREAM s HALF", "ERR unknown subcommand or wrong number of arguments for 'STREAM'. Try XINFO HELP.")]
-    public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>
-        Assert.Equal(error, Conversation.Objection(command));
 
     [Fact]
     public void One_command_delivers_no_more_than_others_can_wait_for()

@@ -28,9 +28,7 @@ internal abstract class FieldExpiry(int code, string line, string summary, bool 
 
     public sealed override string? Check(RequestArguments arguments)
     {
-        if (!RespNumber.TryParse(arguments[2], out var time)) return Errors.NotAnInteger;
-        if (time < 0) return "ERR invalid expire time, must be >= 0";
-        if (Expiry.Check(time, isSeconds, isAbsolute, Name, Expiry.LatestOfField) is { } error) return error;
+        if (ExpiryOption.Read(arguments[2], isSeconds, isAbsolute, Name, out _, isOfField: true) is { } error) return error;
         var at = FieldsAt(arguments);
         return ExpiryConditions.Read(arguments, 3, at, out _) ?? FieldList.Read(arguments, at, 1, out _);
     }

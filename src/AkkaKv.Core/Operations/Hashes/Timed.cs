@@ -62,7 +62,7 @@ internal sealed class HGetEx() : Operation(
     /// <summary>Reads the option, if there is one, and returns where FIELDS must stand.</summary>
     private int Read(RequestArguments arguments, out Expiry expiry, out string? error)
     {
-        if (ExpiryOption.TryRead(arguments, 2, Name, out expiry, out error, Expiry.LatestOfField)) return 4;
+        if (ExpiryOption.TryRead(arguments, 2, Name, out expiry, out error, isOfField: true)) return 4;
         expiry = arguments.Is(2, "PERSIST"u8) ? Expiry.None : Expiry.Keep;
         return expiry.Kind == ExpiryKind.None ? 3 : 2;
     }
@@ -136,7 +136,7 @@ internal sealed class HSetEx() : Operation(
                 return true;
             }
 
-            var isOption = ExpiryOption.TryRead(arguments, End, command, out var expiry, out var error, Expiry.LatestOfField);
+            var isOption = ExpiryOption.TryRead(arguments, End, command, out var expiry, out var error, isOfField: true);
             if (!isOption && !arguments.Is(End, "KEEPTTL"u8)) return false;
             Error = _hasExpiry ? Errors.Syntax : error;
             Expiry = isOption ? expiry : Expiry.Keep;

@@ -37,7 +37,14 @@ internal sealed class SMove() : Operation(
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SetValue>(x[1], out var source, out var from) || !x.TryAim<SetValue>(x[2], out var target, out var to)) return;
+        if (!x.TryAim<SetValue>(x[1], out var source, out var from)) return;
+        if (from.IsEmpty)
+        {
+            x.Reply.Integer(0); // Whatever the other key holds.
+            return;
+        }
+
+        if (!x.TryAim<SetValue>(x[2], out var target, out var to)) return;
         var member = from.Members.Find(x[3]);
         if (member.IsFound && !x[1].SequenceEqual(x[2]))
         {

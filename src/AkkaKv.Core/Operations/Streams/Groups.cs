@@ -42,7 +42,7 @@ internal sealed class XGroupSetId() : Operation(
 {
     public override string? Check(RequestArguments arguments) =>
         GroupOptions.Read(arguments, isCreate: false, out _)
-        ?? (arguments.Is(4, "$"u8) ? null : IdRange.Read(arguments[4], "+"u8, out _));
+        ?? (arguments.Is(4, "$"u8) ? null : arguments[4].StartsWith("("u8) ? Ids.Invalid : IdRange.Read(arguments[4], "+"u8, out _));
 
     internal override void Run(ref Execution x)
     {
