@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using AkkaKv.Core;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tests;
@@ -60,6 +61,22 @@ public sealed class TrackingTests : IDisposable
             if (Stopwatch.GetElapsedTime(began).TotalMilliseconds < ClientSession.InvalidationsLateMax / 2)
                 Assert.Equal([message, "PONG"], heard);
         }
+    }
+
+    [Fact]
+    public void A_message_that_is_held_up_holds_up_no_reply_for_ever()
+    {
+        Assert.Equal("OK", _reader.Do("CLIENT", "TRACKING", "ON"));
+        _reader.Do("GET", "a");
+        using var brake = new Brake();
+        _fixture.Replica.Changes.Add(brake);
+        _writer.Send("SET a 1\r\n");
+        Assert.True(brake.Holds.Wait(Brake.Patience));
+
+        Assert.Equal("PONG", _reader.Do("PING"));
+
+        brake.LetsGo.Release();
+        Assert.Equal(["[invalidate, [a]]"], Hear(1));
     }
 
     [Fact]
@@ -303,4 +320,38 @@ public sealed class TrackingTests : IDisposable
     }
 
     private string[] Hear(int messages) => [.. Enumerable.Range(0, messages).Select(_ => _reader.Read().ToString())];
+
+    /// <summary>Holds the replica in the middle of one entry.</summary>
+    private sealed class Brake : IChangeListener, IDisposable
+    {
+        public static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+        public SemaphoreSlim Holds { get; } = new(0);
+
+        public SemaphoreSlim LetsGo { get; } = new(0);
+
+        public bool IsListening => true;
+
+        public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) => what.Kind != KeyEvents.New;
+
+        public void OnChanging()
+        {
+            Holds.Release();
+            LetsGo.Wait(Patience);
+        }
+
+        public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes)
+        {
+        }
+
+        public void OnReplaced()
+        {
+        }
+
+        public void Dispose()
+        {
+            Holds.Dispose();
+            LetsGo.Dispose();
+        }
+    }
 }

@@ -2,6 +2,9 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
+/// <summary>They run alone: collections that other tests cause may show in the count of what this thread has allocated.</summary>
+[CollectionDefinition(nameof(LocalReadTests), DisableParallelization = true)]
+[Collection(nameof(LocalReadTests))]
 public sealed class LocalReadTests
 {
     private static readonly Action<Item?> Read = static _ => { };
@@ -18,13 +21,9 @@ public sealed class LocalReadTests
         var key = TestCluster.Bytes(name);
         Assert.True(reads.TryGet(key, Read));
 
-        // What a read allocates shows in every round; what the runtime counts while other tests make it collect, in one.
-        Assert.Contains(0, Enumerable.Range(0, 3).Select(_ =>
-        {
-            var before = GC.GetAllocatedBytesForCurrentThread();
-            for (var i = 0; i < 1_000; i++)
-                reads.TryGet(key, Read);
-            return GC.GetAllocatedBytesForCurrentThread() - before;
-        }));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        for (var i = 0; i < 1_000; i++)
+            reads.TryGet(key, Read);
+        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 }

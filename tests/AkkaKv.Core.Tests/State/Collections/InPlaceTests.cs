@@ -103,6 +103,18 @@ public sealed class InPlaceTests
         static void LookTwice(Item? item) => Assert.Equal(TextOf(item), TextOf(item));
     }
 
+    [Fact]
+    public void Short_reads_cost_the_next_write_no_copy()
+    {
+        _log.Do("HSET", "k", "field", "1");
+        var page = ((CollectionItem)_log.State.Peek(Key)!).Elements.Root;
+
+        Assert.True(_log.State.TryReadOne(Key, static _ => { }, out _));
+        Assert.Equal("2", _log.Do("HINCRBY", "k", "field", "1"));
+
+        Assert.Same(page, ((CollectionItem)_log.State.Peek(Key)!).Elements.Root);
+    }
+
     /// <summary>Or each page would be copied once more after each of these, and moved twice by the garbage collector.</summary>
     [Theory]
     [InlineData("a read")]
@@ -247,7 +259,8 @@ public sealed class InPlaceTests
 
     private void Write(ItemType type, int names, int times)
     {
-        for (var i = 0; i < times; i++) Assert.DoesNotMatch("^-", _log.Do(AnyWrite(type, names)));
+        var reply = type switch { ItemType.List => @"^(\d+|\[ +\d+\]|nil)$", ItemType.Stream => @"^""?\d+-\d+""?$", _ => "^[01]$" };
+        for (var i = 0; i < times; i++) Assert.Matches(reply, _log.Do(AnyWrite(type, names)));
     }
 
     private string[] AnyWrite(ItemType type, int names)

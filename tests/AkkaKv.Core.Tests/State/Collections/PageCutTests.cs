@@ -1,4 +1,3 @@
-using System.Buffers;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -13,7 +12,7 @@ public sealed class PageCutTests
 
     public PageCutTests()
     {
-        var (log, random, reader) = (new TestLog(), new Prng(1), new SnapshotReader());
+        var (log, random) = (new TestLog(), new Prng(1));
         for (var i = 0; i < 3_000; i++)
         {
             var element = $"{i}".PadRight(random.Below(i % 100 == 0 ? 5_000 : 90));
@@ -21,8 +20,7 @@ public sealed class PageCutTests
             log.Do("SADD", "set", element);
         }
 
-        reader.Append(SnapshotOf(log.State));
-        (_grown, _loaded) = (log.State, reader.Complete());
+        (_grown, _loaded) = (log.State, SnapshotTests.Read(SnapshotOf(log.State), piece: 4096));
     }
 
     [Fact]
@@ -53,13 +51,5 @@ public sealed class PageCutTests
         }
     }
 
-    private static byte[] SnapshotOf(KeyValueState state)
-    {
-        var (writer, bytes) = (new SnapshotWriter(state.BeginCapture()), new ArrayBufferWriter<byte>());
-        while (writer.WriteNext(bytes))
-        {
-        }
-
-        return bytes.WrittenSpan.ToArray();
-    }
+    private static byte[] SnapshotOf(KeyValueState state) => SnapshotTests.Write(state.BeginCapture());
 }
