@@ -23,7 +23,11 @@ try
 
     var command = Array.Find(commands, command => command.Name == name);
     if (command.Name is not null && !wantsHelp)
-        return await command.Run(new Flags(args.AsSpan(1)));
+    {
+        var flags = new Flags(args.AsSpan(1));
+        await using var awake = flags.Has("--awake") ? new AwakeCores() : null;
+        return await command.Run(flags);
+    }
 
     PrintHelp(name == "parts" ? PartsCommand.Help : command.Help);
     return wantsHelp ? 0 : 2;
@@ -46,4 +50,5 @@ void PrintHelp(string? one)
     foreach (var command in commands)
         Console.WriteLine(command.Help);
     Console.WriteLine(PartsCommand.Help);
+    Console.WriteLine(AwakeCores.Help);
 }

@@ -25,6 +25,9 @@ public sealed record CollectionCommands(string Put, string Get, int Elements = C
 public sealed class CollectionWire(Dataset data, CollectionCommands commands, int waitFor = 0, string? password = null)
     : Wire(data)
 {
+    /// <summary>It has all the digits: no client writes zeroes in front of a number.</summary>
+    private const long ScoreMin = 1_000_000_000;
+
     private readonly ReplyScanner _scanner = new();
     private readonly Template _put = Template.Of(commands.Put, data.ValueBytes);
     private readonly Template _get = Template.Of(commands.Get, data.ValueBytes);
@@ -57,7 +60,7 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
     public override int WriteGet(Span<byte> output, int key)
     {
         _isWriting = false;
-        return Write(output, _get, key, 0);
+        return Write(output, _get, key, version: 1); // What the fill has written.
     }
 
     public override OperationStatus Read(ReadOnlySpan<byte> input, out int consumed, out ReplyKind kind, out ReadOnlySpan<byte> text)
@@ -98,7 +101,7 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
             if (gap == Gap.Value)
                 Data.WriteValue(room[..Data.ValueBytes], key, version);
             else if (gap == Gap.Score)
-                Dataset.WriteDigits(room, ((long)key * 7919) + version);
+                Dataset.WriteDigits(room, ScoreMin + ((long)key * 7919) + version);
             else
                 Dataset.WriteKey(room, gap == Gap.Key ? key : key / commands.Elements);
         }

@@ -9,13 +9,14 @@ namespace AkkaKv.Benchmarks.Commands;
 internal static class StandardCommand
 {
     public const string Help = """
-        standard [--peers | --peers-only] [--only W1,W7,...] [--warmup SECONDS] [--seconds 10] [--threads 1]
+        standard [--peers | --peers-only] [--against DIRECTORY] [--only W1,W7,...] [--warmup SECONDS] [--seconds 10] [--threads 1]
                  [--port 21000] [--out DIRECTORY] [--update FILE ...]
-          Starts three servers and runs the workloads of the README, W1 to W7, and those on collections, X1 to Y3, against them; with
-          --peers against etcd and Redis as well, as far as etcd and redis-server are on the PATH. After the warm-up of each, stores and
-          workloads take turns of a second. Prints each result as a line of JSON on standard error, and tables in Markdown.
+          Starts three servers and runs the workloads of the README, W1 to W7, and those on collections, X1 to Z3, against them; with
+          --peers against etcd and Redis as well, as far as etcd and redis-server are on the PATH; with --against also against the
+          build of the server that lies there. After the warm-up of each, stores and workloads take turns of a quarter of a second.
+          Prints each result as a line of JSON on standard error, and tables in Markdown.
           With --out results are kept there, and a later run with --only replaces its own alone. With --update the tables of all that
-          is kept take the place of the blocks "standard" and "standard-details" in these documents.
+          is kept take the place of the blocks "standard", "standard-details" and "standard-collections" in these documents.
         """;
 
     public static async Task<int> RunAsync(Flags flags)
@@ -34,6 +35,8 @@ internal static class StandardCommand
         List<Func<Task<Target>>> targets = [];
         if (!flags.Has("--peers-only"))
             targets.Add(async () => await LocalCluster.StartAsync(port).ConfigureAwait(false));
+        if (flags.Text("--against") is { } build)
+            targets.Add(async () => await LocalCluster.StartAsync(port + 40, build: build).ConfigureAwait(false));
         if (flags.Has("--peers") || flags.Has("--peers-only"))
             targets.AddRange(Peers.Find(port + 200));
         var results = new ResultFile<StandardResult>(flags.Text("--out"), "standard.jsonl");
@@ -51,9 +54,11 @@ internal static class StandardCommand
             CultureInfo.InvariantCulture,
             $"Values of {Workload.ValueBytes} bytes, {Workload.Keys:N0} keys drawn uniformly. {Machine.Describe()}");
         var (comparison, details) = (StandardResult.Comparison(results.All, note), StandardResult.Details(results.All));
-        Console.WriteLine($"{comparison}\n{details}");
+        var collections = StandardResult.Collections(results.All);
+        Console.WriteLine($"{comparison}\n{details}{collections}");
         documents.Update("standard", _ => comparison);
         documents.Update("standard-details", _ => details);
+        documents.Update("standard-collections", _ => collections);
         return found.Exists(result => result.Problems > 0) ? 1 : 0;
     }
 

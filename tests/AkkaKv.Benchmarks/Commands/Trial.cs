@@ -7,10 +7,11 @@ namespace AkkaKv.Benchmarks.Commands;
 /// <summary>One workload against one store, measured in short turns between those of others.</summary>
 internal sealed class Trial(Target target, Workload workload, Dataset data, LoadOptions options)
 {
-    public static readonly TimeSpan Turn = TimeSpan.FromSeconds(1);
+    /// <summary>Short, so that there are many: a snapshot takes a second or two, and should not fall to one workload alone.</summary>
+    public static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(250);
 
     /// <summary>In front of each turn, for new connections and cold caches.</summary>
-    private static readonly TimeSpan RunUp = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RunUp = TimeSpan.FromMilliseconds(50);
 
     private LoadResult? _result;
     private TimeSpan _serversCpu;

@@ -11,6 +11,7 @@ internal sealed record Workload(string Name, string Title, int Connections, int 
 
     private static readonly CollectionCommands Hashes = new("HSET hash:# key value", "HGET hash:# key");
     private static readonly CollectionCommands Lists = new("LPUSH list:# value", "LRANGE list:# 0 99");
+    private static readonly CollectionCommands Sets = new("SADD set:# score", "SISMEMBER set:# score");
     private static readonly CollectionCommands Rankings = new("ZADD zset:# score key", "ZRANGE zset:# 0 99");
     private static readonly CollectionCommands Ranks = Rankings with { Get = "ZRANK zset:# key" };
 
@@ -25,15 +26,19 @@ internal sealed record Workload(string Name, string Title, int Connections, int 
         new("W7", "GET, 64 connections to one server", 64, 1, 0) { HasOneServer = true },
         new("X1", "HSET, 64 connections", 64, 1, 100) { Collections = Hashes },
         new("X2", "LPUSH, 64 connections", 64, 1, 100) { Collections = Lists },
-        new("X3", "SADD, 64 connections", 64, 1, 100) { Collections = new("SADD set:# score", "SISMEMBER set:# score") },
+        new("X3", "SADD, 64 connections", 64, 1, 100) { Collections = Sets },
         new("X4", "ZADD, 64 connections", 64, 1, 100) { Collections = Rankings },
         new("X5", "HGET, 64 connections", 64, 1, 0) { Collections = Hashes },
         new("X6", "LRANGE 100, 64 connections", 64, 1, 0) { Collections = Lists },
         new("X7", "ZRANGE 100, 64 connections", 64, 1, 0) { Collections = Rankings },
         new("X8", "ZRANK, 64 connections", 64, 1, 0) { Collections = Ranks },
+        new("X9", "SISMEMBER, 64 connections", 64, 1, 0) { Collections = Sets },
         new("Y1", "LRANGE 100, 16 x 16 to one server", 16, 16, 0) { Collections = Lists, HasOneServer = true },
         new("Y2", "ZRANGE 100, 16 x 16 to one server", 16, 16, 0) { Collections = Rankings, HasOneServer = true },
         new("Y3", "ZRANK, 16 x 16 to one server", 16, 16, 0) { Collections = Ranks, HasOneServer = true },
+        new("Z1", "LRANGE 100, 64 connections to one server", 64, 1, 0) { Collections = Lists, HasOneServer = true },
+        new("Z2", "ZRANGE 100, 64 connections to one server", 64, 1, 0) { Collections = Rankings, HasOneServer = true },
+        new("Z3", "ZRANK, 64 connections to one server", 64, 1, 0) { Collections = Ranks, HasOneServer = true },
     ];
 
     /// <summary>What is done to collections of a thousand elements; null for strings.</summary>
@@ -41,6 +46,14 @@ internal sealed record Workload(string Name, string Title, int Connections, int 
 
     /// <summary>All connections go to the same server.</summary>
     public bool HasOneServer { get; init; }
+
+    /// <summary>The workload that does the same with strings, if there is one.</summary>
+    public Workload? OnStrings => Standard.FirstOrDefault(other => other == this with
+    {
+        Name = other.Name,
+        Title = other.Title,
+        Collections = null,
+    });
 
     public async Task<LoadResult> RunAsync(Target target, Dataset data, LoadOptions options) => await LoadRun.RunAsync(
         options with

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Reflection;
 using System.Runtime.InteropServices;
+using AkkaKv.Benchmarks.Commands;
 using AkkaKv.Core;
 
 namespace AkkaKv.Benchmarks.Reports;
@@ -13,14 +13,17 @@ internal static class Machine
     private const int BlockBytes = 4096;
 
     /// <summary>Version and commit of what is measured.</summary>
-    public static string Version =>
-        typeof(Entry).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')
-            is [var version, var commit]
+    public static string Version => VersionOf(typeof(Entry).Assembly.Location);
+
+    /// <summary>The same of any assembly, by its path.</summary>
+    public static string VersionOf(string assembly) =>
+        FileVersionInfo.GetVersionInfo(assembly).ProductVersion?.Split('+') is [var version, var commit]
             ? $"{version} ({commit[..Math.Min(8, commit.Length)]})"
             : "unknown";
 
     /// <summary>Where servers and their load run: processor, memory, disk, system.</summary>
-    public static string Describe() => $"{DescribeAlone()} Servers and load generator share the machine.";
+    public static string Describe() =>
+        $"{DescribeAlone()} Servers and load generator share the machine{(AwakeCores.Are ? ", whose cores are kept awake" : "")}.";
 
     /// <summary>One sentence: processor, memory, disk, system.</summary>
     public static string DescribeAlone()

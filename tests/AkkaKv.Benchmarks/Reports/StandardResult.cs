@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Benchmarks.Targets;
 
 namespace AkkaKv.Benchmarks.Reports;
 
@@ -80,6 +81,26 @@ internal sealed record StandardResult : IResult
             }
 
             text.WriteLine();
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>What AkkaKv's commands on collections reach of its SET or GET, and of the same command in Redis.</summary>
+    public static string Collections(IReadOnlyList<StandardResult> results)
+    {
+        var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
+        var ours = results.Where(result => result.Target == LocalCluster.OurName).ToDictionary(result => result.Workload);
+        text.WriteLine("| | of SET or GET | of the faster Redis |\n|---|--:|--:|");
+        foreach (var workload in Commands.Workload.Standard.Where(each => each.Collections is not null && ours.ContainsKey(each.Name)))
+        {
+            var rate = ours[workload.Name].PerSecond;
+            var strings = ours.GetValueOrDefault(workload.OnStrings?.Name ?? "")?.PerSecond;
+
+            // Writes are left out: no Redis makes them as durable.
+            var redis = results.Where(result => result.Workload == workload.Name && workload.PutPercent == 0)
+                .Where(result => result.Target.StartsWith("Redis", StringComparison.Ordinal)).Max(result => (double?)result.PerSecond);
+            text.WriteLine($"| {workload.Name} {workload.Title} | {rate / strings:F2} | {rate / redis:F2} |");
         }
 
         return text.ToString();

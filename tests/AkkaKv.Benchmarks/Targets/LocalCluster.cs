@@ -10,6 +10,8 @@ namespace AkkaKv.Benchmarks.Targets;
 /// <summary>Three AkkaKv servers on this machine, each a process of its own, with their data in a directory that goes with them.</summary>
 internal sealed class LocalCluster : Target
 {
+    public const string OurName = "AkkaKv, 3 servers";
+
     private const string CommitIndex = "akkakv_commit_index";
     private const string SupervisedVariable = "AKKAKV_SUPERVISED";
 
@@ -20,9 +22,14 @@ internal sealed class LocalCluster : Target
     private readonly ChildProcess?[] _children;
     private readonly string _config;
     private readonly int _basePort;
+    private readonly string? _build;
 
-    private LocalCluster(int basePort, string settings, int count)
+    /// <summary>Asked for once: the question costs the servers time, which would count for the turn that follows.</summary>
+    private int? _follower;
+
+    private LocalCluster(int basePort, string settings, int count, string? build)
     {
+        _build = build;
         _children = new ChildProcess?[count];
         _basePort = basePort;
         Root = Directory.CreateTempSubdirectory("akkakv-benchmark-").FullName;
@@ -37,9 +44,9 @@ internal sealed class LocalCluster : Target
     /// <summary>Where all of them have their data.</summary>
     public string Root { get; }
 
-    public override string Name => "AkkaKv, 3 servers";
+    public override string Name => _build is null ? OurName : "AkkaKv, another build";
 
-    public override string Version => Machine.Version;
+    public override string Version => _build is null ? Machine.Version : Machine.VersionOf(Program);
 
     public override string Guarantees => "PUT: fsync on 2 of 3 before OK. GET: linearizable, at every server";
 
@@ -50,13 +57,16 @@ internal sealed class LocalCluster : Target
 
     private int Count => _children.Length;
 
+    private string Program => Path.Combine(_build ?? AppContext.BaseDirectory, "AkkaKv.Server.dll");
+
     /// <summary>Starts the servers and waits until all are ready.</summary>
     /// <param name="basePort">The first of 30 ports.</param>
     /// <param name="settings">More lines for the akkakv section of the configuration.</param>
     /// <param name="count">Of the servers.</param>
-    public static async Task<LocalCluster> StartAsync(int basePort, string settings = "", int count = 3)
+    /// <param name="build">The directory of another build of the server; null for this one.</param>
+    public static async Task<LocalCluster> StartAsync(int basePort, string settings = "", int count = 3, string? build = null)
     {
-        var cluster = new LocalCluster(basePort, settings, count);
+        var cluster = new LocalCluster(basePort, settings, count, build);
         try
         {
             for (var i = 0; i < count; i++)
@@ -77,8 +87,7 @@ internal sealed class LocalCluster : Target
     public void Start(int server) => _children[server] = new ChildProcess(
         Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet",
         [
-            Path.Combine(AppContext.BaseDirectory, "AkkaKv.Server.dll"), "--config", _config,
-            "--server", (server + 1).ToString(CultureInfo.InvariantCulture), "--data", DataDirectory(server),
+            Program, "--config", _config, "--server", (server + 1).ToString(CultureInfo.InvariantCulture), "--data", DataDirectory(server),
         ],
         (SupervisedVariable, "1"));
 
@@ -135,7 +144,7 @@ internal sealed class LocalCluster : Target
     public async Task<int> FindFollowerAsync() => (await FindLeaderAsync().ConfigureAwait(false) + 1) % Count;
 
     /// <summary>A follower: any server serves reads, and the leader has no part in them.</summary>
-    public override async Task<IPEndPoint> OneServerAsync() => Servers[await FindFollowerAsync().ConfigureAwait(false)];
+    public override async Task<IPEndPoint> OneServerAsync() => Servers[_follower ??= await FindFollowerAsync().ConfigureAwait(false)];
 
     /// <summary>The server on which the leader runs.</summary>
     public async Task<int> FindLeaderAsync()
