@@ -54,13 +54,20 @@ internal sealed class ClientLoop : EventLoop
     private int _sentOfRound;
 
     public ClientLoop(string name, bool isPortable = false)
-        : base(name, isPortable) => Deliveries = new Deliveries(this);
+        : base(name, isPortable)
+    {
+        Deliveries = new Deliveries(this);
+        Arrivals = new Arrivals(Lookahead);
+    }
 
     /// <summary>What sessions write replies with.</summary>
     public ReplyPool Replies { get; } = new();
 
-    /// <summary>What sessions look ahead in pipelines with.</summary>
+    /// <summary>What sessions look ahead with.</summary>
     public Lookahead Lookahead { get; } = new();
+
+    /// <summary>Sessions that have input to go on with.</summary>
+    public Arrivals Arrivals { get; }
 
     /// <summary>Sessions that have messages to send.</summary>
     public Deliveries Deliveries { get; }
@@ -85,6 +92,9 @@ internal sealed class ClientLoop : EventLoop
 
     /// <summary>Begins to count anew. Callable from any thread.</summary>
     public void ResetFigures() => _figures = new LoopFigures();
+
+    /// <inheritdoc/>
+    protected override void AfterEvents() => Arrivals?.Serve(); // The thread begins before the constructor is through.
 
     /// <inheritdoc/>
     protected override void OnEnd() => Replies.Dispose();

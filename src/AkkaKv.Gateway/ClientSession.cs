@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using AkkaKv.Core;
-using AkkaKv.Core.Operations;
 using AkkaKv.Polling;
 using AkkaKv.Resp;
 
@@ -36,9 +35,6 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     private bool _isHungUp;
     private volatile bool _isAborted;
     private int _commandsServed;
-
-    /// <summary>Requests that <see cref="Lookahead"/> has seen, and that are still to come.</summary>
-    private int _lookedAhead;
     private Exception? _failure;
 
     /// <param name="loop">Where it will live, once it was told to <see cref="Begin"/>.</param>
@@ -158,7 +154,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
                 BeginTurn();
                 _isReadable = true;
                 if (TryReceive())
-                    Continue();
+                    Arrive();
                 break;
             case Phase.Sending when ready == LibC.In:
                 ReadWhileSending();
@@ -259,7 +255,8 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     }
 
     /// <summary>Goes on until something must be waited for, and notes for what.</summary>
-    private void Continue()
+    /// <param name="holdsReplies">It stops in front of sending short replies, and is still among the <see cref="Arrivals"/> then.</param>
+    private void Continue(bool holdsReplies = false)
     {
         if (_phase != Phase.Running)
             _since = Stopwatch.GetTimestamp(); // It waited for the client, or for its turn.
@@ -300,6 +297,9 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
                     if (TrySend())
                         Queue();
                     return;
+                case Step.Receive when holdsReplies && Replies.Length <= HeldRepliesMax:
+                    _hasArrived = true;
+                    return;
                 case Step.Receive:
                     WriteMessages();
                     if (!TrySend() || !TryReceive())
@@ -311,17 +311,6 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
                     return;
             }
         }
-    }
-
-    /// <summary>That of the request that was just read. Reads with more behind them look ahead.</summary>
-    private Declaration FindCommand()
-    {
-        var command = CommandTable.Find(CurrentArguments) ?? CommandTable.Unknown;
-        if (_lookedAhead > 0)
-            _lookedAhead--;
-        else if (_input.UnreadBytes > 2 * _currentBytes && command.Is(CommandFlags.ReadOnly) && _run.IsEmpty)
-            _lookedAhead = _loop.Lookahead.Look(_input.Unread, Gateway.View.State, Client.Database) - 1;
-        return command;
     }
 
     private void Queue()

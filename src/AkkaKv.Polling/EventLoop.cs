@@ -134,6 +134,11 @@ public class EventLoop : IDisposable
         Wake();
     }
 
+    /// <summary>All members that were ready in this round have been told; mail and times come next. It must not throw.</summary>
+    protected virtual void AfterEvents()
+    {
+    }
+
     /// <summary>The last thing that the thread does: nothing is called any more.</summary>
     protected virtual void OnEnd()
     {
@@ -176,6 +181,7 @@ public class EventLoop : IDisposable
                 Dispatch(key, ready);
             }
 
+            AfterEvents();
             ReadMail();
             CallTurns();
             CallTimes();

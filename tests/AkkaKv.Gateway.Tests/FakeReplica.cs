@@ -36,6 +36,9 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>While not set, local reads of several keys wait for it, on the thread they run on.</summary>
     public ManualResetEventSlim StoreGate { get; } = new(initialState: true);
 
+    /// <summary>Set when a read has come to wait there.</summary>
+    public ManualResetEventSlim AtStoreGate { get; } = new();
+
     /// <summary>Submissions that arrived: the number of commands in each.</summary>
     public List<int> Submissions { get; } = [];
 
@@ -126,6 +129,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
     public bool TryRead<TArg>(TArg arg, Action<KeyValueState, TArg> read)
     {
+        if (!StoreGate.IsSet)
+            AtStoreGate.Set();
         StoreGate.Wait(TimeSpan.FromSeconds(30));
         if (!HasLease || !State.TryBeginRead(out var token))
             return false;

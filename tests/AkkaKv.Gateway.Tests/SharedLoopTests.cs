@@ -27,6 +27,54 @@ public sealed class SharedLoopTests
         Assert.Equal("1500", clients[0].Do("GET", "n"));
     }
 
+    /// <summary>The thread is held up while they speak, so it finds all of them in one round.</summary>
+    [Fact]
+    public void Clients_that_speak_at_once_each_get_their_own_replies_whatever_the_others_do()
+    {
+        var value = new string('v', 20_000);
+        (string Said, Action<RawClient> Then)[] kinds =
+        [
+            ("GET short\r\n", client => client.Expect("$1\r\nv\r\n")),
+            ("HGET h f\r\nHGET h\r\nZRANK h f\r\n", client => Assert.Equal(["v", "-ERR", "-WRONGTYPE"], FirstWords(client, 3))),
+            ("GET long\r\n", client => Assert.Equal(value, client.Read().ToString())),
+            ("GET short\r\nSET other v\r\nGET other\r\n", client => client.Expect("$1\r\nv\r\n+OK\r\n$1\r\nv\r\n")),
+            ("GET short\r\nGET sh", client => Assert.Equal(["v", "v"], [.. FirstWords(client, 1), Finish(client, "ort\r\n")])),
+            ("GET short\r\nQUIT\r\n", client => Assert.Equal("$1\r\nv\r\n+OK\r\n", client.ReadToEnd())),
+            ("GET short\r\n*1\r\n!", client => Assert.StartsWith("$1\r\nv\r\n-ERR Protocol", client.ReadToEnd(), StringComparison.Ordinal)),
+            ("GET short\r\nBLPOP none 0\r\n", client => client.Expect("$1\r\nv\r\n")),
+            ("GET short\r\n", _ => { }), // It has hung up by then.
+        ];
+        using var fixture = OnOneThread();
+        var first = fixture.Connect();
+        first.Do("MSET", "short", "v", "long", value);
+        first.Do("HSET", "h", "f", "v");
+        var clients = Enumerable.Range(0, (2 * Arrivals.SessionsMax) + 8).Select(_ => fixture.Connect()).ToArray();
+        Assert.All(clients, client => Assert.Equal("PONG", client.Do("PING")));
+
+        fixture.Replica.StoreGate.Reset();
+        first.Send("MGET short short\r\n");
+        Assert.True(fixture.Replica.AtStoreGate.Wait(RawClient.Patience));
+        for (var i = 0; i < clients.Length; i++)
+        {
+            clients[i].Send(kinds[i % kinds.Length].Said);
+            if (i % kinds.Length == kinds.Length - 1)
+                clients[i].Dispose();
+        }
+
+        fixture.Replica.StoreGate.Set();
+        for (var i = 0; i < clients.Length; i++)
+            kinds[i % kinds.Length].Then(clients[i]);
+
+        static string[] FirstWords(RawClient client, int replies) =>
+            [.. Enumerable.Range(0, replies).Select(_ => client.Read().ToString().Split(' ')[0])];
+
+        static string Finish(RawClient client, string rest)
+        {
+            client.Send(rest);
+            return client.Read().ToString();
+        }
+    }
+
     [Fact]
     public void Who_does_not_read_keeps_nobody_else_waiting()
     {

@@ -37,7 +37,7 @@ public abstract class Declaration
         var end = line.IndexOf(' ', StringComparison.Ordinal);
         Name = (end < 0 ? line : line[..end]).ToLowerInvariant();
         Syntax = end < 0 ? "" : line[(end + 1)..];
-        Arity = ArityOf(line);
+        Arity = RequiredWordsOf(line).Count * (line.Contains('[', StringComparison.Ordinal) ? -1 : 1);
         Group = group;
         Summary = summary;
         Flags = flags;
@@ -127,16 +127,17 @@ public abstract class Declaration
         };
     }
 
-    /// <summary>Counts the words outside brackets; a subcommand is one, too.</summary>
-    private static int ArityOf(string line)
+    /// <summary>The words of a line that stand outside brackets; a subcommand is one, too.</summary>
+    private protected static List<string> RequiredWordsOf(string line)
     {
-        var (words, depth) = (line.Split(' ')[0].Contains('|', StringComparison.Ordinal) ? 1 : 0, 0);
-        foreach (var word in line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        var all = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var (words, depth) = (new List<string>(all[0].Split('|')), 0);
+        foreach (var word in all.AsSpan(1))
         {
-            if (depth == 0 && word[0] != '[') words++;
+            if (depth == 0 && word[0] != '[') words.Add(word);
             foreach (var letter in word) depth += letter == '[' ? 1 : letter == ']' ? -1 : 0;
         }
 
-        return line.Contains('[', StringComparison.Ordinal) ? -words : words;
+        return words;
     }
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using AkkaKv.Core.Operations.Keys;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
@@ -12,9 +13,16 @@ namespace AkkaKv.Core.Operations;
 /// </summary>
 public abstract class Operation : Declaration
 {
+    /// <summary>Where the first field or member stands in a request without options; 0 if it names none.</summary>
+    private readonly int _nameAt;
+
     /// <param name="code">Stands for it in the log, on disk and on the wire: never changed and never used again.</param>
     private protected Operation(int code, string group, string line, string summary, CommandFlags flags, KeyPlaces keys)
-        : base(group, line, summary, flags, keys) => Code = checked((ushort)code);
+        : base(group, line, summary, flags, keys)
+    {
+        Code = checked((ushort)code);
+        _nameAt = Math.Max(0, RequiredWordsOf(line).FindIndex(static word => word is "field" or "member"));
+    }
 
     public ushort Code { get; }
 
@@ -94,6 +102,13 @@ public abstract class Operation : Declaration
 
     /// <summary>How many elements of a large collection a good request looks at, if that is quickly said: all of them otherwise.</summary>
     internal virtual long ElementsIn(RequestArguments arguments, CollectionItem collection) => collection.Elements.Count;
+
+    /// <summary>
+    /// Where in its collection a request will probably look, for the <see cref="Prefetcher"/>: the first bytes of that element's key, see
+    /// <see cref="Child.OrderOf"/>. Null if that is not quickly said. Nothing of the arguments is checked yet but their number.
+    /// </summary>
+    internal virtual ulong? OrderIn(RequestArguments arguments) =>
+        _nameAt > 0 && arguments[_nameAt].Length <= Names.RoomBytes ? Names.OrderOf(arguments[_nameAt]) : null;
 
     /// <summary>
     /// Answers a request of one key that only reads. May run again when the value changed meanwhile: the caller takes back what it wrote.

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-
 namespace AkkaKv.Core.State;
 
 /// <summary>
@@ -57,35 +55,10 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
     public bool IsCaptured(Item item) => HasCaptures && item.Version <= _captures[^1].Position.Index;
 
     /// <summary>The item of a key, or null. Callable from any thread.</summary>
-    public Item? Find(ReadOnlySpan<byte> key, ulong hash)
-    {
-        var shards = Volatile.Read(ref _shards);
-        return Volatile.Read(ref shards[ShardOf(hash)])?.Find(key, hash);
-    }
+    public Item? Find(ReadOnlySpan<byte> key, ulong hash) => ShardOf(hash)?.Find(key, hash);
 
-    /// <summary>
-    /// See <see cref="KeyValueState.Prefetch"/>. Each pass goes a step further, and decides nothing by what it is the first to load: so the
-    /// processor has the loads of many keys under way at once.
-    /// </summary>
-    /// <returns>A number without meaning, which keeps the compiler from leaving the loads out.</returns>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    public ulong Prefetch(ReadOnlySpan<ulong> hashes)
-    {
-        var shards = Volatile.Read(ref _shards);
-        var sum = 0UL;
-        foreach (var hash in hashes) _ = shards[ShardOf(hash)]?.At(hash);
-        foreach (var hash in hashes)
-        {
-            if (shards[ShardOf(hash)] is { } shard) sum += (shard.At(hash)?.Hash ?? 0) + (shard.At(hash + 1)?.Hash ?? 0);
-        }
-
-        foreach (var hash in hashes)
-        {
-            if (shards[ShardOf(hash)]?.At(hash) is { Value: [var first, .., var last] }) sum += (ulong)(first + last);
-        }
-
-        return sum;
-    }
+    /// <summary>That which has the keys with a hash; null when it has none. Callable from any thread.</summary>
+    public Shard? ShardOf(ulong hash) => Volatile.Read(ref Volatile.Read(ref _shards)[NumberOf(hash)]);
 
     /// <summary>See <see cref="KeyValueState.Scan"/>. Callable from any thread.</summary>
     public long Scan(long cursor, int count, long stamp, List<Item> into)
@@ -108,7 +81,7 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
     /// <summary>Puts an item in the place of <paramref name="old"/>, or adds it if its key is absent.</summary>
     public void Put(Item? old, Item item)
     {
-        var number = ShardOf(item.Hash);
+        var number = NumberOf(item.Hash);
         Preserve(number);
         if (_shards[number] is not { } shard)
         {
@@ -132,7 +105,7 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
     /// <summary>Removes an item that is there.</summary>
     public void Remove(Item item)
     {
-        var number = ShardOf(item.Hash);
+        var number = NumberOf(item.Hash);
         Preserve(number);
         var shard = _shards[number]!;
         shard.Remove(item);
@@ -167,7 +140,7 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
         return former;
     }
 
-    private static int ShardOf(ulong hash) => (int)(hash >> (32 - ShardCountLog2));
+    private static int NumberOf(ulong hash) => (int)(hash >> (32 - ShardCountLog2));
 
     private void Preserve(int shard)
     {

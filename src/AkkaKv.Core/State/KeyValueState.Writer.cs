@@ -17,9 +17,10 @@ public sealed partial class KeyValueState
     private readonly ReplyWriter _replies = ReplyRun.NewWriter();
     private readonly SessionTable _sessions = new();
 
-    /// <summary>Hashes of the first keys of database 0 that were marked since an entry was applied: they are about to be written.</summary>
-    private readonly ulong[] _upcoming = new ulong[512];
-    private int _upcomingCount;
+    private readonly Prefetcher _prefetcher = new();
+
+    /// <summary>Commands of the entry that the prefetcher has seen, and that are still to come.</summary>
+    private int _lookedAhead;
 
     /// <summary>No command of the entry was executed yet.</summary>
     private bool _isFirst;
@@ -123,8 +124,6 @@ public sealed partial class KeyValueState
         Invariant.Holds(!IsHollow);
         Invariant.Holds(entry.Index.Value == _applied + 1);
         Invariant.Holds(entry.Stamp >= Stamp);
-        if (_upcomingCount > 1) _ = _table.Prefetch(_upcoming.AsSpan(0, _upcomingCount));
-        _upcomingCount = 0;
         _databases.Notes.Begin();
         Volatile.Write(ref _sequence, _sequence + 1);
         Volatile.WriteBarrier(); // What is overwritten in place comes after this.
@@ -262,11 +261,7 @@ public sealed partial class KeyValueState
         if (keys.IsWholeStore) _pending.MarkAll(index);
         var last = keys.LastIn(command.Arguments);
         for (var i = keys.FirstIn(command.Arguments); i <= last; i += keys.Step)
-        {
-            var hash = _table.Hash(command.Arguments[i]);
-            _pending.Mark(hash, index);
-            if (command.Database == 0 && _upcomingCount < _upcoming.Length) _upcoming[_upcomingCount++] = hash;
-        }
+            _pending.Mark(_table.Hash(command.Arguments[i]), index);
 
         var target = keys.TargetIn(command.Arguments);
         if (target > 0) _pending.Mark(_table.Hash(command.Arguments[target]), index);
@@ -281,7 +276,7 @@ public sealed partial class KeyValueState
     private void ApplyRequests(Entry entry, IResultSink sink)
     {
         _isFirst = true;
-        _work = 0;
+        _work = _lookedAhead = 0;
         _budget = entry.Kind == EntryKind.UnboundedRequests ? EntryBudget.Former : Budget;
         var payload = RequestsOf(entry).Span;
         while (!payload.IsEmpty)
@@ -289,19 +284,20 @@ public sealed partial class KeyValueState
             Invariant.Holds(RequestCodec.TryRead(ref payload, out var request));
             if (_databases.Notes.IsOpen) _databases.Notes.Origin = sink.OriginOf(request.SessionId, request.Sequence);
             var before = WorkDone;
-            var outcome = ApplyRequest(entry, request, out var results);
+            var outcome = ApplyRequest(entry, request, payload, out var results);
             if (outcome != RequestOutcome.Executed) Skip(request.Commands);
             sink.OnResult(request.SessionId, request.Sequence, outcome, results, WorkDone - before);
         }
     }
 
     /// <summary>Rule R9, line by line.</summary>
-    private RequestOutcome ApplyRequest(Entry entry, in RequestFrame request, out ReadOnlyMemory<byte> results)
+    /// <param name="later">The requests behind it.</param>
+    private RequestOutcome ApplyRequest(Entry entry, in RequestFrame request, ReadOnlySpan<byte> later, out ReadOnlyMemory<byte> results)
     {
         results = default;
         if (request.SessionId == 0)
         {
-            results = Execute(entry, request, null);
+            results = Execute(entry, request, later, null);
             return RequestOutcome.Executed;
         }
 
@@ -311,18 +307,19 @@ public sealed partial class KeyValueState
 
         // What its server needs no more makes room for what comes now.
         session.Forget(Math.Min(request.Low, request.Sequence));
-        results = Execute(entry, request, session);
+        results = Execute(entry, request, later, session);
         session.Record(request.Sequence, results);
         return RequestOutcome.Executed;
     }
 
     /// <summary>Executes the commands of a request, or as many of them as the budget allows: the rest has no replies.</summary>
-    private ReadOnlyMemory<byte> Execute(Entry entry, in RequestFrame request, Session? session)
+    private ReadOnlyMemory<byte> Execute(Entry entry, in RequestFrame request, ReadOnlySpan<byte> later, Session? session)
     {
         var commands = request.Commands;
         var x = new Execution(_databases, _sessions, entry.Index, entry.Stamp, _replies) { Users = _users, Level = Level };
         for (var i = 0; i < request.Count && MayExecute(session, x.Work); i++)
         {
+            if (--_lookedAhead < 0) _lookedAhead = LookAhead(commands, later) - 1;
             var number = _databases.Outcomes.Next;
             Invariant.Holds(_reader.TryRead(ref commands, out var command));
             Invariant.Holds(command.Operation.IsInternal == (request.SessionId == 0));
@@ -341,6 +338,23 @@ public sealed partial class KeyValueState
         _work += x.Work;
         WorkDone += x.Work;
         return ReplyRun.Take(_replies);
+    }
+
+    /// <summary>Fetches what the next commands need, those of later requests included.</summary>
+    /// <returns>How many it has seen.</returns>
+    private int LookAhead(ReadOnlySpan<byte> commands, ReadOnlySpan<byte> later)
+    {
+        var seen = 0;
+        while (seen < Prefetcher.KeysMax && !_prefetcher.IsFull)
+        {
+            if (commands.IsEmpty && RequestCodec.TryRead(ref later, out var request)) commands = request.Commands;
+            if (!_reader.TryRead(ref commands, out var command)) break;
+            _prefetcher.Add(this, command.Operation, command.Arguments, command.Database);
+            seen++;
+        }
+
+        _prefetcher.Fetch(this);
+        return seen;
     }
 
     /// <summary>Commands that are not executed have numbers all the same.</summary>

@@ -15,7 +15,8 @@ namespace AkkaKv.Core.State;
 /// is a release and every load an acquire, so these orders hold on every processor. If the mark is above AppliedIndex, it gives up:
 /// a write to the key may be visible elsewhere. If not, the item holds every write up to the mark, and because the sequence did not
 /// move, nothing was applied between: an entry that was being applied all the while had marked its keys before, so
-/// it does not touch this one. Half of an entry is thus never seen, nor an older item than the mark allows.
+/// it does not touch this one. Half of an entry is thus never seen, nor an older item than the mark allows. Who finds
+/// LastLogIndex applied need not wait for the mark to come from memory: if it is higher, that append was not acknowledged when he began.
 /// </para>
 /// <para>
 /// Every entry also ends the time of keys, by its stamp (rule R14): marking it stores that beside the marks, applying it among the items.
@@ -132,19 +133,6 @@ public sealed partial class KeyValueState
     /// </summary>
     public long MemoryBytes => _databases.MemoryBytes + _sessions.MemoryBytes;
 
-    /// <summary>What stands for a key in <see cref="Prefetch"/>.</summary>
-    public ulong HashOf(ReadOnlySpan<byte> key) => _table.Hash(key);
-
-    /// <summary>
-    /// Gets into the processor's cache what is needed for some keys, and changes nothing. A lookup waits for memory five times in a row,
-    /// which was a third of a pipelined GET; here the keys wait together.
-    /// </summary>
-    public void Prefetch(ReadOnlySpan<ulong> hashes, int database)
-    {
-        foreach (var hash in hashes) _ = _pending.Of(hash);
-        _ = TableOf(database)?.Prefetch(hashes);
-    }
-
     /// <summary>
     /// Reads one key, provided that nothing in the log that touches it is still to be applied. Lock-free and without allocation.
     /// The caller checks its lease before and after.
@@ -163,7 +151,8 @@ public sealed partial class KeyValueState
         for (var attempt = 0; attempt < ReadAttempts; attempt++)
         {
             var sequence = Volatile.Read(ref _sequence);
-            pending = _pending.Of(hash);
+            var isAllApplied = Volatile.Read(ref _lastLog) <= Volatile.Read(ref _applied);
+            pending = isAllApplied ? LogIndex.Zero : _pending.Of(hash);
             if (pending.Value > Volatile.Read(ref _applied)) return false;
 
             var item = TableOf(database)?.Find(key, hash);
@@ -264,5 +253,8 @@ public sealed partial class KeyValueState
     public long Scan(long cursor, int count, List<Item> into, int database = 0) =>
         TableOf(database)?.Scan(cursor, count, Stamp, into) ?? 0;
 
-    private KeyTable? TableOf(int database) => database == 0 ? _table : _databases.Find(database)?.Table;
+    /// <summary>The same in all databases.</summary>
+    internal ulong HashOf(ReadOnlySpan<byte> key) => _table.Hash(key);
+
+    internal KeyTable? TableOf(int database) => database == 0 ? _table : _databases.Find(database)?.Table;
 }

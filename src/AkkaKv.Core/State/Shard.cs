@@ -41,6 +41,17 @@ internal sealed class Shard
         return Volatile.Read(ref slots[(int)hash & (slots.Length - 1)].Item);
     }
 
+    /// <summary>What a probe for a hash will probably find: keys are not looked at. Callable from any thread.</summary>
+    public Item? Guess(ulong hash)
+    {
+        var slots = Volatile.Read(ref _slots);
+        for (var i = (int)hash; ; i++)
+        {
+            var item = Volatile.Read(ref slots[i & (slots.Length - 1)].Item);
+            if (item is null || item.Hash == hash) return item;
+        }
+    }
+
     /// <summary>Appends the items to a list. Callable from any thread: it then sees each item as of some moment during the call.</summary>
     public void CopyTo(List<Item> target)
     {

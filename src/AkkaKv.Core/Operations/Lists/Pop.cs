@@ -16,6 +16,8 @@ internal abstract class Pop(int code, string name, string summary, bool isLeft) 
         : arguments.Count == 2 || (RespNumber.TryParse(arguments[2], out var count) && count >= 0) ? null
         : "ERR value is out of range, must be positive";
 
+    internal sealed override ulong? OrderIn(RequestArguments arguments) => isLeft ? 0 : ulong.MaxValue;
+
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryAim<ListValue>(x[1], out var target, out var list)) return;

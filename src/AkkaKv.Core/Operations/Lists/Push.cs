@@ -1,4 +1,5 @@
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Lists;
 
@@ -16,6 +17,8 @@ internal abstract class Push(int code, string name, string summary, bool isLeft,
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
 {
     private protected override string EventName => isLeft ? "lpush" : "rpush";
+
+    internal sealed override ulong? OrderIn(RequestArguments arguments) => isLeft ? 0 : ulong.MaxValue;
 
     internal sealed override void Run(ref Execution x)
     {

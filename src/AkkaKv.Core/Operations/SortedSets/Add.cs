@@ -66,8 +66,9 @@ internal sealed class ZIncrBy() : Operation(
     {
         if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
         var score = FloatText.Read(x[2]);
-        if (!AddOptions.Increment.TryDecide(ref x, set, x[3], ref score, out _, out var isChange)) return;
-        if (isChange) x.Write(target, set.Put(x[3], score, writer), 1);
+        var member = set.Ranking.PlaceOf(x[3]);
+        if (!AddOptions.Increment.TryDecide(ref x, member, ref score, out _, out var isChange)) return;
+        if (isChange) x.Write(target, set.Put(ref member, x[3], score, writer), 1);
         x.Reply.Double(score);
     }
 }
@@ -124,14 +125,15 @@ internal struct AddOptions
     }
 
     /// <summary>Says what becomes of a member.</summary>
+    /// <param name="member">See <see cref="Ranking.PlaceOf"/>.</param>
     /// <param name="score">What the client wants; becomes the score that the member gets if <paramref name="isPut"/>.</param>
     /// <param name="isPut">The options let it.</param>
     /// <param name="isChange">It is new, or its score is.</param>
     /// <returns>False when the sum is no number; that is answered.</returns>
-    public readonly bool TryDecide(
-        ref Execution x, SortedSetValue set, ReadOnlySpan<byte> member, ref double score, out bool isPut, out bool isChange)
+    public readonly bool TryDecide(ref Execution x, in Place member, ref double score, out bool isPut, out bool isChange)
     {
-        var isThere = set.TryGetScore(member, out var old);
+        var isThere = member.IsFound;
+        var old = isThere ? SortedSetValue.ScoreOfElement(member) : 0;
         if (isThere && Increments) score += old;
         isChange = false;
         isPut = isThere ? !_onlyNew && !(_onlyGreater && score <= old) && !(_onlyLess && score >= old) : !_onlyOld;

@@ -31,10 +31,11 @@ internal sealed class Adding : IDisposable
     /// <summary>Does what the options let it; see <see cref="AddOptions.TryDecide"/>.</summary>
     public bool TryPut(ref Execution x, in AddOptions options, ReadOnlySpan<byte> member, ref double score, out bool isPut)
     {
-        if (!options.TryDecide(ref x, _set, member, ref score, out isPut, out var isChange)) return false;
+        var place = _set.Ranking.PlaceOf(member);
+        if (!options.TryDecide(ref x, place, ref score, out isPut, out var isChange)) return false;
         if (!isChange) return true;
         Changes++;
-        if (_edit is null) _set = _set.Put(member, score, _writer);
+        if (_edit is null) _set = _set.Put(ref place, member, score, _writer);
         else _edit.Put(member, SortedSetValue.NumberOf(score));
         return true;
     }

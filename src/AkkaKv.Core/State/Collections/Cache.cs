@@ -3,20 +3,32 @@ using System.Runtime.Intrinsics.X86;
 
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>That of the processor. A search in a page or a node waits for one line after the other, unless all are under way.</summary>
+/// <summary>
+/// That of the processor. A search in a page or a node waits for one line after the other, unless all are under way. So they are asked for
+/// without waiting even for the length of their object. That is a hint, which reads nothing: no harm is done when the object is shorter, or
+/// is moved meanwhile.
+/// </summary>
 internal static class Cache
 {
     private const int LineBytes = 64;
 
-    /// <summary>
-    /// Asks for the memory where a page or a node lies, without waiting even for its length. That is a hint, which reads nothing: no harm
-    /// is done when the object is shorter, or is moved meanwhile.
-    /// </summary>
+    /// <summary>Asks for a page or a node.</summary>
+    public static void Fetch(object node) => Fetch(node, Page.BytesMax);
+
+    /// <summary>The same for one of many: more would only wait for room, and a search in a page ends halfway on average.</summary>
+    public static void FetchFront(object node) => Fetch(node, Page.BytesMax / 2);
+
+    /// <summary>Asks for an item with a usual key and value.</summary>
+    public static void FetchItem(object? item) => Fetch(item, 4 * LineBytes);
+
+    /// <summary>Asks for the first fields of an object, or the first bytes of an array.</summary>
+    public static void FetchHead(object? start) => Fetch(start, LineBytes);
+
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static unsafe void Fetch(object node)
+    private static unsafe void Fetch(object? target, int bytes)
     {
-        if (!Sse.IsSupported) return;
-        var start = (byte*)Unsafe.As<object, nint>(ref node);
-        for (var at = 0; at < Page.BytesMax; at += LineBytes) Sse.Prefetch0(start + at);
+        if (!Sse.IsSupported || target is null) return;
+        var start = (byte*)Unsafe.As<object, nint>(ref target);
+        for (var at = 0; at < bytes; at += LineBytes) Sse.Prefetch0(start + at);
     }
 }

@@ -50,6 +50,33 @@ internal struct Child
         return count;
     }
 
+    /// <summary>
+    /// The last of them that begins in front of all keys with these first bytes, or the first. They are counted: the processor would guess
+    /// half of the turns of a binary search wrong.
+    /// </summary>
+    public static int Before(ReadOnlySpan<Child> children, ulong order)
+    {
+        var index = 0;
+        foreach (ref readonly var child in children[1..]) index += child._order < order ? 1 : 0;
+        return index;
+    }
+
+    /// <summary>The one of them below which a key stands or would.</summary>
+    /// <param name="order">Of the key.</param>
+    public static int Find(ReadOnlySpan<Child> children, ulong order, ReadOnlySpan<byte> key)
+    {
+        var first = Before(children, order);
+        if (first + 1 == children.Length || children[first + 1]._order > order) return first;
+        for (var count = children.Length - first; count > 1;)
+        {
+            var half = count / 2;
+            if (children[first + half].BeginsAtOrBefore(order, key)) first += half;
+            count -= half;
+        }
+
+        return first;
+    }
+
     /// <summary>The first bytes of a key as a number; keys in their order have numbers that never fall.</summary>
     public static ulong OrderOf(ReadOnlySpan<byte> key)
     {

@@ -80,6 +80,9 @@ internal readonly struct Names(Tree tree)
     /// <summary>The cursor with which a scan comes to this place: more than 0, and the same for names whose hashes are equal.</summary>
     public static long CursorAt(in Place place) => 1L + BinaryPrimitives.ReadUInt32BigEndian(place.Key);
 
+    /// <summary>Where a name stands, as far as its hash says: see <see cref="Child.OrderOf"/>.</summary>
+    public static ulong OrderOf(ReadOnlySpan<byte> name) => (Hash.Compute(name) << 32) | uint.MaxValue;
+
     /// <summary>What a name has as its key in the tree.</summary>
     /// <param name="room">Takes it, if it is not too long.</param>
     public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> name, Span<byte> room)

@@ -56,27 +56,42 @@ internal static class Page
         return at;
     }
 
-    /// <summary>Where a key stands, or would. Keys that are ordered have four bytes or more.</summary>
-    public static int Find(ReadOnlySpan<byte> page, ReadOnlySpan<byte> key, out bool isFound)
+    /// <summary>Where a key stands, or would, and how many elements stand before it.</summary>
+    public static (int At, int Before) Find(ReadOnlySpan<byte> page, ReadOnlySpan<byte> key, out bool isFound)
     {
-        var order = BinaryPrimitives.ReadUInt32BigEndian(key);
-        var at = 0;
+        var order = Child.OrderOf(key);
+        var (at, before) = SkipLess(page, 0, 0, order);
         while (at < page.Length)
         {
             var element = Read(page, at);
-            var other = BinaryPrimitives.ReadUInt32BigEndian(page[element.Key..]);
-            if (other >= order)
-            {
-                var difference = other > order ? 1 : page[element.Key..element.Value].SequenceCompareTo(key);
-                isFound = difference == 0;
-                if (difference >= 0) return at;
-            }
-
-            at = element.End;
+            var other = page[element.Key..element.Value];
+            var first = Child.OrderOf(other);
+            var difference = first == order ? other.SequenceCompareTo(key) : first.CompareTo(order);
+            isFound = difference == 0;
+            if (difference >= 0) return (at, before);
+            (at, before) = SkipLess(page, element.End, before + 1, order);
         }
 
         isFound = false;
-        return at;
+        return (at, before);
+    }
+
+    /// <summary>Hops over short elements whose keys begin with less. It calls nothing, and so keeps its place in a register.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static (int At, int Before) SkipLess(ReadOnlySpan<byte> page, int at, int before, ulong order)
+    {
+        const int HeadBytes = 2 + sizeof(ulong);
+        for (; at <= page.Length - HeadBytes; before++)
+        {
+            var head = page.Slice(at, HeadBytes);
+            int key = head[0], value = head[1];
+
+            // What stands behind a key of less than eight bytes can only make it seem greater.
+            if ((key | value) >= 0x80 || BinaryPrimitives.ReadUInt64BigEndian(head[2..]) >= order) break;
+            at += 2 + key + value;
+        }
+
+        return (at, before);
     }
 
     /// <summary>Where the last element in front of a place stands.</summary>

@@ -23,22 +23,9 @@ internal struct Place
         var place = new Place { _tree = tree };
         var root = tree.Root;
         var order = Child.OrderOf(key);
-        while (Child.Below(root) is { } children)
-        {
-            // The last one that begins at the key or before it.
-            var (first, count) = (0, children.Length);
-            while (count > 1)
-            {
-                var half = count / 2;
-                if (children[first + half].BeginsAtOrBefore(order, key)) first += half;
-                count -= half;
-            }
-
-            root = place.Descend(children, first);
-        }
-
+        while (Child.Below(root) is { } children) root = place.Descend(children, Child.Find(children, order, key));
         place.Enter(root);
-        place.Start = Page.Find(place._page!, key, out var isFound);
+        place.Start = Page.Find(place._page!, key, out var isFound).At;
         if (isFound) place.Look();
         return place;
     }
@@ -149,6 +136,10 @@ internal struct Place
         _element = default;
         return false;
     }
+
+    /// <summary>True if another key would stand just here if this element were gone, as far as its page can tell.</summary>
+    public readonly bool IsAlsoPlaceOf(ReadOnlySpan<byte> key) =>
+        Page.Find(_page, key, out var isFound).At is var at && !isFound && (at == Start || at == End) && at > 0 && at < _page.Length;
 
     /// <summary>The tree with an element here, in place of the one that stands here, if one does.</summary>
     public readonly Tree Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>

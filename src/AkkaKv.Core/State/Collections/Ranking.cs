@@ -53,28 +53,45 @@ internal readonly record struct Ranking(Tree Members, Tree Order)
     public bool TryGet(ReadOnlySpan<byte> name, out ulong number)
     {
         number = 0;
-        if (IsEmpty) return false;
-        var place = new Names(Members).Find(name);
-        if (place.IsFound) number = BinaryPrimitives.ReadUInt64BigEndian(place.Value);
-        return place.IsFound;
+        if (IsEmpty || !Members.TryGet(Names.KeyOf(name, stackalloc byte[RoomBytes]), out var value)) return false;
+        number = BinaryPrimitives.ReadUInt64BigEndian(value);
+        return true;
     }
 
+    /// <summary>How many come before a name in the order; -1 if it is not there.</summary>
+    public long RankOf(ReadOnlySpan<byte> name)
+    {
+        Span<byte> room = stackalloc byte[RoomBytes];
+        return Members.TryGet(Names.KeyOf(name, room), out var number) ? Order.CountBefore(KeyOf(name, number, room)) : -1;
+    }
+
+    /// <summary>Where a name stands among the members, or would.</summary>
+    public Place PlaceOf(ReadOnlySpan<byte> name) => new Names(Members).Find(name);
+
     public Ranking Put(ReadOnlySpan<byte> name, ulong number, TreeWriter? writer = null)
+    {
+        var member = PlaceOf(name);
+        return Put(ref member, name, number, writer);
+    }
+
+    /// <param name="member">What <see cref="PlaceOf"/> says of the name.</param>
+    public Ranking Put(ref Place member, ReadOnlySpan<byte> name, ulong number, TreeWriter? writer)
     {
         Span<byte> room = stackalloc byte[RoomBytes];
         Span<byte> bytes = stackalloc byte[NumberBytes];
         BinaryPrimitives.WriteUInt64BigEndian(bytes, number);
-        var key = Names.KeyOf(name, stackalloc byte[RoomBytes]);
-        var place = Members.Find(key);
-        var order = place.IsFound ? Order.Remove(KeyOf(name, place.Value, room), writer) : Order;
-        return new Ranking(writer?.Put(ref place, key, bytes) ?? place.Put(key, bytes), order.Put(KeyOf(name, bytes, room), [], writer));
+        var order = member.IsFound
+            ? Move(Order.Find(KeyOf(name, member.Value, room)), KeyOf(name, bytes, room), writer)
+            : Order.Put(KeyOf(name, bytes, room), [], writer);
+        var key = Names.KeyOf(name, room);
+        return new Ranking(writer?.Put(ref member, key, bytes) ?? member.Put(key, bytes), order);
     }
 
     /// <summary>Without a name, if it is there.</summary>
     public Ranking Remove(ReadOnlySpan<byte> name, TreeWriter? writer = null)
     {
         if (IsEmpty) return this;
-        var place = new Names(Members).Find(name);
+        var place = PlaceOf(name);
         if (!place.IsFound) return this;
         var order = Order.Remove(KeyOf(name, place.Value, stackalloc byte[RoomBytes]), writer);
         return new Ranking(writer?.Remove(ref place) ?? place.Remove(), order);
@@ -133,6 +150,11 @@ internal readonly record struct Ranking(Tree Members, Tree Order)
 
         return new Ranking(members.Complete(), order.Complete());
     }
+
+    /// <summary>The order with another key for an element. One that passes no neighbour stays where it is.</summary>
+    private static Tree Move(Place place, ReadOnlySpan<byte> key, TreeWriter? writer) => place.IsAlsoPlaceOf(key)
+        ? writer?.Put(ref place, key, []) ?? place.Put(key, [])
+        : (writer?.Remove(ref place) ?? place.Remove()).Put(key, [], writer);
 
     private void Copy(Stretch stretch, TreeBuilder target)
     {

@@ -17,15 +17,20 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
 
     public static SetValue Of(Tree elements, ICollectionIndex? index, long stamp) => new(elements);
 
-    public bool Has(ReadOnlySpan<byte> member) => Members.Find(member).IsFound;
+    public bool Has(ReadOnlySpan<byte> member) => Elements.TryGet(Names.KeyOf(member, stackalloc byte[Names.RoomBytes]), out _);
 
-    /// <summary>With a member that is not there.</summary>
-    public SetValue Add(ReadOnlySpan<byte> member, TreeWriter? writer = null) => new(Members.Put(member, [], writer).Tree);
+    /// <summary>With a member, unless it is there.</summary>
+    public SetValue Add(ReadOnlySpan<byte> member, TreeWriter? writer = null)
+    {
+        var key = Names.KeyOf(member, stackalloc byte[Names.RoomBytes]);
+        var place = Elements.Find(key);
+        return place.IsFound ? this : new SetValue(writer?.Put(ref place, key, []) ?? place.Put(key, []));
+    }
 
     /// <summary>With all of these members, whichever of them are there already.</summary>
     public SetValue Add(RequestArguments members, TreeWriter? writer = null)
     {
-        if (members.Count == 1) return Has(members[0]) ? this : Add(members[0], writer);
+        if (members.Count == 1) return Add(members[0], writer);
         using var edit = new TreeEdit(members.Count);
         for (var i = 0; i < members.Count; i++) Names.Put(edit, members[i], []);
         return new SetValue(edit.ApplyTo(Elements));

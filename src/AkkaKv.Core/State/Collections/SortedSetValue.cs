@@ -69,10 +69,14 @@ internal readonly record struct SortedSetValue(Ranking Ranking) : ICollectionVal
     }
 
     /// <summary>How many members come before this one; -1 if it is not there.</summary>
-    public long RankOf(ReadOnlySpan<byte> member) => Ranking.TryGet(member, out var number) ? Ranking.Find(member, number).Index : -1;
+    public long RankOf(ReadOnlySpan<byte> member) => Ranking.RankOf(member);
 
     public SortedSetValue Put(ReadOnlySpan<byte> member, double score, TreeWriter? writer = null) =>
         new(Ranking.Put(member, NumberOf(score), writer));
+
+    /// <summary>The same where it was looked for already, see <see cref="Ranking.PlaceOf"/>.</summary>
+    public SortedSetValue Put(ref Place place, ReadOnlySpan<byte> member, double score, TreeWriter? writer) =>
+        new(Ranking.Put(ref place, member, NumberOf(score), writer));
 
     /// <summary>Without a member, if it is there.</summary>
     public SortedSetValue Remove(ReadOnlySpan<byte> member, TreeWriter? writer = null) => new(Ranking.Remove(member, writer));

@@ -73,4 +73,30 @@ internal readonly record struct Tree(object? Root, long Bytes, long Made = 0)
 
     /// <summary>Where the element stands that has so many in front of it; the end if there are not so many.</summary>
     public Place At(long index) => Place.Of(this, index);
+
+    /// <summary>The value of a key, for who needs no way from there.</summary>
+    public bool TryGet(scoped ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
+    {
+        var (node, order) = (Root, Child.OrderOf(key));
+        while (Child.Below(node) is { } children) Cache.Fetch(node = children[Child.Find(children, order, key)].Node);
+        var page = (byte[]?)node;
+        var (at, _) = Page.Find(page, key, out var isFound);
+        var element = isFound ? Page.Read(page, at) : default;
+        value = page.AsSpan(element.Value..element.End);
+        return isFound;
+    }
+
+    /// <summary>How many elements stand in front of a key, or would: <see cref="Place.Index"/> in one pass.</summary>
+    public long CountBefore(ReadOnlySpan<byte> key)
+    {
+        var (node, order, count) = (Root, Child.OrderOf(key), 0L);
+        while (Child.Below(node) is { } children)
+        {
+            var index = Child.Find(children, order, key);
+            Cache.Fetch(node = children[index].Node);
+            count += Child.Sum(children.AsSpan(0, index));
+        }
+
+        return count + Page.Find((byte[]?)node, key, out _).Before;
+    }
 }

@@ -155,7 +155,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         {
             var place = PlaceOf(_starts[i]);
             var element = _starts[i] < 0 ? default : _elements.AsSpan(place, Page.Read(_elements, place).End - place);
-            at += Page.Find(page.AsSpan(at), KeyOf(_starts[i]), out var isFound);
+            at += Page.Find(page.AsSpan(at), KeyOf(_starts[i]), out var isFound).At;
             var end = isFound ? Page.Read(page, at).End : at;
             if (element.SequenceEqual(page.AsSpan(at, end - at))) continue; // It is as it should be.
 

@@ -34,6 +34,24 @@ public sealed class SortedSetValueTests
         }
     }
 
+    /// <summary>Most of these steps pass no neighbour, some pass one, and some cross the border of a page.</summary>
+    [Fact]
+    public void Scores_that_move_a_little_keep_the_order()
+    {
+        const int Members = 400;
+
+        var random = new Prng(1);
+        var (set, model) = (default(SortedSetValue), new Model());
+        for (var step = 0; step < 20_000; step++)
+        {
+            var member = $"m{step % Members}";
+            var score = step < Members ? 4 * step : model.Scores[member] + random.Below(7) - 3;
+            set = set.Put(TestLog.Bytes(member), score);
+            model.Put(member, score);
+            if (step % Members == 0) Check(set, model);
+        }
+    }
+
     [Fact]
     public void The_numbers_of_scores_are_in_the_order_of_the_scores()
     {

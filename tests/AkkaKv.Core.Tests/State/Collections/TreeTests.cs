@@ -25,6 +25,9 @@ public sealed class TreeTests
             var place = tree.Find(TestLog.Bytes(key));
             Assert.Equal(model.ContainsKey(key), place.IsFound);
             if (place.IsFound) Assert.Equal(model[key], TestLog.Text(place.Value));
+            Assert.Equal(place.IsFound, tree.TryGet(TestLog.Bytes(key), out var found));
+            Assert.True(found.SequenceEqual(place.Value));
+            Assert.Equal(place.Index, tree.CountBefore(TestLog.Bytes(key)));
 
             // By turns it grows and shrinks.
             if (random.Below(10) < (step / 6_000 % 2 == 0 ? 8 : 2))

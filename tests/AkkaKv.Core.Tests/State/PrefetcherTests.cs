@@ -1,0 +1,90 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
+using static AkkaKv.Core.Tests.State.TestLog;
+
+namespace AkkaKv.Core.Tests.State;
+
+/// <summary>Nobody can see a good hint, so these look for the bad ones: that lead elsewhere, or fail.</summary>
+public sealed class PrefetcherTests
+{
+    private const int Elements = 2_000;
+
+    private static readonly string[] Writes = ["HSET h # value", "SADD s #", "ZADD z 1 #", "RPUSH l #", "XADD x * # value", "SET # value"];
+
+    private readonly TestLog _log = new();
+
+    [Theory]
+    [InlineData("HGET h #")]
+    [InlineData("HSET h # value")]
+    [InlineData("SISMEMBER s #")]
+    [InlineData("ZADD z 1 #")]
+    [InlineData("ZINCRBY z 1 #")]
+    [InlineData("ZRANK z # WITHSCORE")]
+    public void A_hint_leads_to_the_page_of_the_element(string command)
+    {
+        Fill();
+        var tree = ((CollectionItem)_log.State.Find(Bytes(command.Split(' ')[1]))!).Elements;
+
+        for (var i = 0; i < Elements; i++) Assert.Same(new Names(tree).Find(Bytes($"{i}")).InPage, PageFor(WordsOf(command, i), tree));
+    }
+
+    [Fact]
+    public void A_hint_leads_to_the_end_of_a_list()
+    {
+        Fill();
+        var tree = ((CollectionItem)_log.State.Find("l"u8)!).Elements;
+
+        Assert.Same(tree.First.InPage, PageFor(["LPUSH", "l", "element"], tree));
+        Assert.Same(tree.End.InPage, PageFor(["RPOP", "l"], tree));
+    }
+
+    /// <summary>Its caller is the thread of many clients, and has checked nothing.</summary>
+    [Fact]
+    public async Task Any_request_may_be_noted_while_the_writer_goes_on()
+    {
+        string[] words = ["h", "s", "z", "l", "x", "7", "2", "0", "-1", "9223372036854775807", "", "STREAMS", new string('k', 300)];
+        Fill();
+        var writing = Task.Run(() =>
+        {
+            for (var i = 0; i < Elements; i++) _log.Do(WordsOf("HDEL h #", i));
+            _log.Do("FLUSHALL");
+            Fill();
+        });
+
+        var (prefetcher, random) = (new Prefetcher(), new Prng(1));
+        for (var round = 0; round < 50 || !writing.IsCompleted; round++)
+        {
+            foreach (var operation in OperationTable.All)
+            {
+                var request = RequestOf(["", .. Enumerable.Range(0, random.Below(7)).Select(_ => random.Pick(words))]);
+                prefetcher.Add(_log.State, operation, request.Arguments, database: random.Below(2));
+                if (random.Below(100) == 0) prefetcher.Fetch(_log.State);
+            }
+        }
+
+        await writing;
+    }
+
+    private static object PageFor(string[] words, Tree tree)
+    {
+        var order = CommandsInTests.Find(words[0]).OrderIn(RequestOf(words).Arguments)!.Value;
+        var node = tree.Root!;
+        while (Child.Below(node) is { } children) node = children[Child.Before(children, order)].Node;
+        return node;
+    }
+
+    private static OwnedRequest RequestOf(string[] words) =>
+        new(words[0], [.. words[1..].Select(static word => (ReadOnlyMemory<byte>)Bytes(word))]);
+
+    private static string[] WordsOf(string command, int number) => command.Replace("#", $"{number}", StringComparison.Ordinal).Split(' ');
+
+    private void Fill()
+    {
+        for (var i = 0; i < Elements; i++)
+        {
+            foreach (var write in Writes) _log.Do(WordsOf(write, i));
+        }
+    }
+}
