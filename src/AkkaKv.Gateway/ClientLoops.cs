@@ -94,7 +94,7 @@ internal sealed class ClientLoop : EventLoop
     public void ResetFigures() => _figures = new LoopFigures();
 
     /// <inheritdoc/>
-    protected override void AfterEvents() => Arrivals?.Serve(); // The thread begins before the constructor is through.
+    protected override void AfterEvents() => Arrivals.Serve();
 
     /// <inheritdoc/>
     protected override void OnEnd() => Replies.Dispose();

@@ -26,10 +26,14 @@ internal sealed partial class ClientSession
         Continue(holdsReplies);
     }
 
+    /// <summary>Goes on with the input that it has taken: with others, if there may be any.</summary>
     private void Arrive()
     {
-        _hasArrived = true;
-        _loop.Arrivals.Add(this);
+        _hasArrived = Loop.IsAmongEvents;
+        if (_hasArrived)
+            _loop.Arrivals.Add(this);
+        else
+            Continue();
     }
 
     /// <summary>That of the request that was just read. Reads with more behind them look ahead.</summary>

@@ -57,6 +57,12 @@ public class EventLoop : IDisposable
     /// <summary>How often the loop has looked for events: all that are handled in between wait for one another.</summary>
     public long Rounds { get; private set; }
 
+    /// <summary>
+    /// Several members are being told that they are ready, and <see cref="AfterEvents"/> comes next. One may be told so at other times,
+    /// too: of what TLS has deciphered.
+    /// </summary>
+    public bool IsAmongEvents { get; private set; }
+
     /// <summary>It uses the calls that only Linux has.</summary>
     internal bool IsNative { get; }
 
@@ -134,7 +140,7 @@ public class EventLoop : IDisposable
         Wake();
     }
 
-    /// <summary>All members that were ready in this round have been told; mail and times come next. It must not throw.</summary>
+    /// <summary>Several members were ready in this round, and all have been told; mail and times come next. It must not throw.</summary>
     protected virtual void AfterEvents()
     {
     }
@@ -175,13 +181,19 @@ public class EventLoop : IDisposable
             var count = Wait();
             Now = Clock;
             Rounds++;
+            IsAmongEvents = count > 1;
             for (var i = 0; i < count; i++)
             {
                 var ready = _poller.Event(i, out var key);
                 Dispatch(key, ready);
             }
 
-            AfterEvents();
+            if (IsAmongEvents)
+            {
+                IsAmongEvents = false;
+                AfterEvents();
+            }
+
             ReadMail();
             CallTurns();
             CallTimes();
