@@ -17,7 +17,10 @@ internal static class EngineConfig
     public static ImmutableArray<Address> AddressesOf(KeyValueStoreOptions options, string system) =>
         [.. options.Servers.Select(server => Address.Parse($"akka.tcp://{system}@{server.Place(server.ClusterPort)}"))];
 
-    /// <summary>What nobody may change.</summary>
+    /// <summary>
+    /// What nobody may change. A founder is a member at once: while all are still joining, two of them may each make itself the oldest, and
+    /// the singleton manager of the one that yields never starts a leader again. <see cref="Actors.MembershipActor"/> waits for a majority.
+    /// </summary>
     public static Config Fixed(KeyValueStoreOptions options)
     {
         // Who reads them puts the name of the system there that it is in.
@@ -33,6 +36,7 @@ internal static class EngineConfig
               }
             }
             akka.cluster.seed-nodes = []
+            akka.cluster.min-nr-of-members = 1
             akkakv {
               servers = [{{servers}}]
               down-after = {{options.DownAfter.TotalMilliseconds}}ms

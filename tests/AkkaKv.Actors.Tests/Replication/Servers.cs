@@ -212,7 +212,7 @@ internal sealed class Servers : IAsyncDisposable
                 $$"""
                 akka.loglevel = WARNING
                 akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{Address.Port}} }
-                akka.cluster { seed-nodes = [{{seeds}}], min-nr-of-members = {{(servers._addresses.Length / 2) + 1}} }
+                akka.cluster.seed-nodes = [{{seeds}}]
                 akka.cluster.failure-detector.acceptable-heartbeat-pause = 10s
                 akkakv { servers = [{{seeds}}], down-after = 30s }
                 """)
