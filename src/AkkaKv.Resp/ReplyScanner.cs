@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 
 namespace AkkaKv.Resp;
 
@@ -59,18 +60,25 @@ public sealed class ReplyScanner
     {
         const int DigitsMax = 4;
         var (at, left) = (_position, remaining);
-        for (; left > 1 && input.Length - at > DigitsMax + 2 && input[at] == '$' && input[at + 1] - '0' is > 0 and <= 9; left--)
+        for (; left > 1 && input.Length - at >= sizeof(ulong) && input[at] == '$' && input[at + 1] - '0' is > 0 and <= 9; left--)
         {
             var (length, end) = (0, at + 1);
             for (; end <= at + DigitsMax && char.IsAsciiDigit((char)input[end]); end++)
                 length = (10 * length) + input[end] - '0';
             if (input[end] != '\r' || input[end + 1] != '\n' || input.Length - end < length + 4)
                 break;
-            at = end + length + 4;
+
+            // Neighbours are often equally long, and then the processor need not wait for one to find the next.
+            var (step, shift) = (end + length + 4 - at, 64 - (8 * (end + 2 - at)));
+            var header = HeadOf(input, at) << shift;
+            for (at += step; left > 2 && input.Length - at > step && HeadOf(input, at) << shift == header; left--)
+                at += step;
         }
 
         (_position, remaining) = (at, left);
     }
+
+    private static ulong HeadOf(ReadOnlySpan<byte> input, int at) => BinaryPrimitives.ReadUInt64LittleEndian(input[at..]);
 
     private OperationStatus ScanOne(ReadOnlySpan<byte> input, out long children)
     {

@@ -22,6 +22,8 @@ public sealed class ReplyTests
         { "=7\r\ntxt:abc\r\n", "abc" },
         { "*0\r\n", "[]" },
         { "*3\r\n:1\r\n*2\r\n$1\r\na\r\n_\r\n%0\r\n", "[1, [a, nil], []]" },
+        { "*2\r\n*3\r\n$1\r\na\r\n$1\r\nb\r\n$1\r\nc\r\n$1\r\nd\r\n", "[[a, b, c], d]" },
+        { "*6\r\n$2\r\naa\r\n$2\r\nbb\r\n$2\r\ncc\r\n$1\r\nd\r\n+e\r\n$1\r\nf\r\n", "[aa, bb, cc, d, e, f]" },
         { "%2\r\n+a\r\n:1\r\n+b\r\n~1\r\n:2\r\n", "[a, 1, b, [2]]" },
         { ">2\r\n+message\r\n+hi\r\n", "[message, hi]" },
         { "|1\r\n+ttl\r\n:3\r\n$1\r\na\r\n", "a" },

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
@@ -27,6 +28,7 @@ internal static class Elements
     /// <param name="skip">Bytes at the beginning of each that are not the client's.</param>
     public static void Bulks(this ref Execution x, Place place, long count, int skip)
     {
+        place.FetchNext(count);
         while (count > 0 && !x.IsReplyTooLarge)
         {
             var rest = place.InPage.AsSpan(place.Start);
@@ -34,7 +36,7 @@ internal static class Elements
             var bytesMax = rest.Length + (FramingBytesMax * most) + RespBytes.HeaderBytesMax;
 
             // Pages differ between replicas, so the element at which a reply is too large must not depend on them.
-            if (rest.Length > Page.OnlyPageBytesMax || x.IsTooMuch(bytesMax))
+            if (place.End - place.Start > RespBytes.ShortBytesMax || x.IsTooMuch(bytesMax))
             {
                 x.Reply.Bulk(place.Key.IsEmpty ? place.Value : place.Key[skip..]);
                 place.MoveNext();
@@ -42,10 +44,10 @@ internal static class Elements
                 continue;
             }
 
-            var (elements, bytes) = Bulks(rest, most, skip, x.Reply.Reserve(bytesMax));
-            x.Reply.Advance(bytes);
+            var (elements, read, written) = ShortBulks(rest, most, skip, x.Reply.Reserve(bytesMax));
+            x.Reply.Advance(written);
             count -= elements;
-            if (count > 0) Invariant.Holds(place.MoveToNextPage());
+            if (count > 0) Invariant.Holds(read > 0 && place.MoveOn(read));
         }
     }
 
@@ -86,16 +88,18 @@ internal static class Elements
         }
     }
 
-    /// <summary>All that this loop needs stays in registers: it takes a quarter less than one with a place and a writer.</summary>
-    private static (int Elements, int Bytes) Bulks(ReadOnlySpan<byte> page, int most, int skip, Span<byte> room)
+    /// <summary>Those up to the first long one. It calls nothing, and so all that it needs stays in registers.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static (int Elements, int Read, int Written) ShortBulks(ReadOnlySpan<byte> page, int most, int skip, Span<byte> room)
     {
-        var (elements, bytes) = (0, 0);
-        for (var at = 0; at < page.Length && elements < most; elements++)
+        var (left, unread, free) = (most, page.Length, room.Length);
+        for (; left > 0 && page.Length >= 2 && page[0] + page[1] is var length and <= RespBytes.ShortBytesMax; left--)
         {
-            (var key, _, at) = Page.Read(page, at);
-            bytes += RespBytes.Bulk(room[bytes..], page[(key + skip)..at]);
+            var element = page[..(2 + length)];
+            room = room[RespBytes.ShortBulk(room, element[(2 + skip)..])..];
+            page = page[element.Length..];
         }
 
-        return (elements, bytes);
+        return (most - left, unread - page.Length, free - room.Length);
     }
 }

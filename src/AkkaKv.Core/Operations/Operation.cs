@@ -110,6 +110,9 @@ public abstract class Operation : Declaration
     internal virtual ulong? OrderIn(RequestArguments arguments) =>
         _nameAt > 0 && arguments[_nameAt].Length <= Names.RoomBytes ? Names.OrderOf(arguments[_nameAt]) : null;
 
+    /// <summary>The same for the order of a sorted set: a score, see <see cref="SortedSetValue.NumberOf"/>.</summary>
+    internal virtual ulong? ScoreIn(RequestArguments arguments) => null;
+
     /// <summary>
     /// Answers a request of one key that only reads. May run again when the value changed meanwhile: the caller takes back what it wrote.
     /// </summary>

@@ -32,7 +32,7 @@ public sealed class Prefetcher
         for (var i = operation.Keys.FirstIn(arguments); i > 0 && i <= last && !IsFull; i += operation.Keys.Step)
         {
             if (arguments[i].Length > Names.RoomBytes) return; // To hash it twice would cost more than it saves.
-            _wishes[_count++] = new Wish(state.HashOf(arguments[i]), database, operation.OrderIn(arguments));
+            _wishes[_count++] = new Wish(state.HashOf(arguments[i]), database, operation.OrderIn(arguments), operation.ScoreIn(arguments));
         }
     }
 
@@ -66,6 +66,7 @@ public sealed class Prefetcher
             Cache.FetchHead(collection.Index);
             Cache.FetchFront(root);
             if (wish.Order is { } order) walks[count++] = new Walk(root, order);
+            if (wish.Score is { } score && collection.Index is { } index) walks[count++] = new Walk(index, score);
         }
 
         Descend(walks[..count]);
@@ -82,18 +83,22 @@ public sealed class Prefetcher
             goesOn = false;
             foreach (ref var walk in walks)
             {
-                if (Child.Below(walk.Node) is not { } children) continue;
-                Cache.FetchFront(walk.Node = children[Child.Before(children, walk.Order)].Node);
+                var next = Child.Below(walk.Node) is { } children
+                    ? children[Child.Before(children, walk.Order)].Node
+                    : (walk.Node as SortedOrder)?.Members.Root;
+                if (next is null) continue;
+                Cache.FetchFront(walk.Node = next);
                 goesOn = true;
             }
         }
     }
 
-    private readonly record struct Wish(ulong Hash, int Database, ulong? Order);
+    private readonly record struct Wish(ulong Hash, int Database, ulong? Order, ulong? Score);
 
+    /// <param name="Node">Of a tree, or the index of a collection, which is one step in front of its root.</param>
     private record struct Walk(object Node, ulong Order);
 
-    [InlineArray(KeysMax)]
+    [InlineArray(2 * KeysMax)]
     private struct Walks
     {
         private Walk _first;

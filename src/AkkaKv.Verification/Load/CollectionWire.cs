@@ -7,7 +7,8 @@ namespace AkkaKv.Verification.Load;
 
 /// <summary>
 /// Commands on collections, as templates of words: <c>name:#</c> becomes the name of the collection that a key belongs to,
-/// <c>key</c> and <c>value</c> what they say, <c>score</c> a number that each write has for itself, and all other words stay as they are.
+/// <c>key</c> and <c>value</c> what they say, <c>score</c> a number that each write has for itself, one more than the key's last,
+/// <c>chance</c> one that is anywhere else each time, and all other words stay as they are.
 /// </summary>
 /// <param name="Put">Writes.</param>
 /// <param name="Get">Reads.</param>
@@ -27,6 +28,8 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
 {
     /// <summary>It has all the digits: no client writes zeroes in front of a number.</summary>
     private const long ScoreMin = 1_000_000_000;
+
+    private const long Scores = 9 * ScoreMin;
 
     private readonly ReplyScanner _scanner = new();
     private readonly Template _put = Template.Of(commands.Put, data.ValueBytes);
@@ -95,13 +98,16 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
     private int Write(Span<byte> output, Template template, int key, int version)
     {
         template.Bytes.CopyTo(output);
+        var score = ((long)key * 7919) + version;
         foreach (var (gap, at) in template.Gaps)
         {
             var room = output[at..];
             if (gap == Gap.Value)
                 Data.WriteValue(room[..Data.ValueBytes], key, version);
             else if (gap == Gap.Score)
-                Dataset.WriteDigits(room, ScoreMin + ((long)key * 7919) + version);
+                Dataset.WriteDigits(room, ScoreMin + score);
+            else if (gap == Gap.Chance)
+                Dataset.WriteDigits(room, ScoreMin + (score % Scores * 618_033_989 % Scores));
             else
                 Dataset.WriteKey(room, gap == Gap.Key ? key : key / commands.Elements);
         }
@@ -115,6 +121,7 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
         Key,
         Value,
         Score,
+        Chance,
     }
 
     /// <summary>A request with gaps for what changes, so that it costs the load generator no more than a GET does.</summary>
@@ -131,6 +138,7 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
                     "key" => ("", Gap.Key, Dataset.KeyBytes),
                     "value" => ("", Gap.Value, valueBytes),
                     "score" => ("", Gap.Score, Dataset.Digits),
+                    "chance" => ("", Gap.Chance, Dataset.Digits),
                     [.. var name, '#'] => (name, Gap.Collection, Dataset.KeyBytes),
                     _ => (word, default, 0),
                 };

@@ -13,6 +13,7 @@ internal sealed record Workload(string Name, string Title, int Connections, int 
     private static readonly CollectionCommands Lists = new("LPUSH list:# value", "LRANGE list:# 0 99");
     private static readonly CollectionCommands Sets = new("SADD set:# score", "SISMEMBER set:# score");
     private static readonly CollectionCommands Rankings = new("ZADD zset:# score key", "ZRANGE zset:# 0 99");
+    private static readonly CollectionCommands Jumps = new("ZADD jumps:# chance key", "ZRANGE jumps:# 0 99");
     private static readonly CollectionCommands Ranks = Rankings with { Get = "ZRANK zset:# key" };
 
     public static readonly IReadOnlyList<Workload> Standard =
@@ -28,6 +29,7 @@ internal sealed record Workload(string Name, string Title, int Connections, int 
         new("X2", "LPUSH, 64 connections", 64, 1, 100) { Collections = Lists },
         new("X3", "SADD, 64 connections", 64, 1, 100) { Collections = Sets },
         new("X4", "ZADD, 64 connections", 64, 1, 100) { Collections = Rankings },
+        new("X4a", "ZADD of random scores, 64 connections", 64, 1, 100) { Collections = Jumps },
         new("X5", "HGET, 64 connections", 64, 1, 0) { Collections = Hashes },
         new("X6", "LRANGE 100, 64 connections", 64, 1, 0) { Collections = Lists },
         new("X7", "ZRANGE 100, 64 connections", 64, 1, 0) { Collections = Rankings },

@@ -37,7 +37,22 @@ public sealed class PrefetcherTests
         var tree = ((CollectionItem)_log.State.Find("l"u8)!).Elements;
 
         Assert.Same(tree.First.InPage, PageFor(["LPUSH", "l", "element"], tree));
+        Assert.Same(tree.First.InPage, PageFor(["LRANGE", "l", "0", "9"], tree));
         Assert.Same(tree.End.InPage, PageFor(["RPOP", "l"], tree));
+    }
+
+    [Fact]
+    public void A_hint_leads_to_the_page_of_a_new_score()
+    {
+        for (var i = 0; i < Elements; i++) _log.Do("ZADD", "z", $"{i}", $"{i}");
+        var item = (CollectionItem)_log.State.Find("z"u8)!;
+        var ranking = SortedSetValue.Of(item.Elements, item.Index, stamp: 0).Ranking;
+
+        for (var i = 0; i < Elements; i++)
+        {
+            var hint = CommandsInTests.Find("ZADD").ScoreIn(RequestOf(["ZADD", "z", $"{i}.5", "new"]).Arguments);
+            Assert.Same(ranking.Find("new"u8, SortedSetValue.NumberOf(i + 0.5)).InPage, PageFor(hint, ranking.Order));
+        }
     }
 
     /// <summary>Its caller is the thread of many clients, and has checked nothing.</summary>
@@ -67,11 +82,13 @@ public sealed class PrefetcherTests
         await writing;
     }
 
-    private static object PageFor(string[] words, Tree tree)
+    private static object PageFor(string[] words, Tree tree) =>
+        PageFor(CommandsInTests.Find(words[0]).OrderIn(RequestOf(words).Arguments), tree);
+
+    private static object PageFor(ulong? order, Tree tree)
     {
-        var order = CommandsInTests.Find(words[0]).OrderIn(RequestOf(words).Arguments)!.Value;
         var node = tree.Root!;
-        while (Child.Below(node) is { } children) node = children[Child.Before(children, order)].Node;
+        while (Child.Below(node) is { } children) node = children[Child.Before(children, order!.Value)].Node;
         return node;
     }
 

@@ -36,9 +36,8 @@ internal sealed class GeoAdd() : Operation(
             if (!adding.TryPut(ref x, options, x[i + 2], ref score, out _)) return;
         }
 
-        var result = adding.Complete();
-        x.Write(target, result, adding.Changes);
-        x.Reply.Integer(options.CountsChanges ? adding.Changes : result.Count - set.Count);
+        x.Write(target, adding.Complete(), adding.Changes);
+        x.Reply.Integer(options.CountsChanges ? adding.Changes : adding.Added);
     }
 }
 

@@ -31,6 +31,8 @@ internal sealed class LRange() : Operation(
 {
     public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2) ?? ListIndex.Check(arguments, 3);
 
+    internal override ulong? OrderIn(RequestArguments arguments) => arguments[2] is [(byte)'0'] ? 0 : null;
+
     internal override long ElementsIn(RequestArguments arguments, CollectionItem collection)
     {
         if (collection.Type != ItemType.List) return 0;

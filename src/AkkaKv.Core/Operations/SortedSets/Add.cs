@@ -27,11 +27,14 @@ internal sealed class ZAdd() : Operation(
         return null;
     }
 
+    /// <summary>Nothing for a request with options.</summary>
+    internal override ulong? ScoreIn(RequestArguments arguments) =>
+        FloatText.TryParse(arguments[2], out var score) ? SortedSetValue.NumberOf(score) : null;
+
     internal override void Run(ref Execution x)
     {
         if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
         var options = AddOptions.Read(x.Arguments);
-        var before = set.Count;
         var score = 0.0;
         var isPut = false;
         using var adding = new Adding(set, x.Arguments.From(options.End + 1), 2, writer);
@@ -41,11 +44,9 @@ internal sealed class ZAdd() : Operation(
             if (!adding.TryPut(ref x, options, x[i + 1], ref score, out isPut)) return;
         }
 
-        var result = adding.Complete();
-
         if (options.Increments) x.Event = ZIncrBy.ItsEvent;
-        x.Write(target, result, adding.Changes);
-        if (!options.Increments) x.Reply.Integer(options.CountsChanges ? adding.Changes : result.Count - before);
+        x.Write(target, adding.Complete(), adding.Changes);
+        if (!options.Increments) x.Reply.Integer(options.CountsChanges ? adding.Changes : adding.Added);
         else if (isPut) x.Reply.Double(score);
         else x.Reply.Null();
     }

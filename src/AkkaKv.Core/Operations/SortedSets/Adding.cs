@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations.SortedSets;
 /// Gives scores to the members of one command: to all at once, which costs a fraction, unless one is named twice; then what becomes of it
 /// depends on what its first score was.
 /// </summary>
-internal sealed class Adding : IDisposable
+internal ref struct Adding
 {
     private static readonly KeyHash Hash = new(default);
 
@@ -28,6 +28,9 @@ internal sealed class Adding : IDisposable
     /// <summary>How many members are new, or have another score now.</summary>
     public long Changes { get; private set; }
 
+    /// <summary>How many are new.</summary>
+    public long Added { get; private set; }
+
     /// <summary>Does what the options let it; see <see cref="AddOptions.TryDecide"/>.</summary>
     public bool TryPut(ref Execution x, in AddOptions options, ReadOnlySpan<byte> member, ref double score, out bool isPut)
     {
@@ -35,15 +38,16 @@ internal sealed class Adding : IDisposable
         if (!options.TryDecide(ref x, place, ref score, out isPut, out var isChange)) return false;
         if (!isChange) return true;
         Changes++;
+        if (!place.IsFound) Added++;
         if (_edit is null) _set = _set.Put(ref place, member, score, _writer);
         else _edit.Put(member, SortedSetValue.NumberOf(score));
         return true;
     }
 
     /// <summary>The set with all of them.</summary>
-    public SortedSetValue Complete() => _edit is null ? _set : new SortedSetValue(_edit.Complete());
+    public readonly SortedSetValue Complete() => _edit is null ? _set : new SortedSetValue(_edit.Complete());
 
-    public void Dispose() => _edit?.Dispose();
+    public readonly void Dispose() => _edit?.Dispose();
 
     private static bool AreDistinct(RequestArguments members, int step)
     {

@@ -23,7 +23,7 @@ internal struct Place
         var place = new Place { _tree = tree };
         var root = tree.Root;
         var order = Child.OrderOf(key);
-        while (Child.Below(root) is { } children) root = place.Descend(children, Child.Find(children, order, key));
+        while (Child.Below(root) is { } children) Cache.Fetch(root = place.Descend(children, Child.Find(children, order, key)));
         place.Enter(root);
         place.Start = Page.Find(place._page!, key, out var isFound).At;
         if (isFound) place.Look();
@@ -39,7 +39,7 @@ internal struct Place
         {
             var i = 0;
             while (i < children.Length - 1 && index >= children[i].Count) index -= children[i++].Count;
-            root = place.Descend(children, i);
+            Cache.Fetch(root = place.Descend(children, i));
         }
 
         place.Enter(root);
@@ -116,9 +116,12 @@ internal struct Place
     }
 
     /// <summary>Goes to the first element of the next page. False at the end of the tree.</summary>
-    public bool MoveToNextPage()
+    public bool MoveToNextPage() => MoveOn(_page.Length - Start);
+
+    /// <summary>Goes on over elements of its page that have so many bytes. False at the end of the tree.</summary>
+    public bool MoveOn(int bytes)
     {
-        (Start, _element) = (_page.Length, default);
+        (Start, _element) = (Start + bytes, default);
         return MoveNext();
     }
 
@@ -138,8 +141,17 @@ internal struct Place
     }
 
     /// <summary>True if another key would stand just here if this element were gone, as far as its page can tell.</summary>
-    public readonly bool IsAlsoPlaceOf(ReadOnlySpan<byte> key) =>
-        Page.Find(_page, key, out var isFound).At is var at && !isFound && (at == Start || at == End) && at > 0 && at < _page.Length;
+    public readonly bool IsAlsoPlaceOf(ReadOnlySpan<byte> key) => key.SequenceCompareTo(Key) > 0
+        ? End < _page.Length && key.SequenceCompareTo(Page.KeyAt(_page, End)) < 0
+        : Start > 0 && key.SequenceCompareTo(Page.LastKeyOf(_page.AsSpan(0, Start))) > 0;
+
+    /// <summary>Asks for the pages behind this one, as far as they have so many elements and the same node above them.</summary>
+    public readonly void FetchNext(long elements)
+    {
+        if (_depth == 0) return;
+        var (pages, index) = _way[_depth - 1];
+        while ((elements -= pages[index].Count) > 0 && ++index < pages.Length) Cache.Fetch(pages[index].Node);
+    }
 
     /// <summary>The tree with an element here, in place of the one that stands here, if one does.</summary>
     public readonly Tree Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
@@ -167,7 +179,6 @@ internal struct Place
     private object Descend(Child[] children, int index)
     {
         _way[_depth++] = new Step(children, index);
-        Cache.Fetch(children[index].Node);
         return children[index].Node;
     }
 
