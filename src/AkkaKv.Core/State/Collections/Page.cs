@@ -13,7 +13,7 @@ internal static class Page
 {
     /// <summary>
     /// A page of a tree is cut when it grows beyond this. Smaller ones take more memory for each element, larger ones more time for each
-    /// write.
+    /// write. Lists of long elements have larger ones, see <see cref="Splicing"/>.
     /// </summary>
     public const int BytesMax = 1024;
 

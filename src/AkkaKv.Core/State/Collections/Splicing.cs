@@ -113,7 +113,14 @@ internal static class Splicing
         parts.Add(Child.Of(all[cut..]).At(all[cut]));
     }
 
-    private static int BytesMaxAt(in Place place) => place.Depth == 0 ? Page.OnlyPageBytesMax : Page.BytesMax;
+    /// <summary>
+    /// Elements without keys are those of a list, which is written at its ends and read in ranges. Each page that a range crosses costs as
+    /// much as ten of its elements, so it is to have some thirty of them, if they are like its first.
+    /// </summary>
+    private static int BytesMaxAt(in Place place) =>
+        place.Depth == 0 ? Page.OnlyPageBytesMax
+        : place.InPage is [0, var length, ..] ? Math.Clamp(32 * length, Page.BytesMax, Page.OnlyPageBytesMax)
+        : Page.BytesMax;
 
     private static bool IsSmall(in Child child) =>
         Child.Below(child.Node) is { } children ? children.Length < ChildrenMax / 4 : ((byte[])child.Node).Length < SmallPageBytes;

@@ -6,11 +6,24 @@ namespace AkkaKv.Core.Tests.State.Collections;
 public sealed class ListValueTests
 {
     [Theory]
+    [InlineData(10, Page.BytesMax)]
+    [InlineData(100, 3_200)]
+    [InlineData(1_000, Page.OnlyPageBytesMax)]
+    public void Longer_elements_have_larger_pages_up_to_a_limit(int elementBytes, int pageBytes)
+    {
+        var list = default(ListValue);
+        for (var i = 0; i < 2_000; i++) list = list.Push(new byte[elementBytes], isLeft: i % 2 == 0);
+
+        Assert.InRange(list.Elements.At(500).InPage.Length, pageBytes - elementBytes - 3, pageBytes);
+    }
+
+    [Theory]
     [InlineData(1, 30, 20)]
     [InlineData(2, 3_000, 20)]
     [InlineData(3, 20_000, 5)]
     [InlineData(4, 300, 3_000)]
     [InlineData(5, 10, 20_000)]
+    [InlineData(6, 1_000, 200)]
     public void It_has_what_was_put_there_and_was_not_taken(int seed, int length, int bytesMax)
     {
         var random = new Prng((ulong)seed);
