@@ -135,12 +135,15 @@ internal static class Page
         return page;
     }
 
-    /// <summary>Where to cut a page of two elements or more.</summary>
+    /// <summary>
+    /// Where to cut a page of two elements or more, so that its longer part is as short as can be. A full page that has got a short
+    /// element thus leaves no part that is longer than it was: only a single element ever has more than <see cref="OnlyPageBytesMax"/>.
+    /// </summary>
     public static int Middle(ReadOnlySpan<byte> page)
     {
-        var at = Read(page, 0).End;
-        while (at < page.Length / 2) at = Read(page, at).End;
-        return at < page.Length ? at : Before(page, at);
+        var (start, end) = (0, Read(page, 0).End);
+        while (end < page.Length / 2) (start, end) = (end, Read(page, end).End);
+        return end <= page.Length - start && end < page.Length ? end : start;
     }
 
     public static ReadOnlySpan<byte> KeyAt(ReadOnlySpan<byte> page, int at)

@@ -25,6 +25,7 @@ internal sealed class PageCutter : IDisposable
             return;
         }
 
+        Invariant.Holds(end - start == page.Length);
         Flush(Page.BytesMax);
         _pages.Add(page); // One large element, so there is no other part of it, and it need not be copied.
     }

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.State.Collections;
@@ -26,6 +27,58 @@ public sealed class PageCutTests
     [Fact]
     public void Snapshots_are_the_same_to_the_byte() => Assert.Equal(SnapshotOf(_grown), SnapshotOf(_loaded));
 
+    /// <summary>The first page is cut where a long element lies across its middle, and then several fields change at once.</summary>
+    [Fact]
+    public void A_page_that_is_cut_at_a_long_element_keeps_no_removed_field()
+    {
+        var log = new TestLog();
+        string[] fields = ["a", "b", "c", "d", "e"];
+        fields = [.. fields.OrderBy(static name => Names.OrderOf(TestLog.Bytes(name)))];
+        foreach (var (field, bytes) in new[] { (0, 10), (2, 1_500), (3, 2_400), (4, 10), (1, 480) })
+            log.Do("HSET", "hash", fields[field], new string('v', bytes));
+
+        log.Do("HDEL", "hash", fields[0], fields[4]);
+
+        Assert.Equal(":0\r\n", Read(log.State, $"HEXISTS hash {fields[0]}", int.MaxValue));
+        Assert.Equal(":3\r\n", Read(log.State, "HLEN hash", int.MaxValue));
+        TreeTests.CheckNodes(((CollectionItem)log.State.Find("hash"u8)!).Elements);
+    }
+
+    /// <summary>A collection outgrows its first page only once, so it takes many to meet all the ways in which that can happen.</summary>
+    [Fact]
+    public void Small_collections_of_short_and_long_elements_have_what_was_put_there()
+    {
+        var (log, random) = (new TestLog(), new Prng(1));
+        for (var round = 0; round < 400; round++)
+        {
+            var (hash, list) = (new Dictionary<string, string>(), new List<string> { "first" });
+            log.Do("FLUSHALL");
+            log.Do("RPUSH", "list", list[0]);
+            for (var step = 0; step < 20; step++)
+            {
+                var (field, other) = ($"f{random.Below(12)}", $"f{random.Below(12)}");
+                var value = $"{step}:".PadRight(random.Below(random.Pick(30, 500, 500, 4_200)));
+                log.Do("HSET", "hash", field, hash[field] = value);
+                if (step % 5 == 4)
+                {
+                    log.Do("HDEL", "hash", other, "f0");
+                    hash.Remove(other);
+                    hash.Remove("f0");
+                }
+
+                var at = random.Below(list.Count);
+                log.Do("LINSERT", "list", "BEFORE", list[at], value);
+                list.Insert(at, value);
+                foreach (var key in new[] { "hash", "list" })
+                    TreeTests.CheckNodes((log.State.Find(TestLog.Bytes(key)) as CollectionItem)?.Elements ?? default);
+            }
+
+            Assert.Equal(ReplyOf(list), Read(log.State, "LRANGE list 0 -1", int.MaxValue));
+            var values = hash.OrderBy(static pair => Names.OrderOf(TestLog.Bytes(pair.Key))).Select(static pair => pair.Value);
+            Assert.Equal(ReplyOf([.. values]), Read(log.State, "HVALS hash", int.MaxValue));
+        }
+    }
+
     /// <summary>Short elements of a page are written in a row, each length in its way, and long ones end the row.</summary>
     [Fact]
     public void Elements_of_all_lengths_are_read_as_they_were_written()
@@ -41,8 +94,7 @@ public sealed class PageCutTests
 
         for (var start = 0; start < elements.Length; start += 7)
         {
-            var range = elements.Skip(start).Take(50).ToList();
-            var expected = $"*{range.Count}\r\n{string.Concat(range.Select(static each => $"${each.Length}\r\n{each}\r\n"))}";
+            var expected = ReplyOf([.. elements.Skip(start).Take(50)]);
             Assert.Equal(expected, Read(log.State, $"LRANGE list {start} {start + 49}", int.MaxValue));
             Assert.Equal(expected, Read(log.State, $"ZRANGE zset {start} {start + 49}", int.MaxValue));
         }
@@ -63,6 +115,9 @@ public sealed class PageCutTests
             Assert.Equal(length, Read(_loaded, command, bytesMax).Length);
         }
     }
+
+    private static string ReplyOf(List<string> elements) =>
+        $"*{elements.Count}\r\n{string.Concat(elements.Select(static each => $"${each.Length}\r\n{each}\r\n"))}";
 
     private static string Read(KeyValueState state, string command, int bytesMax)
     {

@@ -229,12 +229,13 @@ public sealed class TreeTests
         if (keeps) _moments.Add((tree, elements));
     }
 
-    /// <summary>All pages are equally deep, nodes are not too large, and what they say of others is true.</summary>
+    /// <summary>All pages are equally deep, they and the nodes are not too large, and what they say of others is true.</summary>
     internal static void CheckNodes(Tree tree) => Assert.Equal(tree.Bytes, BytesOf(tree.Root, out _));
 
     private static long BytesOf(object? node, out int depth)
     {
         depth = 0;
+        if (node is byte[] { Length: > Page.OnlyPageBytesMax } large) Assert.Equal(1, Page.Count(large));
         if (node is not Child[] children) return node is byte[] page ? page.Length : 0;
         Assert.InRange(children.Length, 1, Splicing.ChildrenMax);
         var bytes = 0L;
