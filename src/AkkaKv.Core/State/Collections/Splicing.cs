@@ -12,6 +12,9 @@ internal static class Splicing
     /// <summary>A page that is shorter becomes one with a neighbour, if that has room.</summary>
     private const int SmallPageBytes = Page.BytesMax / 4;
 
+    /// <summary>Of a list's page that grows beyond <see cref="Page.BytesMax"/>.</summary>
+    private const int LongPageElementsMax = 31;
+
     /// <summary>True if the page of a place is neither cut, nor joined, nor dropped when it has so many bytes more, or fewer.</summary>
     public static bool KeepsShape(in Place place, int growth)
     {
@@ -115,12 +118,12 @@ internal static class Splicing
 
     /// <summary>
     /// Elements without keys are those of a list, which is written at its ends and read in ranges. Each page that a range crosses costs as
-    /// much as ten of its elements, so it is to have some thirty of them, if they are like its first.
+    /// much as ten of its elements, so it may be as long as a first page while it has few. With more, each push would hop over them.
     /// </summary>
     private static int BytesMaxAt(in Place place) =>
-        place.Depth == 0 ? Page.OnlyPageBytesMax
-        : place.InPage is [0, var length, ..] ? Math.Clamp(32 * length, Page.BytesMax, Page.OnlyPageBytesMax)
-        : Page.BytesMax;
+        place.Depth == 0 || (place.InPage is [0, ..] && place[place.Depth - 1].Child.Count < LongPageElementsMax)
+            ? Page.OnlyPageBytesMax
+            : Page.BytesMax;
 
     private static bool IsSmall(in Child child) =>
         Child.Below(child.Node) is { } children ? children.Length < ChildrenMax / 4 : ((byte[])child.Node).Length < SmallPageBytes;

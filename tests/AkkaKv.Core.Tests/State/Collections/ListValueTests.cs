@@ -17,6 +17,16 @@ public sealed class ListValueTests
         Assert.InRange(list.Elements.At(500).InPage.Length, pageBytes - elementBytes - 3, pageBytes);
     }
 
+    /// <summary>A push at the end hops over all elements of the last page, and one command may have 32,000 of them.</summary>
+    [Fact]
+    public void A_long_element_makes_no_larger_page_for_short_ones()
+    {
+        var list = default(ListValue);
+        for (var i = 0; i < 10_000; i++) list = list.Push(new byte[i % 300 == 0 ? 127 : 0], isLeft: false);
+
+        for (var i = 3_000; i < 10_000; i += 100) Assert.InRange(list.Elements.At(i).InPage.Length, 1, Page.BytesMax);
+    }
+
     [Theory]
     [InlineData(1, 30, 20)]
     [InlineData(2, 3_000, 20)]
