@@ -204,7 +204,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             var open = new OperationWriter();
             open.OpenSession(new ReplicaId(0), incarnation: 1);
             open.Begin(OperationTable.Named("raiselevel"), 1);
-            open.Add(OperationTable.All.Max(static operation => operation.Level));
+            open.Add(FeatureLevel.Current);
             Apply(0, 0, open.Count, open.Take());
             _session = 1;
         }

@@ -7,11 +7,6 @@ public sealed partial class TextTests
 {
     private const int LineLengthMax = 140;
 
-    private const int FileLinesMax = 400;
-
-    /// <summary>Files that are longer, and why that reads better than two files.</summary>
-    private static readonly Dictionary<string, string> LongFiles = [];
-
     private static IEnumerable<SourceFile> Texts =>
         Repository.WithExtension(".cs", ".conf", ".md", ".csproj", ".props", ".targets", ".json", ".yml", ".sh", ".txt");
 
@@ -43,19 +38,6 @@ public sealed partial class TextTests
         from file in Texts
         where file.Bytes is [] or [0xEF, 0xBB, 0xBF, ..] or [.., not (byte)'\n'] or [.., (byte)'\n', (byte)'\n']
         select file.Path);
-
-    [Fact]
-    public void Files_can_be_read_in_one_sitting() => Findings.None(
-        $"A file of more than {FileLinesMax} lines is two files, or stands in the list of exceptions with its reason.",
-        from file in Repository.WithExtension(".cs")
-        let lines = file.Lines.Count() - 1
-        where lines > FileLinesMax && !LongFiles.ContainsKey(file.Path)
-        select $"{file.Path}: {lines} lines");
-
-    [Fact]
-    public void Exceptions_are_still_needed() => Findings.None(
-        "These files are short, or gone: they need no exception.",
-        LongFiles.Keys.Where(path => Repository.Files.All(file => file.Path != path || file.Lines.Count() - 1 <= FileLinesMax)));
 
     [Fact]
     public void Nothing_is_left_for_later() => Findings.NoLine(

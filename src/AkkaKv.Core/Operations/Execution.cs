@@ -93,9 +93,9 @@ internal ref partial struct Execution
 
     /// <summary>
     /// A number of 0 or more for <see cref="CommandFlags.Varies"/>. Outside the log nobody foresees it; in the log it follows from the
-    /// command's place there.
+    /// command's position in its entry. Below level 3 it follows from the length of the request's earlier replies.
     /// </summary>
-    public readonly long Chance => _chance ?? Scatter(Index, Reply.Length);
+    public readonly long Chance => _chance ?? Scatter(Index, Level >= FeatureLevel.V3 ? _databases!.Outcomes.Next : Reply.Length);
 
     /// <summary>The present by which uses of keys are counted. Outside the log.</summary>
     public readonly uint UsageClock { get; }

@@ -30,7 +30,7 @@ public abstract class Operation : Declaration
     /// The feature level since which it exists: one more than that of the last release. Servers that do not know it must not find it in
     /// their log, so it is refused until all of them do (rule R22).
     /// </summary>
-    public virtual int Level => 1;
+    public virtual int Level => FeatureLevel.Initial;
 
     /// <summary>What listeners are told when it writes to a key; <see cref="Execution.Event"/> may say it better.</summary>
     internal KeyEvent Event => new(EventName, EventKind);

@@ -8,7 +8,8 @@ internal sealed class OperationSet
 {
     private readonly Operation?[] _byCode;
 
-    public OperationSet(IReadOnlyCollection<Operation> operations)
+    /// <param name="level">The feature level that the software supports, if that is higher than the level of every operation.</param>
+    public OperationSet(IReadOnlyCollection<Operation> operations, int level = FeatureLevel.Initial)
     {
         _byCode = new Operation?[operations.Max(static operation => operation.Code) + 1];
         foreach (var operation in operations)
@@ -17,13 +18,13 @@ internal sealed class OperationSet
             _byCode[operation.Code] = operation;
         }
 
-        Level = operations.Max(static operation => operation.Level);
+        Level = Math.Max(level, operations.Max(static operation => operation.Level));
     }
 
     /// <summary>Those of this software.</summary>
-    public static OperationSet Ours { get; } = new(OperationTable.All);
+    public static OperationSet Ours { get; } = new(OperationTable.All, FeatureLevel.Current);
 
-    /// <summary>The highest feature level of any of them.</summary>
+    /// <summary>The highest feature level that the software supports.</summary>
     public int Level { get; }
 
     /// <summary>The operation of a code; null when there is none.</summary>

@@ -104,7 +104,7 @@ public sealed class UpgradeTests
     {
         public const int Number = 499;
 
-        public override int Level => 3;
+        public override int Level => FeatureLevel.Current + 1;
 
         internal override void Run(ref Execution x)
         {

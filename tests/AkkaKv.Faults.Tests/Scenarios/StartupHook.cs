@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using Operation = AkkaKv.Core.Operations.Operation;
@@ -13,7 +14,7 @@ internal static class StartupHook
     private sealed class Novelty() : Operation(
         499, "string", "NOVELTY key value", "What the next version can do.", CommandFlags.Write, KeyPlaces.One)
     {
-        public override int Level => 3;
+        public override int Level => FeatureLevel.Current + 1;
 
         internal override void Run(ref Execution x)
         {

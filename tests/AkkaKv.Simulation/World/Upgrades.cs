@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
@@ -52,7 +53,7 @@ internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
     {
         public const int Number = 499;
 
-        public override int Level => 3;
+        public override int Level => FeatureLevel.Current + 1;
 
         internal override void Run(ref Execution x)
         {

@@ -63,13 +63,11 @@ internal sealed class ScriptLimit() : Operation(
     368, "scripting", "SCRIPT|LIMIT [SHORT|LONG]", "Says or sets whether scripts may compute for so long that others notice.",
     CommandFlags.Write | CommandFlags.Admin | CommandFlags.NoScript, KeyPlaces.None)
 {
-    private const int Since = 2;
-
-    public override int Level => Since;
+    public override int Level => FeatureLevel.V2;
 
     /// <summary>What the instructions of a script cost that runs now.</summary>
     public static LuaPrices PricesIn(in Execution x) =>
-        x.Level >= Since && x.OnShelf(ScriptShelf.LongLimit).IsEmpty ? LuaPrices.ByTime : LuaPrices.Flat;
+        x.Level >= FeatureLevel.V2 && x.OnShelf(ScriptShelf.LongLimit).IsEmpty ? LuaPrices.ByTime : LuaPrices.Flat;
 
     public override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "SHORT"u8) || arguments.Is(2, "LONG"u8))) ? null : Errors.Syntax;

@@ -1,0 +1,23 @@
+namespace AkkaKv.Core;
+
+/// <summary>
+/// The versions of the replicated state machine (rule R22). An entry is applied by the rules of the level that the log had reached before
+/// it, so replies, error texts and costs of a released level never change.
+/// </summary>
+public static class FeatureLevel
+{
+    /// <summary>The level of a log that contains no <c>RaiseLevel</c> command.</summary>
+    public const int Initial = 1;
+
+    /// <summary>Adds SCRIPT LIMIT, and prices script instructions by the time that they take.</summary>
+    public const int V2 = 2;
+
+    /// <summary>
+    /// Adds staging and the running checksum, seeds random commands by their position in the entry, and corrects the commands that
+    /// <c>Operations/Legacy</c> preserves.
+    /// </summary>
+    public const int V3 = 3;
+
+    /// <summary>The highest level that this build supports.</summary>
+    public const int Current = V3;
+}
