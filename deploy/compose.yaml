@@ -1,5 +1,5 @@
 # Three servers on this machine, each with a volume of its own:
-#   dotnet publish -c Release src/AkkaKv.Server /t:PublishContainer && docker compose -f deploy/compose.yaml up
+#   dotnet publish -c Release src/AkkaKv.Server --os linux /t:PublishContainer && docker compose -f deploy/compose.yaml up
 # Clients connect to 7001, 7002 and 7003.
 x-server: &server
   image: akkakv:latest
