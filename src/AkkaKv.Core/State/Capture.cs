@@ -50,6 +50,9 @@ public sealed class Capture : IDisposable
     /// <summary>See <see cref="KeyValueState.Users"/>.</summary>
     public UserList? Users { get; }
 
+    /// <summary>See <see cref="KeyValueState.Checksum"/>. It has no meaning below feature level 3.</summary>
+    public StateChecksum Checksum { get; internal init; }
+
     /// <summary>How many items it will give out.</summary>
     public long Count { get; private set; }
 

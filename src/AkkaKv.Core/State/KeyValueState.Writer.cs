@@ -27,6 +27,7 @@ public sealed partial class KeyValueState
 
     /// <summary>Bytes that the requests of the entry before this one have made, in values and replies.</summary>
     private long _work;
+    private StateChecksum _checksum;
     private Instant? _began;
     private EntryBudget _budget = EntryBudget.Default;
 
@@ -69,6 +70,9 @@ public sealed partial class KeyValueState
 
     /// <summary>Commands of higher feature levels are not in the log yet, nor what they make in the state (rule R22).</summary>
     public int Level { get; private set; } = 1;
+
+    /// <summary>The checksum of all results up to <see cref="Applied"/> (rule R25); null below feature level 3.</summary>
+    public StateChecksum? Checksum => Level >= FeatureLevel.V3 ? _checksum : null;
 
     /// <summary>The last entry applied.</summary>
     public LogPosition Applied { get; private set; }
@@ -131,6 +135,7 @@ public sealed partial class KeyValueState
         else ApplyRequests(entry, sink);
         _databases.Outcomes.End(entry.Position);
         _databases.Writer.TurnTo(null);
+        if (Level >= FeatureLevel.V3) _checksum = _checksum.WithEntry(entry.Index, Count);
 
         Applied = entry.Position;
         Volatile.Write(ref _stamp, entry.Stamp);
@@ -194,7 +199,10 @@ public sealed partial class KeyValueState
     {
         Invariant.Holds(!IsHollow);
         var outcomes = only is null ? _databases.Outcomes.ToImage() : null;
-        var capture = new Capture(Cluster, Applied, Stamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes);
+        var capture = new Capture(Cluster, Applied, Stamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes)
+        {
+            Checksum = _checksum,
+        };
         _databases.Attach(capture, only);
         return capture;
     }
@@ -223,6 +231,8 @@ public sealed partial class KeyValueState
     }
 
     internal void Restore(UserList users) => _users = users;
+
+    internal void Restore(StateChecksum checksum) => _checksum = checksum;
 
     internal bool TryRestore(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt) =>
         _databases.Open(database).TryRestore(key, value, version, expireAt);
@@ -286,6 +296,7 @@ public sealed partial class KeyValueState
             var before = WorkDone;
             var outcome = ApplyRequest(entry, request, payload, out var results);
             if (outcome != RequestOutcome.Executed) Skip(request.Commands);
+            if (Level >= FeatureLevel.V3) _checksum = _checksum.WithResult(outcome, results.Span, WorkDone - before);
             sink.OnResult(request.SessionId, request.Sequence, outcome, results, WorkDone - before);
         }
     }

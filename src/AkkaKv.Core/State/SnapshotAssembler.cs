@@ -53,11 +53,14 @@ internal sealed class SnapshotAssembler(bool keepsItems)
     {
         _offset = offset;
         if (kind == SnapshotBlock.Header != (_state is null)) throw Damaged("a block is out of order");
+        if (kind == SnapshotBlock.Checksum != (_blocks == 2 && State.Level >= FeatureLevel.V3))
+            throw Damaged("the state checksum is missing or out of order");
         if (kind is SnapshotBlock.Items or SnapshotBlock.Database or SnapshotBlock.Footer) RestoreSessions();
         switch (kind)
         {
             case SnapshotBlock.Header: TakeHeader(payload); break;
             case SnapshotBlock.Level: TakeLevel(payload); break;
+            case SnapshotBlock.Checksum: TakeChecksum(payload); break;
             case SnapshotBlock.Users: TakeUsers(payload); break;
             case SnapshotBlock.Outcomes: TakeOutcomes(payload); break;
             case SnapshotBlock.Session: TakeSession(payload); break;
@@ -97,6 +100,12 @@ internal sealed class SnapshotAssembler(bool keepsItems)
         var level = TakeInt32(ref payload);
         if (level <= 1) throw Damaged("there is no such feature level");
         State.RestoreLevel(level);
+    }
+
+    private void TakeChecksum(ReadOnlySpan<byte> payload)
+    {
+        if (payload.Length != sizeof(ulong)) throw Damaged("the state checksum has the wrong length");
+        State.Restore(new StateChecksum((ulong)TakeInt64(ref payload)));
     }
 
     private void TakeUsers(ReadOnlySpan<byte> payload)

@@ -11,6 +11,7 @@ namespace AkkaKv.Core.State;
 /// Header     cluster id, epoch (round u64, slot u8, nonce u64), index i64, stamp i64, items i64, last session id i64,
 ///            sessions i32, registry of stores to the end                                         exactly one, first
 /// Level      feature level i32                                                                   one if it is above 1, second
+/// Checksum   <see cref="StateChecksum"/> u64                                                     one from level 3 on, third
 /// Users      lines as ACL LIST shows them, Latin-1              one if anybody has changed a user, before the first session
 /// Session    id i64, slot u8, incarnation i64, low i64, results i64                              one for each, ids rising
 /// Results    (sequence i64, length i32, bytes)...                                                of the session before, rising
@@ -74,4 +75,5 @@ internal enum SnapshotBlock : byte
     Level = 7,
     Outcomes = 8,
     Users = 10,
+    Checksum = 11,
 }

@@ -58,6 +58,12 @@ public sealed class SnapshotWriter(Capture capture)
                     WriteBlock(output, SnapshotBlock.Level);
                 }
 
+                if (capture.Level >= FeatureLevel.V3)
+                {
+                    PutInt64((long)capture.Checksum.Value);
+                    WriteBlock(output, SnapshotBlock.Checksum);
+                }
+
                 if (capture.Users is { } users)
                 {
                     _block.Write(Encoding.Latin1.GetBytes(users.ToString()));
