@@ -63,7 +63,7 @@ internal sealed partial class ClientSession
         if (_waiter is null)
         {
             var settings = Gateway.Settings;
-            if (operation.Objection(arguments, settings.KeyBytesMax, settings.ValueBytesMax) is not null)
+            if (operation.Objection(arguments, settings.KeyBytesMax, settings.ValueBytesMax, Gateway.View.State.Level) is not null)
                 return null;
             if (awaiting.PatienceIn(arguments) is not { } patience)
                 return null;
@@ -169,7 +169,7 @@ internal sealed partial class ClientSession
         var refusal = operation.Is(CommandFlags.DenyOutOfMemory) ? ReplyTable.RefusalOfGrowth(Gateway.View.Status) : null;
         if (refusal is not null)
             return AnswerAwaiting(refusal);
-        _run.Add(operation, arguments, null, Client.Database, isMuted: false);
+        _run.Add(operation, arguments, Gateway.View.State.Level, null, Client.Database, isMuted: false);
         return Step.Submit;
     }
 

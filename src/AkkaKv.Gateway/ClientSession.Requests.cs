@@ -122,7 +122,8 @@ internal sealed partial class ClientSession
                 return Step.MakeRoom;
             if (_run.IsEmpty)
                 _refusal = ReplyTable.RefusalOfGrowth(Gateway.View.Status);
-            _run.Add(operation, arguments, _refusal, Client.Database, isMuted: Client.TakeSilence(), Client.RestrictedName);
+            _run.Add(
+                operation, arguments, Gateway.View.State.Level, _refusal, Client.Database, Client.TakeSilence(), Client.RestrictedName);
             return Step.Next;
         }
 

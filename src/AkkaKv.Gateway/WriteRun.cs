@@ -71,13 +71,15 @@ internal sealed class WriteRun(GatewaySettings settings, WideScripts wideScripts
     }
 
     /// <summary>Adds a command, or what is wrong with it.</summary>
+    /// <param name="level">The committed feature level: syntax of a later one must not enter the log.</param>
     /// <param name="refusal">Why commands that need memory are refused at this time; null when they are not.</param>
     /// <param name="database">Where it is done.</param>
     /// <param name="isMuted">Its answer is not sent: the client asked for silence.</param>
     /// <param name="user">Whose rights a script has; null for all.</param>
-    public void Add(Operation operation, RequestArguments arguments, string? refusal, int database, bool isMuted, string? user = null)
+    public void Add(
+        Operation operation, RequestArguments arguments, int level, string? refusal, int database, bool isMuted, string? user = null)
     {
-        var error = operation.Objection(arguments, settings.KeyBytesMax, settings.ValueBytesMax);
+        var error = operation.Objection(arguments, settings.KeyBytesMax, settings.ValueBytesMax, level);
         if (operation.Is(CommandFlags.DenyOutOfMemory))
             error ??= refusal;
         if (error is not null)

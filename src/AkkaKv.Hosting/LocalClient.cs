@@ -50,7 +50,7 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
     private async Task<RespValue> CarryOutAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         var request = new Request(OperationTable.Named(command), arguments, options.MaxValueSize);
-        if (request.Operation.Objection(request.Arguments, options.MaxKeySize, options.MaxValueSize) is { } objection)
+        if (request.Operation.Objection(request.Arguments, options.MaxKeySize, options.MaxValueSize, view.State.Level) is { } objection)
             throw new KeyValueStoreException(objection);
 
         var reply = request.Operation.Is(CommandFlags.ReadOnly)

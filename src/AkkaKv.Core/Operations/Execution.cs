@@ -79,6 +79,9 @@ internal ref partial struct Execution
     /// <summary>The feature level of the cluster (rule R22), which a request in the log may raise; 0 in a read of named keys.</summary>
     public int Level { get; set; }
 
+    /// <summary>The level whose command behaviour applies. A read outside the log is not replicated, so it uses the newest.</summary>
+    public readonly int RulesLevel => IsInLog ? Level : FeatureLevel.Current;
+
     /// <summary>Who may do what. In the log.</summary>
     public UserList? Users { get; set; }
 

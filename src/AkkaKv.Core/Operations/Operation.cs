@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -16,11 +17,15 @@ public abstract class Operation : Declaration
     /// <summary>Where the first field or member stands in a request without options; 0 if it names none.</summary>
     private readonly int _nameAt;
 
+    /// <summary>The behaviour of this command below level 3; null if it is the same at every level.</summary>
+    private readonly LegacyCommand? _legacy;
+
     /// <param name="code">Stands for it in the log, on disk and on the wire: never changed and never used again.</param>
     private protected Operation(int code, string group, string line, string summary, CommandFlags flags, KeyPlaces keys)
         : base(group, line, summary, flags, keys)
     {
         Code = checked((ushort)code);
+        _legacy = LegacyCommand.For(Name);
         _nameAt = Math.Max(0, RequiredWordsOf(line).FindIndex(static word => word is "field" or "member"));
     }
 
@@ -61,8 +66,9 @@ public abstract class Operation : Declaration
     /// <param name="arguments">The arguments; the name does not matter.</param>
     /// <param name="keyBytesMax">Longest key allowed.</param>
     /// <param name="valueBytesMax">Longest argument allowed beside keys.</param>
-    public string? Objection(RequestArguments arguments, int keyBytesMax, int valueBytesMax) =>
-        Misfit(arguments, keyBytesMax, valueBytesMax) ?? Check(arguments);
+    /// <param name="level">The feature level whose rules apply.</param>
+    public string? Objection(RequestArguments arguments, int keyBytesMax, int valueBytesMax, int level = FeatureLevel.Current) =>
+        Misfit(arguments, keyBytesMax, valueBytesMax) ?? CheckAt(level, arguments);
 
     /// <summary>The part of <see cref="Objection"/> that keeps a command out of a transaction: the rest becomes its reply there.</summary>
     public string? Misfit(RequestArguments arguments, int keyBytesMax, int valueBytesMax)
@@ -168,6 +174,26 @@ public abstract class Operation : Declaration
 
     /// <summary>Acts and writes its one reply. It does not throw on anything that <see cref="Check"/> lets pass.</summary>
     internal abstract void Run(ref Execution x);
+
+    /// <summary>Runs <see cref="Check"/> by the rules of a feature level.</summary>
+    internal virtual string? CheckAt(int level, RequestArguments arguments) =>
+        _legacy is not null && level < FeatureLevel.V3 ? _legacy.Check(this, arguments) : Check(arguments);
+
+    /// <summary>Runs a request that has passed <see cref="CheckAt"/> for the same level, by the rules of that level.</summary>
+    internal void RunAt(int level, ref Execution x)
+    {
+        if (_legacy is not null && level < FeatureLevel.V3) _legacy.Run(this, ref x);
+        else Run(ref x);
+    }
+
+    /// <summary>
+    /// Runs a request of a log entry. It may have been validated before the level was raised, so a corrected command checks it again.
+    /// </summary>
+    internal void Apply(ref Execution x)
+    {
+        if (_legacy is not null && x.RulesLevel >= FeatureLevel.V3 && Check(x.Arguments) is { } error) x.Reply.Error(error);
+        else RunAt(x.RulesLevel, ref x);
+    }
 
     private bool WritesElements =>
         Is(CommandFlags.Write) && Group is ("hash" or "list" or "set" or "sorted-set" or "geo" or "stream");

@@ -109,7 +109,14 @@ public static class RequestCodec
             && operation.Level <= level
             && operation is not RaiseLevel // The leader says that, and asks nobody.
             && !(operation.Keys.IsWholeStore && operation.Is(CommandFlags.ReadOnly))
-            && operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax) is null
+            && (IsValidAt(level, command) || (level >= FeatureLevel.V3 && IsValidAt(FeatureLevel.V2, command)))
             && (operation is not Transaction || Transaction.LevelOf(command.Arguments) <= level);
     }
+
+    /// <summary>
+    /// The origin may have validated a command before it saw the level rise. Such a command is logged, and <see cref="Operation.Apply"/>
+    /// replies with the error of the new level.
+    /// </summary>
+    private static bool IsValidAt(int level, in OperationFrame command) =>
+        command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level) is null;
 }

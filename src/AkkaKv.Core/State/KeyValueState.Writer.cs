@@ -1,5 +1,6 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
@@ -335,7 +336,7 @@ public sealed partial class KeyValueState
             Invariant.Holds(_reader.TryRead(ref commands, out var command));
             Invariant.Holds(command.Operation.IsInternal == (request.SessionId == 0));
             x.EnterNext(command);
-            command.Operation.Run(ref x);
+            command.Operation.Apply(ref x);
             if (command.Operation is Transaction) _databases.Outcomes.SkipTo(number + 1 + Transaction.CountIn(command));
             _isFirst = false;
             if (!x.IsPutOff) continue;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Tests.State;
 using static AkkaKv.Core.Tests.State.TestLog;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -34,6 +35,14 @@ internal sealed class TestLog : IResultSink
     public long Session { get; set; }
 
     public long Stamp { get; set; } = 1_000_000;
+
+    /// <summary>Creates a log that has been raised to a feature level.</summary>
+    public static TestLog AtLevel(int level)
+    {
+        var log = new TestLog();
+        log.RaiseTo(level);
+        return log;
+    }
 
     public static byte[] Bytes(string text) => Encoding.Latin1.GetBytes(text);
 
@@ -75,6 +84,17 @@ internal sealed class TestLog : IResultSink
 
     public long OpenSession(byte slot, long incarnation) =>
         long.Parse(Request(0, incarnation, 0, writer => writer.OpenSession(new ReplicaId(slot), incarnation)).Results);
+
+    public void RaiseTo(int level)
+    {
+        var writer = new OperationWriter();
+        RaiseLevel.Write(writer, level);
+        var request = new ArrayBufferWriter<byte>();
+        RequestCodec.Write(request, sessionId: 0, sequence: 0, low: 0, count: 1, writer.Written);
+        var entry = NextEntry(request.WrittenMemory);
+        State.MarkPending(entry);
+        State.Apply(entry, this);
+    }
 
     public string RunInternal(Action<OperationWriter> write) => Request(0, 0, 0, write).Results;
 

@@ -85,7 +85,7 @@ internal sealed class ScriptCalls
             if (operation.Is(CommandFlags.ReadOnly)) Loan.Observer?.OnRead(operation, arguments);
             Loan.WorkLeft = call.StepsLeft * ScriptEngine.WorkBytesOfStep;
             var x = new Execution(Loan, operation, arguments, _reply);
-            operation.Run(ref x);
+            operation.RunAt(Loan.RulesLevel, ref x);
             work = x.Work;
         }
 
@@ -122,7 +122,7 @@ internal sealed class ScriptCalls
         if (command is not Operation operation) return ((ConnectionCommand)command).Objection(arguments);
         var hasRoom = Loan.ValueBytesMax > 0;
         if (!hasRoom && operation.Is(CommandFlags.DenyOutOfMemory)) return "OOM command not allowed when used memory > 'maxmemory'.";
-        return operation.Objection(arguments, Limits.KeyBytesMax, hasRoom ? Loan.ValueBytesMax : Limits.ValueBytesMax);
+        return operation.Objection(arguments, Limits.KeyBytesMax, hasRoom ? Loan.ValueBytesMax : Limits.ValueBytesMax, Loan.RulesLevel);
     }
 
     /// <summary>True if a command touches no keys but those that the script names.</summary>

@@ -21,6 +21,9 @@ internal sealed class ScriptLoan
     /// <summary>See <see cref="Execution.Level"/>.</summary>
     public int Level { get; set; }
 
+    /// <summary>See <see cref="Execution.RulesLevel"/>.</summary>
+    public int RulesLevel => Databases is null ? FeatureLevel.Current : Level;
+
     /// <summary>Each command draws one.</summary>
     public Chances Chances;
 

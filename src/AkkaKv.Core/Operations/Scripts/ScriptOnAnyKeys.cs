@@ -53,11 +53,13 @@ public sealed class ScriptOnAnyKeys() : Operation(
         return command;
     }
 
-    public override string? Check(RequestArguments arguments)
+    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments)
     {
         var script = arguments[1];
         return new OperationReader().TryRead(ref script, out var command) && script.IsEmpty && command.Operation is ScriptOperation
-            ? command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax)
+            ? command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level)
             : Malformed;
     }
 
@@ -68,7 +70,7 @@ public sealed class ScriptOnAnyKeys() : Operation(
         x.MayWriteAnyKey = true;
         x.Caller = x.Count > 2 ? CallerOf(Encoding.Latin1.GetString(x[2]), x.Users) : null;
         x.Enter(command);
-        command.Operation.Run(ref x);
+        command.Operation.Apply(ref x);
         x.Caller = null;
         x.MayWriteAnyKey = isPart;
     }

@@ -41,8 +41,9 @@ internal abstract class RangeOperation(int code, string line, string summary) : 
         if (!x.TryFindString(x[1], out var item)) return;
         var value = item is null ? default : item.Value;
         var (start, end, length) = (x.Integer(2), x.Integer(3), value.Length);
+        var isReversed = start < 0 && start > end; // Clamping would turn both offsets into 0.
         start = Math.Max(0, start < 0 ? start + length : start);
-        end = Math.Min(length - 1, end < 0 ? end + length : end);
-        x.Reply.Bulk(start > end ? default : value.Slice((int)start, (int)(end - start + 1)));
+        end = Math.Min(length - 1, Math.Max(0, end < 0 ? end + length : end));
+        x.Reply.Bulk(isReversed || start > end ? default : value.Slice((int)start, (int)(end - start + 1)));
     }
 }

@@ -96,8 +96,8 @@ public sealed class Transaction() : Operation(
             Invariant.Holds(reader.TryRead(ref commands, out var command));
             x.EnterNext(command);
             if (x.IsInLog && command.Operation.Is(CommandFlags.ReadOnly)) x.Observer?.OnRead(command.Operation, command.Arguments);
-            if (command.Operation.Check(command.Arguments) is { } error) x.Reply.Error(error);
-            else command.Operation.Run(ref x);
+            if (command.Operation.CheckAt(x.RulesLevel, command.Arguments) is { } error) x.Reply.Error(error);
+            else command.Operation.RunAt(x.RulesLevel, ref x);
         }
 
         x.MayWriteAnyKey = false;

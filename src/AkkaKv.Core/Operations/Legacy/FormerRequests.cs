@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 
-namespace AkkaKv.Core.Operations;
+namespace AkkaKv.Core.Operations.Legacy;
 
 /// <summary>
 /// Reads requests as they were written while each command had a layout of its own, and writes them as they are written now. Entries of
