@@ -69,7 +69,7 @@ internal sealed record CliHost(TextReader Input, TextWriter Output, TextWriter E
             IsInteractive = !Console.IsInputRedirected && !Console.IsOutputRedirected,
             OutputIsTerminal = !Console.IsOutputRedirected,
             NoColor = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR")),
-            Password = Environment.GetEnvironmentVariable("AKKAKV_AUTH"),
+            Password = Environment.GetEnvironmentVariable(Credentials.PasswordVariable),
             BinaryInput = input,
             BinaryOutput = Console.IsOutputRedirected ? Console.OpenStandardOutput() : null,
             HistoryFile = home.Length == 0 ? null : Path.Combine(home, ".akkakv_history"),

@@ -36,7 +36,7 @@ internal sealed record CliOptions
     /// <summary>Null for that of the variable AKKAKV_AUTH.</summary>
     public string? Password { get; init; }
 
-    public string User { get; init; } = "default";
+    public string User { get; init; } = Credentials.DefaultUser;
 
     /// <summary>The database to begin in.</summary>
     public string Database { get; init; } = "0";
@@ -135,6 +135,10 @@ internal sealed record CliOptions
                 return this with { Servers = [Servers[0] with { Port = number }] };
             case "-u" when Uri.TryCreate(value, UriKind.Absolute, out var uri) && uri.Scheme is "redis" or "rediss":
                 return With(uri);
+            case "-u" when value.Length > 0:
+                // The value is not repeated, because it may contain a password.
+                error = "-u: invalid URI (expected redis://[user:password@]host[:port][/database], or rediss:// for TLS)";
+                return null;
             case "-a" when value.Length > 0:
                 return this with { Password = value };
             case "--cacert" when value.Length > 0:

@@ -29,12 +29,9 @@ internal static class CliProgram
             return Success;
         }
 
-        var servers = options.Servers.Select(server => server with { Tls = options.Tls }).ToList();
-        using var connection = new Connection(servers, options.Password ?? host.Password)
-        {
-            User = options.User,
-            Database = options.Database,
-        };
+        var credentials = Credentials.From(options.User, options.Password ?? host.Password);
+        var servers = options.Servers.Select(server => server with { Tls = options.Tls, Credentials = credentials }).ToList();
+        using var connection = new Connection(servers) { Database = options.Database };
         var style = options.Style ?? (host.OutputIsTerminal ? OutputStyle.Human : OutputStyle.Raw);
         var shell = new Shell(connection, host, style, hasColor: host.OutputIsTerminal && !options.NoColor && !host.NoColor);
         if (options.Command.Length > 0)

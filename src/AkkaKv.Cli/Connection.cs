@@ -7,10 +7,10 @@ namespace AkkaKv.Cli;
 
 /// <summary>
 /// A connection to one of several servers. When that server goes away, the next command goes to another one. A command that was
-/// sent and not answered is sent again only if it changes nothing. The database that was chosen is chosen there, too; a transaction is
-/// lost.
+/// sent and not answered is sent again only if it changes nothing. The login and the selected database carry over to that server; a
+/// transaction is lost.
 /// </summary>
-public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? password) : IDisposable
+public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? password = null) : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PauseAfterLoss = TimeSpan.FromMilliseconds(100);
@@ -47,6 +47,9 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     private bool _isInTransaction;
     private volatile bool _isListening;
     private ServerAddress? _lost;
+
+    /// <summary>The credentials of the last successful AUTH or HELLO command. They override those of the addresses.</summary>
+    private Credentials? _login;
 
     /// <summary>The server in use; null before the first one and after it was lost.</summary>
     public ServerAddress? Server { get; private set; }
@@ -220,7 +223,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
             _socket = socket;
             Server = server;
             socket.ReceiveTimeout = (int)HelloTimeout.TotalMilliseconds;
-            Greet();
+            Greet(_login ?? server.Credentials ?? Credentials.From(User, password));
             socket.ReceiveTimeout = (int)ReplyTimeout.TotalMilliseconds;
             return null;
         }
@@ -243,17 +246,39 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
         return server.Tls is null ? stream : await server.Tls.GreetAsync(stream, server.Host, limit.Token).ConfigureAwait(false);
     }
 
-    /// <summary>Chooses RESP3, whose replies tell more. A server that does not know it stays with RESP2.</summary>
-    private void Greet()
+    /// <summary>Authenticates, and selects RESP3 and the database. A server without HELLO stays with RESP2.</summary>
+    private void Greet(Credentials? credentials)
     {
-        string[] hello = password is null ? ["HELLO", "3"] : ["HELLO", "3", "AUTH", User, password];
-        var reply = Exchange([.. hello.Select(word => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(word))]);
-        if (reply.IsError && reply.Text.StartsWith("WRONGPASS", StringComparison.Ordinal))
-            throw new InvalidDataException(reply.Text);
-        if (reply.IsError && reply.Text.Contains("max number of clients", StringComparison.Ordinal))
-            throw new InvalidDataException(reply.Text);
-        if (Database != "0" && Exchange(["SELECT"u8.ToArray(), Encoding.ASCII.GetBytes(Database)]) is { IsError: true } refusal)
+        string[] hello = credentials is null ? ["HELLO", "3"] : ["HELLO", "3", "AUTH", credentials.User, credentials.Password];
+        if (Exchange(hello) is { IsError: true, Text: var error })
+        {
+            if (error.StartsWith("WRONGPASS", StringComparison.Ordinal)
+                || error.Contains("max number of clients", StringComparison.Ordinal))
+            {
+                throw new InvalidDataException(error);
+            }
+
+            if (credentials is not null)
+                Authenticate(credentials);
+        }
+
+        string[] select = ["SELECT", Database];
+        if (Database != "0" && Exchange(select) is { IsError: true } refusal)
             throw new InvalidDataException(refusal.Text);
+    }
+
+    private void Authenticate(Credentials credentials)
+    {
+        // Redis 5 rejects a password that it does not need, whereas HELLO accepts one.
+        if (Exchange(credentials.ToAuthCommand()) is not { IsError: true, Text: var error }
+            || error.Contains("no password is set", StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        // The error for an unknown command repeats the arguments, which include the password.
+        throw new InvalidDataException(
+            error.StartsWith("ERR unknown command", StringComparison.Ordinal) ? "the server supports neither HELLO nor AUTH" : error);
     }
 
     /// <summary>Notes what the server knows of this connection now, and another one will not.</summary>
@@ -268,6 +293,12 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
             case "SELECT" when !isQueued:
                 Database = Encoding.ASCII.GetString(command[1].Span);
                 break;
+            case "AUTH" when !isQueued && command.Count > 1:
+                _login = Credentials.From(command.Count > 2 ? TextOf(command[1]) : null, TextOf(command[^1]));
+                break;
+            case "HELLO" when !isQueued:
+                _login = CredentialsOfHello(command) ?? _login;
+                break;
             case "MULTI" or "WATCH":
                 _isInTransaction = true;
                 break;
@@ -278,12 +309,29 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
                 _isInTransaction = false;
                 break;
             case "RESET":
-                (_isInTransaction, Database) = (false, "0");
+                (_isInTransaction, Database, _login) = (false, "0", null);
                 break;
             default:
                 break;
         }
     }
+
+    /// <summary>Parses <c>HELLO version [AUTH user password] [SETNAME name]</c>, whose options come in any order.</summary>
+    private static Credentials? CredentialsOfHello(IReadOnlyList<ReadOnlyMemory<byte>> command)
+    {
+        for (var i = 2; i + 2 < command.Count; i += 2)
+        {
+            if (Ascii.EqualsIgnoreCase(command[i].Span, "AUTH"u8))
+                return new Credentials(TextOf(command[i + 1]), TextOf(command[i + 2]));
+        }
+
+        return null;
+    }
+
+    private static string TextOf(ReadOnlyMemory<byte> argument) => Encoding.UTF8.GetString(argument.Span);
+
+    private RespValue Exchange(string[] command) =>
+        Exchange([.. command.Select(static argument => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(argument))]);
 
     private RespValue Exchange(IReadOnlyList<ReadOnlyMemory<byte>> command)
     {

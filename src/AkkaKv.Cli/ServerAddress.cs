@@ -9,6 +9,9 @@ public sealed record ServerAddress(string Host, int Port)
     /// <summary>How it is spoken with; null for plain TCP.</summary>
     public Tls? Tls { get; init; }
 
+    /// <summary>What each new connection authenticates with; null for no authentication.</summary>
+    public Credentials? Credentials { get; init; }
+
     /// <summary>
     /// Those that <c>cluster</c> starts from the shipped <c>hocon/cluster.conf</c>. Who talks with servers reads no configuration, and so
     /// runs anywhere.
@@ -41,7 +44,8 @@ public sealed record ServerAddress(string Host, int Port)
     public static (ServerAddress Server, string? User, string? Password) Read(Uri uri)
     {
         var login = uri.UserInfo.Split(':', 2);
-        return (new ServerAddress(uri.Host, uri.Port > 0 ? uri.Port : 6379), login.Length == 2 ? Said(login[0]) : null, Said(login[^1]));
+        var server = new ServerAddress(uri.Host.Trim('[', ']'), uri.Port > 0 ? uri.Port : 6379);
+        return (server, login.Length == 2 ? Said(login[0]) : null, Said(login[^1]));
 
         static string? Said(string word) => word.Length == 0 ? null : Uri.UnescapeDataString(word);
     }

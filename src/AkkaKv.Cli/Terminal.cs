@@ -7,6 +7,6 @@ public static class Terminal
     /// <returns>The exit code.</returns>
     public static int Run(IReadOnlyList<string> arguments) => CliProgram.Run(arguments, CliHost.OfProcess());
 
-    /// <summary>A connection as the console has one, with the password of the variable AKKAKV_AUTH.</summary>
-    public static Connection Connect(IReadOnlyList<ServerAddress> servers) => new(servers, CliHost.OfProcess().Password);
+    /// <summary>Creates a connection that fails over between the servers, with the TLS settings and credentials of each.</summary>
+    public static Connection Connect(IReadOnlyList<ServerAddress> servers) => new(servers);
 }

@@ -117,8 +117,8 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
         _stream = new NetworkStream(_socket);
         if (server.Secure is not null)
             _stream = await server.Secure(_stream, server.Host, limit);
-        if (server.Password is not null)
-            await ExchangeAsync(["AUTH", server.Password], limit); // Without the right one, each command is refused, and says why.
+        if (server.AuthCommand is not null)
+            await ExchangeAsync(server.AuthCommand, limit); // Without the right one, each command is refused, and says why.
     }
 
     private async Task<RespValue> ExchangeAsync(string[] command, CancellationToken limit)
@@ -139,7 +139,7 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
                 case OperationStatus.Done:
                     return reply!;
                 case OperationStatus.InvalidData:
-                    throw new InvalidDataException($"A reply that is none, to {string.Join(' ', command)}.");
+                    throw new InvalidDataException($"Malformed reply to {command[0]}.");
                 default:
                     continue;
             }

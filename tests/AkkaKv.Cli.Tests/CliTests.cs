@@ -186,7 +186,7 @@ public sealed class CliTests
             "+OK\r\n");
         var output = new StringWriter { NewLine = "\n" };
         var host = new CliHost(TextReader.Null, output, TextWriter.Null);
-        using var connection = new Connection([server.Parsed], null);
+        using var connection = new Connection([server.Parsed]);
         var shell = new Shell(connection, host, OutputStyle.Human, hasColor: false);
 
         Assert.True(shell.RunOwnWord("help get"));

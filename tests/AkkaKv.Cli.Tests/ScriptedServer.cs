@@ -20,6 +20,8 @@ internal sealed class ScriptedServer : IDisposable
         _ = Task.Run(ServeAsync);
     }
 
+    public string HelloReply { get; init; } = "%0\r\n";
+
     public ServerAddress Parsed { get; }
 
     public string Address => Parsed.ToString();
@@ -68,7 +70,7 @@ internal sealed class ScriptedServer : IDisposable
                     _received.Add(string.Join(' ', words));
                 input = input[consumed..];
 
-                var reply = words[0] == "HELLO" ? "%0\r\n" : _replies.Count > 0 ? _replies.Dequeue() : "";
+                var reply = words[0] == "HELLO" ? HelloReply : _replies.Count > 0 ? _replies.Dequeue() : "";
                 if (reply.Length == 0)
                     return;
                 await socket.SendAsync(Encoding.UTF8.GetBytes(reply));

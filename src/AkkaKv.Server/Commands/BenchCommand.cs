@@ -65,8 +65,8 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
         var (name, put, get, isRead, elements) = word.Contains(' ', StringComparison.Ordinal)
             ? (word.Split(' ')[0].ToUpperInvariant(), word, "", false, 1)
             : Usual.First(usual => usual.Name.Equals(word, StringComparison.OrdinalIgnoreCase));
-        var password = Environment.GetEnvironmentVariable("AKKAKV_AUTH");
-        Wire NewWire() => new CollectionWire(data, new CollectionCommands(put, get, elements), password: password);
+        var authCommand = servers[0].Credentials?.ToAuthCommand();
+        Wire NewWire() => new CollectionWire(data, new CollectionCommands(put, get, elements), authCommand: authCommand);
 
         data.Written = 0;
         var fill = options with { IsFill = true, Depth = 16 };

@@ -36,8 +36,8 @@ internal static class DoctorCommand
         if (options is not null)
         {
             Tell(OfCertificate(options.Tls.CertificateFile));
-            var tls = servers[0].Tls ?? TlsOf(options.Tls);
-            servers = [.. options.Servers.Select(server => new ServerAddress(server.Host, server.ClientPort) { Tls = tls })];
+            var template = servers[0] with { Tls = servers[0].Tls ?? TlsOf(options.Tls) };
+            servers = [.. options.Servers.Select(server => template with { Host = server.Host, Port = server.ClientPort })];
         }
 
         // A configuration that cannot be read does not say where they are.

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using AkkaKv.Cli;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>The options that say where running servers are, and how they are spoken with: those for TLS as in redis-cli.</summary>
+/// <summary>The options with which a subcommand reaches running servers: addresses, login and TLS, named as in the console.</summary>
 internal sealed class ServersOption
 {
     private readonly Option<ImmutableArray<ServerAddress>> _servers = new("--servers", "-s")
@@ -21,6 +22,22 @@ internal sealed class ServersOption
         },
     };
 
+    private readonly Option<Uri?> _uri = new("-u")
+    {
+        Description = "One server, as redis://[user:password@]host[:port], or rediss:// for TLS.",
+        HelpName = "URI",
+        Arity = ArgumentArity.ExactlyOne,
+        CustomParser = ParseUri,
+    };
+
+    private readonly Option<string?> _user = new("--user") { Description = "The ACL user to log in as.", HelpName = "NAME" };
+
+    private readonly Option<string?> _password = new("-a")
+    {
+        Description = $"The password. Prefer the variable {Credentials.PasswordVariable}, which the process list does not show.",
+        HelpName = "PASSWORD",
+    };
+
     private readonly Option<bool> _tls = new("--tls") { Description = "Speak TLS, as servers with akkakv.tls.clients = on want it." };
 
     private readonly Option<string?> _authority = File("--cacert", "Who must have signed the servers' certificates (PEM).");
@@ -32,21 +49,44 @@ internal sealed class ServersOption
     /// <summary>Adds them to a verb.</summary>
     public Command AddTo(Command command)
     {
-        foreach (var option in new Option[] { _servers, _tls, _authority, _certificate, _key })
+        foreach (var option in new Option[] { _servers, _uri, _user, _password, _tls, _authority, _certificate, _key })
             command.Options.Add(option);
         return command;
     }
 
+    /// <summary>Returns the servers with their TLS settings and credentials. Explicit options override the parts of a URI.</summary>
     public ImmutableArray<ServerAddress> Read(ParseResult parsed)
     {
+        var (servers, user, password) = (parsed.GetValue(_servers), parsed.GetValue(_user), parsed.GetValue(_password));
+        var uri = parsed.GetValue(_uri);
+        if (uri is not null)
+        {
+            var fromUri = ServerAddress.Read(uri);
+            user ??= fromUri.User;
+            password ??= fromUri.Password;
+            if (parsed.GetResult(_servers) is null or { Implicit: true })
+                servers = [fromUri.Server];
+        }
+
+        var credentials = Credentials.From(user, password ?? Environment.GetEnvironmentVariable(Credentials.PasswordVariable));
         var tls = new Tls
         {
             AuthorityFile = parsed.GetValue(_authority),
             CertificateFile = parsed.GetValue(_certificate),
             KeyFile = parsed.GetValue(_key),
         };
-        var isWanted = parsed.GetValue(_tls) || tls != new Tls();
-        return [.. parsed.GetValue(_servers).Select(server => isWanted ? server with { Tls = tls } : server)];
+        var usesTls = parsed.GetValue(_tls) || uri?.Scheme == "rediss" || tls != new Tls();
+        return [.. servers.Select(server => server with { Tls = usesTls ? tls : null, Credentials = credentials })];
+    }
+
+    /// <summary>The errors do not repeat the URI, because it may contain a password.</summary>
+    private static Uri? ParseUri(ArgumentResult argument)
+    {
+        if (!Uri.TryCreate(argument.Tokens[0].Value, UriKind.Absolute, out var uri) || uri.Scheme is not ("redis" or "rediss"))
+            argument.AddError("-u: invalid URI (expected redis://[user:password@]host[:port], or rediss:// for TLS)");
+        else if (uri.AbsolutePath is not ("" or "/" or "/0"))
+            argument.AddError("-u: a subcommand cannot be limited to one database; remove the database from the URI");
+        return uri;
     }
 
     private static Option<string?> File(string name, string description) => new(name) { Description = description, HelpName = "FILE" };

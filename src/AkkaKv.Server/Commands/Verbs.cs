@@ -32,7 +32,8 @@ internal static class Verbs
             "help" => [.. args[1..], "--help"],
             _ => args,
         };
-        var parsed = Root().Parse(words);
+        // A password may start with '@', which would otherwise name a response file and be printed in the error.
+        var parsed = Root().Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors.Count > 0)
         {
             foreach (var error in parsed.Errors)

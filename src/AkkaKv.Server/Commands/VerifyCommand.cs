@@ -17,10 +17,15 @@ internal static class VerifyCommand
     public static async Task<int> RunAsync(ImmutableArray<ServerAddress> servers, TimeSpan duration, int clients, TextWriter output)
     {
         using (var connection = Terminal.Connect(servers))
-            connection.EnsureConnected();
-        var password = Environment.GetEnvironmentVariable("AKKAKV_AUTH");
-        var targets = servers.Select((server, i) => new Target(i + 1, server.Host, server.Port, password)
         {
+            // Without a login every command would be refused, and the result would read like a consistency violation.
+            if (connection.Ask("PING") is { IsError: true, Text: var error } && error.StartsWith("NOAUTH", StringComparison.Ordinal))
+                throw new IOException(error);
+        }
+
+        var targets = servers.Select((server, i) => new Target(i + 1, server.Host, server.Port)
+        {
+            AuthCommand = server.Credentials?.ToAuthCommand(),
             Secure = server.Tls is { } tls ? tls.GreetAsync : null,
         }).ToList();
         var name = $"akkakv-verify-{Guid.NewGuid():N}";

@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using AkkaKv.Cli;
-using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Hosting;
 using AkkaKv.Resp;
@@ -48,12 +47,12 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
                 return (StatusCodes.Status400BadRequest, Problem("only commands that read are answered here"));
 
             var self = store.Options.Self;
-            using var connection = new Connection(
-                [new ServerAddress(self.Host, self.ClientPort) { Tls = DoctorCommand.TlsOf(store.Options.Tls) }], login?.Password)
+            var address = new ServerAddress(self.Host, self.ClientPort)
             {
-                User = login?.User ?? User.DefaultName,
-                Database = $"{(int)asked["database"]!}",
+                Tls = DoctorCommand.TlsOf(store.Options.Tls),
+                Credentials = Credentials.From(login?.User, login?.Password),
             };
+            using var connection = new Connection([address]) { Database = $"{(int)asked["database"]!}" };
             var replies = await Task.Run(() => connection.AskAll(
                 [.. commands.Select(command => command.Select(word => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(word)).ToArray())]))
                 .ConfigureAwait(false);

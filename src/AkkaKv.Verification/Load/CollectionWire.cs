@@ -22,8 +22,8 @@ public sealed record CollectionCommands(string Put, string Get, int Elements = C
 /// <param name="data">The elements.</param>
 /// <param name="commands">The commands.</param>
 /// <param name="waitFor">See <see cref="RespWire"/>.</param>
-/// <param name="password">Said first; null for none.</param>
-public sealed class CollectionWire(Dataset data, CollectionCommands commands, int waitFor = 0, string? password = null)
+/// <param name="authCommand">The AUTH command that starts the connection; null for no authentication.</param>
+public sealed class CollectionWire(Dataset data, CollectionCommands commands, int waitFor = 0, string[]? authCommand = null)
     : Wire(data)
 {
     /// <summary>It has all the digits: no client writes zeroes in front of a number.</summary>
@@ -35,8 +35,7 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
     private readonly Template _put = Template.Of(commands.Put, data.ValueBytes);
     private readonly Template _get = Template.Of(commands.Get, data.ValueBytes);
 
-    private readonly byte[] _preface =
-        password is null ? [] : Encoding.UTF8.GetBytes($"*2\r\n$4\r\nAUTH\r\n${Encoding.UTF8.GetByteCount(password)}\r\n{password}\r\n");
+    private readonly byte[] _preface = authCommand is null ? [] : Encode(authCommand);
 
     private readonly bool _readsValues = commands.Get.Split(' ')[0] is "GET" or "HGET";
 
@@ -45,7 +44,7 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
     private bool _isWriting;
 
     /// <summary>The server has not yet taken the password.</summary>
-    private bool _isStranger = password is not null;
+    private bool _isStranger = authCommand is not null;
 
     public override int RequestBytesMax => 256 + Data.ValueBytes;
 
@@ -93,6 +92,13 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
         _isHalfDone = kind == ReplyKind.Interlude;
         text = kind == ReplyKind.Value ? reply[(reply.IndexOf((byte)'\n') + 1)..^2] : reply[..^2];
         return OperationStatus.Done;
+    }
+
+    private static byte[] Encode(string[] command)
+    {
+        var request = new ArrayBufferWriter<byte>();
+        RequestWriter.Write(request, command);
+        return request.WrittenSpan.ToArray();
     }
 
     private int Write(Span<byte> output, Template template, int key, int version)

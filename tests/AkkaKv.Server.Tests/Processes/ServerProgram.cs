@@ -22,6 +22,13 @@ internal sealed partial class ServerProgram : IAsyncDisposable
     /// <param name="isPortable">Servers use nothing that only Linux has.</param>
     /// <param name="arguments">As people type them.</param>
     public ServerProgram(bool isPortable, params string[] arguments)
+        : this(isPortable ? new() { [EventLoop.PortableVariable] = "1" } : new Dictionary<string, string>(), arguments)
+    {
+    }
+
+    /// <param name="environment">Environment variables to add.</param>
+    /// <param name="arguments">The command line.</param>
+    public ServerProgram(Dictionary<string, string> environment, params string[] arguments)
     {
         var start = new ProcessStartInfo("dotnet")
         {
@@ -29,8 +36,8 @@ internal sealed partial class ServerProgram : IAsyncDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        if (isPortable)
-            start.Environment[EventLoop.PortableVariable] = "1";
+        foreach (var (name, value) in environment)
+            start.Environment[name] = value;
         start.ArgumentList.Add(typeof(ExitCode).Assembly.Location);
         foreach (var argument in arguments)
             start.ArgumentList.Add(argument);
