@@ -58,6 +58,8 @@ public sealed record Tls
                 RevocationMode = X509RevocationMode.NoCheck,
             };
             options.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(AuthorityFile);
+            if (options.CertificateChainPolicy.CustomTrustStore.Count == 0)
+                throw new IOException($"--cacert {AuthorityFile} contains no PEM certificate (expected -----BEGIN CERTIFICATE-----)");
         }
 
         if (CertificateFile is null)
@@ -65,7 +67,11 @@ public sealed record Tls
         var certificate = X509Certificate2.CreateFromPemFile(CertificateFile, KeyFile);
         if (OperatingSystem.IsWindows()) // It cannot use a key that is nowhere but in memory.
             certificate = X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
-        options.ClientCertificates = [certificate];
+
+        // A server that trusts only the root needs the intermediates, which follow the certificate in its file.
+        var chain = new X509Certificate2Collection();
+        chain.ImportFromPemFile(CertificateFile);
+        options.ClientCertificateContext = SslStreamCertificateContext.Create(certificate, chain, offline: true);
         return options;
     }
 }

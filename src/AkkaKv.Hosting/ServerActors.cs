@@ -37,7 +37,7 @@ internal static class ServerActors
     {
         var (view, options) = (store.View, store.Options);
         store.Certificate?.OnProblem =
-            problem => system.Log.Warning("The new certificate cannot be used, and the former one stays in use: {0}", problem);
+            problem => system.Log.Warning("The changed TLS files cannot be used, so the previous ones stay in force: {0}", problem);
         var keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
         var gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), view, keyValue), "gateway");
         registry.Register<KeyValueActor>(keyValue);

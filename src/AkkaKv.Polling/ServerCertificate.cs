@@ -32,7 +32,7 @@ public sealed class ServerCertificate
         try
         {
             _pem = Read();
-            _known = new Known(_pem);
+            _known = new Known(_pem, authorityFile);
         }
         catch (Exception failure) when (failure is UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
@@ -104,7 +104,7 @@ public sealed class ServerCertificate
         {
             var pem = Read();
             if (pem != _pem)
-                (_known, _pem) = (new Known(pem), pem);
+                (_known, _pem) = (new Known(pem, _authorityFile), pem);
             _problem = null;
         }
         catch (Exception failure)
@@ -125,12 +125,12 @@ public sealed class ServerCertificate
     /// <summary>What that means.</summary>
     private sealed class Known
     {
-        public Known(Pem pem)
+        public Known(Pem pem, string authorityFile)
         {
+            Authority = authorityFile.Length == 0 ? [] : ParseAuthority(pem.Authority, authorityFile);
             Certificate = X509Certificate2.CreateFromPem(pem.Certificate, pem.Key);
             if (OperatingSystem.IsWindows()) // It cannot use a key that is nowhere but in memory.
                 Certificate = X509CertificateLoader.LoadPkcs12(Certificate.Export(X509ContentType.Pkcs12), null);
-            Authority.ImportFromPem(pem.Authority);
             var signers = new X509Certificate2Collection();
             signers.ImportFromPem(pem.Certificate);
             Context = SslStreamCertificateContext.Create(Certificate, signers, offline: true);
@@ -138,7 +138,7 @@ public sealed class ServerCertificate
 
         public X509Certificate2 Certificate { get; }
 
-        public X509Certificate2Collection Authority { get; } = [];
+        public X509Certificate2Collection Authority { get; }
 
         public SslStreamCertificateContext Context { get; }
 
@@ -151,6 +151,23 @@ public sealed class ServerCertificate
             policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
             policy.CustomTrustStore.AddRange(Authority);
             return policy;
+        }
+
+        /// <summary>Rejects a file without certificates, because an empty collection selects the system's trust store.</summary>
+        private static X509Certificate2Collection ParseAuthority(string pem, string file)
+        {
+            var authority = new X509Certificate2Collection();
+            try
+            {
+                authority.ImportFromPem(pem);
+            }
+            catch (CryptographicException failure)
+            {
+                throw new IOException($"authority-file {file} contains a malformed certificate: {failure.Message}", failure);
+            }
+
+            return authority.Count > 0 ? authority
+                : throw new IOException($"authority-file {file} contains no PEM certificate (expected -----BEGIN CERTIFICATE-----)");
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using AkkaKv.TestSupport;
 
 namespace AkkaKv.Polling.Tests;
@@ -32,6 +33,35 @@ public sealed class ServerCertificateTests : IDisposable
         Assert.Throws<FileNotFoundException>(() => new ServerCertificate(_folder.At("none.pem"), keyFile, ""));
         Assert.Throws<IOException>(() => new ServerCertificate(certificateFile, _folder.Write("other").Key, ""));
         Assert.Throws<IOException>(() => new ServerCertificate(keyFile, keyFile, ""));
+    }
+
+    [Theory]
+    [InlineData("empty")]
+    [InlineData("DER")]
+    [InlineData("key")]
+    [InlineData("malformed")]
+    public void Authority_file_without_a_certificate_is_refused_at_start_and_on_renewal(string kind)
+    {
+        var (certificateFile, keyFile) = _folder.Write("server");
+        var problems = new List<string>();
+        var running = new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile) { OnProblem = problems.Add };
+        var trusted = Assert.Single(running.Authority);
+
+        File.WriteAllBytes(_folder.AuthorityFile, kind switch
+        {
+            "DER" => trusted.RawData,
+            "key" => File.ReadAllBytes(keyFile),
+            "malformed" => "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"u8.ToArray(),
+            _ => [],
+        });
+
+        var refusal = Assert.Throws<IOException>(() => new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile));
+        Assert.StartsWith($"authority-file {_folder.AuthorityFile} contains", refusal.Message, StringComparison.Ordinal);
+        Assert.True(SpinWait.SpinUntil(() => running.Authority.Count == 0 || problems.Count > 0, Patience));
+        Assert.Equal([refusal.Message], problems);
+        var policy = running.Accept(requiresCertificate: true).CertificateChainPolicy!;
+        Assert.Equal(X509ChainTrustMode.CustomRootTrust, policy.TrustMode);
+        Assert.Equal(trusted, Assert.Single(policy.CustomTrustStore));
     }
 
     private static TimeSpan Patience => TimeSpan.FromSeconds(30);

@@ -45,6 +45,22 @@ internal sealed class CertificateFolder : IDisposable
         return (At($"{name}.pem"), At($"{name}.key"));
     }
 
+    /// <summary>Writes a certificate that an intermediate authority signed, followed by that intermediate, and its key.</summary>
+    public (string Certificate, string Key) WriteChain(string name)
+    {
+        var (from, until) = (DateTimeOffset.UtcNow.AddDays(-8), DateTimeOffset.UtcNow.AddDays(8));
+        using var issuerKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=intermediate", issuerKey, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        using var intermediate = request.Create(_authority, from, until, [1]);
+        using var issuer = intermediate.CopyWithPrivateKey(issuerKey);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var leaf = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256).Create(issuer, from, until, [2]);
+        File.WriteAllText(At($"{name}.key"), key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllLines(At($"{name}.pem"), [leaf.ExportCertificatePem(), intermediate.ExportCertificatePem()]);
+        return (At($"{name}.pem"), At($"{name}.key"));
+    }
+
     /// <summary>What a client needs to speak with a server whose certificate is from here.</summary>
     /// <param name="name">Of its own certificate; null for none.</param>
     public SslClientAuthenticationOptions Client(string? name = null)
