@@ -180,6 +180,8 @@ internal static class InfoCommand
         Field(text, "commit_index", status.Commit.Value);
         Field(text, "last_log_index", status.Last.Index.Value);
         Field(text, "snapshot_index", status.Snapshot.Value);
+        foreach (var (slot, endpoint) in gateway.Settings.ClientEndpoints.Index())
+            Field(text, string.Create(CultureInfo.InvariantCulture, $"member{IdOf(new ReplicaId((byte)slot))}"), endpoint);
         foreach (var peer in status.Peers)
         {
             Field(text, string.Create(CultureInfo.InvariantCulture, $"peer{IdOf(peer.Id)}"), string.Create(

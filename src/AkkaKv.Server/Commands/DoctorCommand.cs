@@ -41,9 +41,10 @@ internal static class DoctorCommand
         }
 
         // A configuration that cannot be read does not say where they are.
-        var reports = problem is null ? await ServerReport.OfAllAsync(servers).ConfigureAwait(false) : [];
-        Tell(OfServers(reports));
-        Tell(MachineChecks.All(data ?? ".", options, reports));
+        var cluster = problem is null ? await ClusterReport.CollectAsync(servers).ConfigureAwait(false) : new ClusterReport([], []);
+        Tell(OfServers(cluster.Servers));
+        Tell(cluster.Unreached.Select(OfUnreached));
+        Tell(MachineChecks.All(data ?? ".", options, cluster.Servers));
         output.WriteLine(worst switch
         {
             Severity.Good => "Nothing is wrong.",
@@ -94,6 +95,14 @@ internal static class DoctorCommand
                 "That is well during an upgrade. New commands work when all have the new one.");
         }
     }
+
+    private static Finding OfUnreached(UnreachedServer server) => server.State switch
+    {
+        UnreachedState.Replicating => new(
+            Severity.Warning, server.Description, "To check its disk, clock and memory, add an address that reaches it to --servers."),
+        UnreachedState.CatchingUp => new(Severity.Problem, server.Description, "Wait for it. If it stays behind, check its log."),
+        _ => new(Severity.Problem, server.Description, "Start it, or check its log and the network."),
+    };
 
     private static IEnumerable<Finding> OfCertificate(string file)
     {

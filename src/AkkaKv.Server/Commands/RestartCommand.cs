@@ -20,10 +20,12 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
     /// <returns>0 if all were restarted and serve.</returns>
     public async Task<int> RunAsync()
     {
+        var clusterSize = 0;
         for (var left = servers.ToList(); left.Count > 0;)
         {
-            var reports = await AllAsync(IsWhole).ConfigureAwait(false);
-            var next = reports?.Where(report => left.Contains(report.Server)).MinBy(static report => report.Text("state") == "leader");
+            var cluster = await WaitAsync(() => ClusterReport.CollectAsync(servers), Unavailable).ConfigureAwait(false);
+            var next = cluster?.Servers.Where(report => left.Contains(report.Server))
+                .MinBy(static report => report.Text("state") == "leader");
             var problem = next is null
                 ? "Not all servers serve, so none can be spared: see `status` and `doctor`."
                 : await RestartAsync(next).ConfigureAwait(false);
@@ -34,9 +36,12 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
             }
 
             left.Remove(next!.Server);
+            clusterSize = cluster!.Count;
         }
 
-        output.WriteLine("All servers were restarted.");
+        output.WriteLine(servers.Length < clusterSize
+            ? $"Restarted {servers.Length} of {clusterSize} servers; --servers does not name the others."
+            : "All servers were restarted.");
         return ExitCode.Stopped;
     }
 
@@ -48,9 +53,10 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
         if (code != 0)
             return $"{server}: the command ended with exit code {code}.";
 
-        var reports = await AllAsync(
-            report => report.Server != server || (report.IsReady && report.Text("run_id") != before.Text("run_id"))).ConfigureAwait(false);
-        if (reports?.First(report => report.Server == server) is not { } after)
+        var after = await WaitAsync(
+            async () => (await ServerReport.OfAllAsync([server]).ConfigureAwait(false))[0],
+            report => report.IsReady && report.Text("run_id") != before.Text("run_id") ? [] : [$"{server}"]).ConfigureAwait(false);
+        if (after is null)
             return $"{server} was not restarted, or does not serve after {patience.TotalSeconds:0} s: see its log.";
 
         var (old, version) = (before.Text("akkakv_version"), after.Text("akkakv_version"));
@@ -79,31 +85,44 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
         }
     }
 
-    /// <summary>Waits until something is true of all servers.</summary>
-    /// <returns>What they said then; null when it did not come about in time.</returns>
-    private async Task<ServerReport[]?> AllAsync(Func<ServerReport, bool> condition)
+    /// <summary>Polls until no server is awaited any longer.</summary>
+    /// <param name="poll">Queries the servers.</param>
+    /// <param name="awaited">Names the servers that a result does not yet show in the wanted state.</param>
+    /// <returns>The first result without such servers; null after the timeout.</returns>
+    private async Task<T?> WaitAsync<T>(Func<Task<T>> poll, Func<T, string[]> awaited)
+        where T : class
     {
-        var hasSaid = false;
-        for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < patience;)
+        var hasReported = false;
+        for (var started = Stopwatch.GetTimestamp(); ;)
         {
-            var reports = await ServerReport.OfAllAsync(servers).ConfigureAwait(false);
-            if (reports.All(condition))
-                return reports;
-            if (!hasSaid && Stopwatch.GetElapsedTime(started) > Usual)
+            var result = await poll().ConfigureAwait(false);
+            var names = awaited(result);
+            if (names.Length == 0)
+                return result;
+            var elapsed = Stopwatch.GetElapsedTime(started);
+            if (elapsed >= patience)
             {
-                hasSaid = true;
-                var missing = reports.Where(report => !condition(report)).Select(static report => report.Server);
-                output.WriteLine($"Waits for {string.Join(" and ", missing)}, {patience.TotalSeconds:0} s at most.");
+                output.WriteLine($"Timed out waiting for {string.Join(" and ", names)}.");
+                return null;
+            }
+
+            if (!hasReported && elapsed > Usual)
+            {
+                hasReported = true;
+                output.WriteLine($"Waits for {string.Join(" and ", names)}, {patience.TotalSeconds:0} s at most.");
             }
 
             await Task.Delay(Pause).ConfigureAwait(false);
         }
-
-        return null;
     }
 
-    /// <summary>It serves, and so do those that it knows of and nobody named here.</summary>
-    private static bool IsWhole(ServerReport report) => report.IsReady
-        && report.Fields.Where(field => field.Key.StartsWith("peer", StringComparison.Ordinal))
-            .All(peer => peer.Value.Contains("reachable=1", StringComparison.Ordinal));
+    /// <summary>Names the servers, named on the command line or not, that do not serve or that the leader does not reach.</summary>
+    private static string[] Unavailable(ClusterReport cluster) =>
+    [
+        .. cluster.Servers.Where(report => !report.IsReady || IsCutOff(report, cluster)).Select(static report => $"{report.Server}"),
+        .. cluster.Unreached.Where(static server => !server.IsServing).Select(static server => $"{server.Member}"),
+    ];
+
+    private static bool IsCutOff(ServerReport server, ClusterReport cluster) =>
+        server.Id is { } id && cluster.Servers.Any(other => other.PeerOf(id) is { IsReachable: false });
 }

@@ -10,6 +10,13 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
 {
     public bool IsReady => Text("ready") == "1";
 
+    /// <summary>The server's id in the configuration; null when it did not answer.</summary>
+    public int? Id => int.TryParse(Text("server"), CultureInfo.InvariantCulture, out var id) ? id : null;
+
+    /// <summary>All servers of its cluster. Older releases list only the peers of a leader, and without addresses.</summary>
+    public IEnumerable<ClusterMember> Members =>
+        IdsAfter("member").Union(IdsAfter("peer")).Order().Select(id => new ClusterMember(id, AddressOf(id)));
+
     /// <summary>How far its clock is ahead of this machine's; null when it does not say.</summary>
     public TimeSpan? ClockAhead { get; init; }
 
@@ -26,6 +33,16 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
 
     /// <summary>A number; 0 when there is none.</summary>
     public long Number(string name) => Parse(Text(name));
+
+    /// <summary>The leader's view of a member; null when this server has no leader.</summary>
+    public PeerView? PeerOf(int id)
+    {
+        if (!Fields.TryGetValue($"peer{id}", out var peer))
+            return null;
+        var parts = peer.Split(',');
+        var match = parts.FirstOrDefault(static part => part.StartsWith("match=", StringComparison.Ordinal), "");
+        return new PeerView(parts.Contains("reachable=1"), Parse(match.Split('=')[^1]));
+    }
 
     /// <summary>Takes in what INFO answers.</summary>
     public static ServerReport Read(ServerAddress server, string info) => new(
@@ -55,6 +72,20 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
             return new ServerReport(server, ImmutableDictionary<string, string>.Empty, lost.Reason ?? lost.Message);
         }
     }
+
+    private IEnumerable<int> IdsAfter(string prefix)
+    {
+        foreach (var name in Fields.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)))
+        {
+            if (int.TryParse(name.AsSpan(prefix.Length), CultureInfo.InvariantCulture, out var id))
+                yield return id;
+        }
+    }
+
+    /// <summary>The member is reached with the same TLS settings and credentials as this server.</summary>
+    private ServerAddress? AddressOf(int id) => ServerAddress.TryParseList(Text($"member{id}"), out var listed)
+        ? Server with { Host = listed[0].Host, Port = listed[0].Port }
+        : null;
 
     private static long Parse(string text) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number) ? number : 0;

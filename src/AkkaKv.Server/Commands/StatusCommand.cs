@@ -4,7 +4,7 @@ using AkkaKv.Cli;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>One table of all servers, as each of them sees itself.</summary>
+/// <summary>Prints one table of all servers of the cluster, whichever of them are named.</summary>
 internal static class StatusCommand
 {
     private static readonly string[] Heads =
@@ -13,23 +13,27 @@ internal static class StatusCommand
     /// <returns>0 if all serve, 1 if some do not, 2 if none answers.</returns>
     public static async Task<int> RunAsync(ImmutableArray<ServerAddress> servers, TextWriter output)
     {
-        var reports = await ServerReport.OfAllAsync(servers).ConfigureAwait(false);
-        output.Write(Format(reports));
-        return reports.All(report => report.IsReady) ? ExitCode.Stopped
-            : reports.Any(report => report.Problem is null) ? ExitCode.RuntimeFailure
+        var cluster = await ClusterReport.CollectAsync(servers).ConfigureAwait(false);
+        output.Write(Format(cluster));
+        return cluster.ServingCount == cluster.Count ? ExitCode.Stopped
+            : cluster.Servers.Any(report => report.Problem is null) ? ExitCode.RuntimeFailure
             : ExitCode.BadConfiguration;
     }
 
-    public static string Format(IReadOnlyList<ServerReport> reports)
+    public static string Format(ClusterReport cluster)
     {
-        var index = reports.Max(report => report.Number("commit_index"));
-        string[][] rows = [Heads, .. reports.Select(report => RowOf(report, index))];
-        var table = new TextTable(rows).ToString();
-        var silent = reports.Where(report => report.Problem is not null)
-            .Select(report => $"{report.Server} does not answer: {report.Problem}\n");
-        var serving = reports.Count(report => report.IsReady);
-        var verdict = serving == reports.Count ? "All serve reads and writes." : $"{serving} of {reports.Count} serve reads and writes.";
-        return $"{table}\n{string.Concat(silent)}{verdict}\n";
+        var index = cluster.Servers.Max(report => report.Number("commit_index"));
+        string[][] rows =
+        [
+            Heads,
+            .. cluster.Servers.Select(report => RowOf(report, index)),
+            .. cluster.Unreached.Select(static server => (string[])[server.Member.ShortName, server.Summary]),
+        ];
+        var notes = cluster.Servers.Where(report => report.Problem is not null)
+            .Select(report => $"{report.Server} does not answer: {report.Problem}\n")
+            .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"));
+        var verdict = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
+        return $"{new TextTable(rows)}\n{string.Concat(notes)}{verdict} serve reads and writes.\n";
     }
 
     private static string[] RowOf(ServerReport report, long index)

@@ -8,7 +8,7 @@ public sealed class StatusTests
     [Fact]
     public void One_table_shows_who_leads_who_is_behind_and_who_is_silent()
     {
-        var text = StatusCommand.Format(
+        var text = StatusCommand.Format(new ClusterReport(
         [
             ServerReport.Read(new("a", 1), "# Akkakv\r\nstate:leader\r\nready:1\r\nlease:1\r\nepoch:e2.1\r\ncommit_index:12345\r\n"
                 + "used_memory:3145728\r\nused_memory_rss:104857600\r\nconnected_clients:7\r\nakkakv_version:0.1.0\r\n"
@@ -16,7 +16,7 @@ public sealed class StatusTests
             ServerReport.Read(new("b", 2), "state:follower\r\nready:0\r\nlease:0\r\nepoch:e2.1\r\ncommit_index:12340\r\n"
                 + "db0:keys=2\r\ndb3:keys=2\r\n"),
             new ServerReport(new("c", 3), ImmutableDictionary<string, string>.Empty, "Connection refused"),
-        ]);
+        ], []));
 
         Assert.Equal(
             """

@@ -45,6 +45,39 @@ public sealed class ClusterCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Status_doctor_and_restart_notice_a_dead_server_that_is_not_named()
+    {
+        var (config, ports) = _folder.Configure(3);
+        ServerProgram Start(int id) => new("--config", config, "--server", $"{id}", "--data", _folder.At($"{id}"));
+        await using var first = Start(1);
+        await using var second = Start(2);
+        var named = $"127.0.0.1:{ports[1]}";
+        ServerAddress[] live = [new("127.0.0.1", ports[1]), new("127.0.0.1", ports[4])];
+        await using (Start(3))
+        {
+            await first.EventuallyAsync(
+                async () => await ClusterReport.CollectAsync([live[0]]) is { ServingCount: 3, Unreached.IsEmpty: true }, "all serve");
+        }
+
+        await first.EventuallyAsync(
+            async () => (await ServerReport.OfAllAsync([.. live])).All(report => report.IsReady), "the two others serve");
+        string[][] commands =
+        [
+            ["status", "--servers", named],
+            ["doctor", "--servers", named, "--data", _folder.At("1")],
+            ["restart", "--servers", named, "--patience", "1", "--", "touch", _folder.At("restarted")],
+        ];
+        foreach (var arguments in commands)
+        {
+            await using var program = new ServerProgram(arguments);
+            Assert.True(await program.ExitCodeAsync() == ExitCode.RuntimeFailure, program.Output);
+            Assert.Contains($"127.0.0.1:{ports[7]} (server 3)", program.Output, StringComparison.Ordinal);
+        }
+
+        Assert.False(File.Exists(_folder.At("restarted")));
+    }
+
+    [Fact]
     public async Task A_port_in_use_is_named_and_nothing_is_started()
     {
         var (config, ports) = _folder.Configure(3);

@@ -1,0 +1,18 @@
+using AkkaKv.Cli;
+
+namespace AkkaKv.Server.Commands;
+
+/// <summary>A server of the cluster, as another server lists it in INFO.</summary>
+/// <param name="Id">Its id in the configuration.</param>
+/// <param name="Address">Its client address; null when the listing server is too old to report addresses.</param>
+internal sealed record ClusterMember(int Id, ServerAddress? Address)
+{
+    public string ShortName => Address?.ToString() ?? $"server {Id}";
+
+    public override string ToString() => Address is null ? ShortName : $"{Address} (server {Id})";
+}
+
+/// <summary>The leader's view of a member, which every server that follows the leader repeats in INFO.</summary>
+/// <param name="IsReachable">The member has answered a heartbeat within the last lease period.</param>
+/// <param name="MatchIndex">The last log index that the member is known to have.</param>
+internal sealed record PeerView(bool IsReachable, long MatchIndex);

@@ -1,0 +1,83 @@
+using System.Collections.Immutable;
+using AkkaKv.Cli;
+
+namespace AkkaKv.Server.Commands;
+
+/// <summary>The state of a whole cluster, including the servers that the command line does not name.</summary>
+/// <param name="Servers">The named servers in their order, then the other servers that answered.</param>
+/// <param name="Unreached">The servers that are not named and did not answer.</param>
+internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, ImmutableArray<UnreachedServer> Unreached)
+{
+    /// <summary>The leader counts a dead server as reachable until its lease has expired, which takes 400 ms by default.</summary>
+    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromSeconds(1);
+
+    public int Count => Servers.Length + Unreached.Length;
+
+    public int ServingCount => Servers.Count(static server => server.IsReady) + Unreached.Count(static server => server.IsServing);
+
+    public static Task<ClusterReport> CollectAsync(ImmutableArray<ServerAddress> named) =>
+        CollectAsync(named, ServerReport.OfAllAsync, ConfirmationDelay);
+
+    /// <summary>Queries the named servers, then every other member that they list.</summary>
+    /// <param name="named">The servers of the command line.</param>
+    /// <param name="query">Returns one report for each address.</param>
+    /// <param name="confirmationDelay">The time after which the leader's view of an unreached server is read again.</param>
+    public static async Task<ClusterReport> CollectAsync(
+        ImmutableArray<ServerAddress> named, Func<ImmutableArray<ServerAddress>, Task<ServerReport[]>> query, TimeSpan confirmationDelay)
+    {
+        var servers = (await query(named).ConfigureAwait(false)).ToList();
+        if (BestInformed(servers) is not { } witness)
+            return new ClusterReport([.. servers], []);
+
+        var unnamed = UnnamedMembers(witness, servers);
+        var probes = await query([.. unnamed.Select(static member => member.Address).OfType<ServerAddress>()]).ConfigureAwait(false);
+        var unreached = new List<(ClusterMember Member, string Reason)>();
+        foreach (var member in unnamed)
+        {
+            var probe = probes.FirstOrDefault(report => report.Server == member.Address);
+            if (probe is not null && IsFrom(probe, member, witness))
+                servers.Add(probe);
+            else
+                unreached.Add((member, probe is null ? "its address is unknown" : probe.Problem ?? "another server answers there"));
+        }
+
+        // A server is trusted unseen only if it still answers the leader a moment later, and has by then what was committed before.
+        var commitIndex = witness.Number("commit_index");
+        if (unreached.Exists(server => witness.PeerOf(server.Member.Id) is { IsReachable: true }))
+        {
+            await Task.Delay(confirmationDelay).ConfigureAwait(false);
+            witness = (await query([witness.Server]).ConfigureAwait(false))[0];
+        }
+
+        return new ClusterReport([.. servers], [.. unreached.Select(server => new UnreachedServer(
+            server.Member, server.Reason, StateOf(witness.PeerOf(server.Member.Id), commitIndex)))]);
+    }
+
+    private static ServerReport? BestInformed(List<ServerReport> reports) => reports
+        .Where(static report => report.Problem is null)
+        .MaxBy(static report => (report.IsReady, report.Members.Count(static member => member.Address is not null)));
+
+    private static List<ClusterMember> UnnamedMembers(ServerReport witness, List<ServerReport> named)
+    {
+        var silent = named.Where(static report => report.Problem is not null).Select(static report => report.Server).ToList();
+        var missing = witness.Members.Where(member => !named.Exists(report => report.Id == member.Id)).ToList();
+
+        // A silent server cannot report its id, and may be named by an alias. Where enough silent servers have the port of some missing
+        // members, they are taken to be those members.
+        return [.. missing.GroupBy(static member => member.Address?.Port)
+            .Where(members => members.Count() > silent.Count(server => members.Key is null || server.Port == members.Key))
+            .SelectMany(static members => members)
+            .Where(member => !silent.Exists(server => server == member.Address))];
+    }
+
+    /// <summary>A member's address may lead to a different cluster from here, for example when the named server is behind a tunnel.</summary>
+    private static bool IsFrom(ServerReport probe, ClusterMember member, ServerReport witness) =>
+        probe.Id == member.Id && (!probe.IsReady || !witness.IsReady || probe.Text("epoch") == witness.Text("epoch"));
+
+    private static UnreachedState StateOf(PeerView? peer, long commitIndex) => peer switch
+    {
+        null => UnreachedState.Unknown,
+        { IsReachable: false } => UnreachedState.Down,
+        _ => peer.MatchIndex < commitIndex ? UnreachedState.CatchingUp : UnreachedState.Replicating,
+    };
+}

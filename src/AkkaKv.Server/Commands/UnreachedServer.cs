@@ -1,0 +1,36 @@
+namespace AkkaKv.Server.Commands;
+
+/// <summary>What the leader knows of a server that does not answer this machine.</summary>
+internal enum UnreachedState
+{
+    /// <summary>The server that was asked has no leader, and therefore no view of its peers.</summary>
+    Unknown,
+    Down,
+    CatchingUp,
+    Replicating,
+}
+
+/// <summary>A member of the cluster that the command line does not name and that could not be queried.</summary>
+/// <param name="Member">Its id and address.</param>
+/// <param name="Reason">Why it could not be queried.</param>
+/// <param name="State">The leader's view of it.</param>
+internal sealed record UnreachedServer(ClusterMember Member, string Reason, UnreachedState State)
+{
+    public bool IsServing => State == UnreachedState.Replicating;
+
+    /// <summary>The state in a few words, for a table.</summary>
+    public string Summary => State switch
+    {
+        UnreachedState.Replicating => "seen by leader",
+        UnreachedState.CatchingUp => "catching up",
+        _ => "silent",
+    };
+
+    public string Description => State switch
+    {
+        UnreachedState.Replicating => $"{Member} is up to date according to the leader, but cannot be queried from here: {Reason}",
+        UnreachedState.CatchingUp => $"{Member} is catching up according to the leader, and cannot be queried from here: {Reason}",
+        UnreachedState.Down => $"{Member} does not answer: {Reason}; the leader does not reach it either",
+        _ => $"{Member} does not answer: {Reason}",
+    };
+}

@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using AkkaKv.Cli;
+using AkkaKv.Server.Commands;
+
+namespace AkkaKv.Server.Tests.Commands;
+
+public sealed class ClusterReportTests
+{
+    private const string Members = "member1:a:1\nmember2:b:1\nmember3:c:1\n";
+    private const string UpToDate = "match=100,reachable=1";
+
+    /// <summary>The INFO replies of each host, in order; the last one repeats. Other hosts do not answer.</summary>
+    private readonly Dictionary<string, Queue<string>> _replies = [];
+
+    [Fact]
+    public async Task Unnamed_servers_are_queried_with_the_same_credentials()
+    {
+        Answer("a", Info(1));
+        Answer("b", Info(2));
+        Answer("c", Info(3) + "ready:0");
+
+        var cluster = await CollectAsync("a");
+
+        Assert.Equal(["a:1", "b:1", "c:1"], cluster.Servers.Select(report => $"{report.Server}"));
+        Assert.All(cluster.Servers, report => Assert.Equal("ops", report.Server.Credentials?.User));
+        Assert.Equal((2, 3), (cluster.ServingCount, cluster.Count));
+    }
+
+    [Theory]
+    [InlineData(UpToDate, UpToDate, "seen by leader", "All serve")]
+    [InlineData(UpToDate, "match=100,reachable=0", "the leader does not reach it either", "2 of 3 serve")]
+    [InlineData("match=100,reachable=0", "match=100,reachable=0", "c:1 (server 3) does not answer", "2 of 3 serve")]
+    [InlineData("match=5,reachable=1", "match=9,reachable=1", "c:1 (server 3) is catching up", "2 of 3 serve")]
+    public async Task Unreachable_servers_are_judged_by_the_leaders_view(string first, string later, string note, string verdict)
+    {
+        Answer("tunnel", Info(1, first), Info(1, later));
+
+        var text = StatusCommand.Format(await CollectAsync("tunnel"));
+
+        Assert.Contains(note, text, StringComparison.Ordinal);
+        Assert.Contains(verdict, text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Server_of_another_cluster_does_not_stand_in_for_a_dead_member()
+    {
+        Answer("tunnel", Info(1, "match=100,reachable=0"));
+        Answer("c", Info(3) + "epoch:other");
+
+        Assert.Equal(UnreachedState.Down, (await CollectAsync("tunnel")).Unreached.Single(server => server.Member.Id == 3).State);
+    }
+
+    [Fact]
+    public async Task Dead_server_that_is_named_by_an_alias_counts_once()
+    {
+        Answer("a", Info(1, "match=100,reachable=0"));
+        Answer("b", Info(2, "match=100,reachable=0"));
+
+        var cluster = await CollectAsync("a", "b", "alias-of-c");
+
+        Assert.Equal((2, 3), (cluster.ServingCount, cluster.Count));
+    }
+
+    [Fact]
+    public async Task Server_without_a_leader_still_lists_the_missing_members()
+    {
+        Answer("a", $"server:1\nready:0\n{Members}");
+
+        Assert.Equal(["b:1 (server 2)", "c:1 (server 3)"], (await CollectAsync("a")).Unreached.Select(server => $"{server.Member}"));
+    }
+
+    [Fact]
+    public async Task Older_release_without_member_addresses_names_the_dead_server_by_id()
+    {
+        Answer("a", Info(1, "match=100,reachable=0").Replace(Members, "", StringComparison.Ordinal));
+
+        Assert.Equal("server 3", $"{(await CollectAsync("a")).Unreached.Single(server => !server.IsServing).Member}");
+    }
+
+    private static string Info(int id, string third = UpToDate) =>
+        $"server:{id}\nready:1\nepoch:e1.0.a\ncommit_index:100\n{Members}peer1:{UpToDate}\npeer2:{UpToDate}\npeer3:{third}\n";
+
+    private void Answer(string host, params string[] replies) => _replies[host] = new Queue<string>(replies);
+
+    private Task<ClusterReport> CollectAsync(params string[] hosts) => ClusterReport.CollectAsync(
+        [.. hosts.Select(host => new ServerAddress(host, 1) { Credentials = new("ops", "secret") })],
+        servers => Task.FromResult(servers.Select(Query).ToArray()),
+        TimeSpan.Zero);
+
+    private ServerReport Query(ServerAddress server) => _replies.TryGetValue(server.Host, out var replies)
+        ? ServerReport.Read(server, replies.Count > 1 ? replies.Dequeue() : replies.Peek())
+        : new ServerReport(server, ImmutableDictionary<string, string>.Empty, "Connection refused");
+}
