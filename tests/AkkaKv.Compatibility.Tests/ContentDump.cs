@@ -1,0 +1,106 @@
+using System.Text;
+using AkkaKv.Compatibility.Tests.Servers;
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Compatibility.Tests;
+
+/// <summary>
+/// The logical content of a store as sorted lines. It is read with ordinary commands and leaves out what depends on the internal layout:
+/// encodings, memory sizes and iteration order. Fixtures contain this form, so it must not change.
+/// </summary>
+internal static class ContentDump
+{
+    private static readonly string[] StreamFields =
+    [
+        "length", "last-generated-id", "max-deleted-entry-id", "entries-added", "entries", "groups", "name", "last-delivered-id",
+        "entries-read", "pending", "consumers", "seen-time", "active-time",
+    ];
+
+    private delegate RespValue Query(params string[] command);
+
+    /// <summary>One line for each key of a running server.</summary>
+    public static List<string> Keys(RespClient client)
+    {
+        var lines = new List<string>();
+        for (var database = 0; database < Limits.DatabasesMax && !client.Send("SELECT", $"{database}").IsError; database++)
+            lines.AddRange(client.Require("KEYS", "*").Items.Select(key => Line(database, Latin1(key.Bytes.Span), client.Require)));
+        client.Require("SELECT", "0");
+        return Sorted(lines);
+    }
+
+    /// <summary>The same lines for a state in this process.</summary>
+    public static List<string> Keys(KeyValueState state)
+    {
+        var lines = new List<string>();
+        for (var database = 0; database < Limits.DatabasesMax; database++)
+        {
+            var items = new List<Item>();
+            state.Scan(0, int.MaxValue, items, database);
+            foreach (var item in items.Select(found => state.Find(found.Key, database)!))
+                lines.Add(Line(database, Latin1(item.Key), command => Read(state, item, command)));
+        }
+
+        return Sorted(lines);
+    }
+
+    /// <summary>One line for each user.</summary>
+    public static List<string> Users(RespClient client) => Sorted(client.Require("ACL", "LIST").Items.Select(Render));
+
+    /// <summary>One line for each function library.</summary>
+    public static List<string> Functions(RespClient client) =>
+        Sorted(client.Require("FUNCTION", "LIST", "WITHCODE").Items.Select(static library => Render(library.Items[^1])));
+
+    private static string Line(int database, string key, Query query)
+    {
+        var type = query("TYPE", key).Text;
+        var value = type switch
+        {
+            "string" => Render(query("GET", key)),
+            "list" => Render(query("LRANGE", key, "0", "-1")),
+            "set" => string.Join(' ', Sorted(query("SMEMBERS", key).Items.Select(Render))),
+            "zset" => Render(query("ZRANGE", key, "0", "-1", "WITHSCORES")),
+            "hash" => Hash(key, query),
+            "stream" => Stream(query("XINFO", "STREAM", key, "FULL", "COUNT", "0")),
+            _ => throw new InvalidDataException($"Key '{key}' has the unexpected type '{type}'."),
+        };
+        return $"db {database} {Printable.Of(Encoding.Latin1.GetBytes(key))} {type} expires {query("PEXPIRETIME", key).Text}: {value}";
+    }
+
+    private static string Hash(string key, Query query)
+    {
+        var pairs = query("HGETALL", key).Items.Chunk(2).ToList();
+        var expiries = query(["HPEXPIRETIME", key, "FIELDS", $"{pairs.Count}", .. pairs.Select(pair => Latin1(pair[0].Bytes.Span))]);
+        return string.Join(' ', Sorted(pairs.Select((pair, i) => $"{Render(pair[0])}={Render(pair[1])}@{expiries.Items[i].Text}")));
+    }
+
+    /// <summary>Renders the description of a stream, of one of its groups, or of a consumer.</summary>
+    private static string Stream(RespValue map) => string.Join(
+        ' ',
+        from pair in map.Items.Chunk(2)
+        let name = pair[0].Text
+        where StreamFields.Contains(name)
+        select $"{name}={(name is "groups" or "consumers" ? $"[{string.Join(", ", pair[1].Items.Select(Stream))}]" : Render(pair[1]))}");
+
+    private static string Render(RespValue value) =>
+        value.IsNull ? "nil"
+        : value.Kind == RespKind.Array ? $"[{string.Join(' ', value.Items.Select(Render))}]"
+        : value.Kind == RespKind.Integer ? value.Text
+        : $"'{Printable.Of(value.Bytes.Span)}'";
+
+    private static RespValue Read(KeyValueState state, Item item, string[] command)
+    {
+        var request = new OwnedRequest(command[0], RespClient.Encode(command[1..]));
+        using var reply = new ReplyWriter();
+        var operation = OperationTable.Named(command[0] == "XINFO" ? "xinfo|stream" : command[0].ToLowerInvariant());
+        operation.Read(request.Arguments, item, reply, new Circumstances(int.MaxValue, state.Stamp));
+        new ReplyReader().Read(reply.Written.Span, out var value, out _);
+        return value!;
+    }
+
+    private static string Latin1(ReadOnlySpan<byte> bytes) => Encoding.Latin1.GetString(bytes);
+
+    private static List<string> Sorted(IEnumerable<string> lines) => [.. lines.Order(StringComparer.Ordinal)];
+}

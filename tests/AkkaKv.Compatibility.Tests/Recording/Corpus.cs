@@ -1,0 +1,87 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using AkkaKv.Compatibility.Tests.Servers;
+
+namespace AkkaKv.Compatibility.Tests.Recording;
+
+/// <summary>Runs commands.txt and scripts.txt so that applying the log produces as many different replies as possible.</summary>
+internal static partial class Corpus
+{
+    /// <summary>Creates the keys that commands.txt names. Any other name that starts with @ is a key that does not exist.</summary>
+    private static readonly List<string[]> Samples = Parse("""
+        SET @string "hello world"
+        SET @number 10
+        RPUSH @list 3 1 2 1
+        SADD @set a b c d e
+        SADD @set2 d e f
+        ZADD @zset 1 a 2 b 3 c inf z
+        HSET @hash f 1 g text
+        PFADD @hll a b c
+        SET @badhll "HYLL\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x7f\x7f\x7f\x7f\x7f\x7f"
+        GEOADD @geo 13.361389 38.115556 Palermo 15.087269 37.502669 Catania
+        XADD @stream 1-1 f v
+        XADD @stream 2-1 f v
+        XADD @stream 3-1 f v
+        XGROUP CREATE @stream g 0
+        XREADGROUP GROUP g c COUNT 2 STREAMS @stream >
+        """);
+
+    /// <summary>Splits lines into arguments. Double quotes enclose an argument with spaces or backslash escapes.</summary>
+    public static List<string[]> Parse(string text) =>
+    [
+        .. LinesOf(text).Select(static line => Argument().Matches(line)
+            .Select(static match => match.Value is ['"', .. var quoted, '"'] ? Regex.Unescape(quoted) : match.Value).ToArray()),
+    ];
+
+    /// <summary>
+    /// Runs each command directly and in a transaction, each time followed by a SPOP in the same request, and then from probe.lua with
+    /// damaged arguments. Each line has its own keys, so its effect is part of the final state.
+    /// </summary>
+    public static void RunCommands(RespClient client, bool stringsOnly)
+    {
+        var commands = Parse(Read("commands.txt"));
+        var probe = stringsOnly ? "" : client.Require("SCRIPT", "LOAD", Read("probe.lua")).Text;
+        string[] draw = ["SPOP", Workload.Pool];
+        foreach (var (number, command) in commands.Index())
+        {
+            string[] Numbered(string[] line) => [.. line.Select(argument => argument is ['@', .. var key] ? $"{key}:{number}" : argument)];
+            var setup = Samples.Where(sample => sample.Intersect(command).Any(static argument => argument is ['@', ..])).ToList();
+            client.Pipeline([.. setup.Select(Numbered), Numbered(command), draw]);
+            if (stringsOnly) continue;
+            client.Pipeline([["MULTI"], Numbered(command), draw, ["EXEC"]]);
+            client.Require("EVALSHA", probe, "0", JsonSerializer.Serialize(setup), JsonSerializer.Serialize(command));
+        }
+
+        if (!stringsOnly) RequireEveryCommand(client, commands);
+    }
+
+    /// <summary>Runs each script so that its outcome is stored in a list, and again so that an error reaches the client.</summary>
+    public static void RunScripts(RespClient client)
+    {
+        const string Store = """
+            local chunk, problem = loadstring(ARGV[1])
+            local outcome = chunk and {pcall(chunk)} or {false, problem}
+            return redis.call('RPUSH', KEYS[1], cmsgpack.pack(outcome))
+            """;
+        foreach (var script in LinesOf(Read("scripts.txt")))
+            client.Pipeline([["EVAL", Store, "1", "script-outcomes", script], ["EVAL", script, "0"], ["SPOP", Workload.Pool]]);
+        foreach (var library in new[] { "_G", "string", "table", "math", "coroutine", "bit", "cjson", "cmsgpack", "struct", "redis" })
+            client.Require("EVAL", Read("libraries.lua"), "0", library);
+    }
+
+    private static void RequireEveryCommand(RespClient client, List<string[]> commands)
+    {
+        var missing = client.Require("COMMAND").Items
+            .Where(static info => info.Items[2].Items.Any(static flag => flag.Text is "write" or "readonly"))
+            .Select(static info => info.Items[0].Text.ToUpperInvariant())
+            .Except([.. commands.Select(static command => command[0]), "FLUSHALL", "FLUSHDB", "SWAPDB"]).ToList();
+        Assert.True(missing.Count == 0, $"Add these commands to commands.txt: {string.Join(' ', missing)}");
+    }
+
+    private static string Read(string name) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Recording", name));
+
+    private static IEnumerable<string> LinesOf(string text) => text.Split('\n').Where(static line => line is not ("" or ['#', ' ', ..]));
+
+    [GeneratedRegex("\"[^\"]*\"|\\S+")]
+    private static partial Regex Argument();
+}

@@ -1,0 +1,135 @@
+using AkkaKv.Compatibility.Tests.Servers;
+
+namespace AkkaKv.Compatibility.Tests.Recording;
+
+/// <summary>Data of every kind, and the requests whose effect depends on budgets, users and random seeds.</summary>
+internal static class Workload
+{
+    /// <summary>A set with enough members for every SPOP of a recording. What remains of it shows which members were drawn.</summary>
+    public const string Pool = "pool";
+
+    /// <summary>January 2200 in Unix milliseconds: a fixture's keys must not expire while it is in use.</summary>
+    private const string FarFuture = "7258118400000";
+
+    private static readonly string AllBytes = new([.. Enumerable.Range(0, 256).Select(static value => (char)value)]);
+
+    /// <summary>Fills a server that has a memory limit, so that it first evicts the keys that expire and then refuses writes.</summary>
+    public static void ExhaustMemory(RespClient client)
+    {
+        var value = new string('m', 64 * 1024);
+        for (var i = 0; i < 8; i++) client.Require("SET", $"evictable:{i}", value, "PXAT", FarFuture);
+        for (var i = 0; !client.Send("SET", $"ballast:{i}", value).IsError; i++) Thread.Sleep(20);
+        client.Send("EVAL", "return redis.pcall('SET', KEYS[1], 1)", "1", "refused");
+    }
+
+    /// <summary>Runs the commands that remove everything, which therefore cannot be part of the corpus.</summary>
+    public static void Flush(RespClient client) => client.Pipeline(Corpus.Parse("""
+        SET flushed 1
+        FLUSHDB
+        SET flushed 2
+        SWAPDB 0 1
+        FLUSHALL
+        FUNCTION LOAD "#!lua name=flushed\nredis.register_function('flushed', function() end)"
+        FUNCTION FLUSH
+        SCRIPT LOAD "return 'flushed'"
+        SCRIPT FLUSH
+        """));
+
+    /// <summary>Writes every type at a small size and at one that needs several pages, with users, functions and expiry.</summary>
+    public static void Fill(RespClient client, string prefix, bool stringsOnly = false)
+    {
+        client.Require("MSET", $"{prefix}:empty", "", $"{prefix}:{AllBytes}", AllBytes, $"{prefix}:long", new string('v', 100_000));
+        client.Require("SET", $"{prefix}:expiring", "v", "PXAT", FarFuture);
+        client.Require("SET", $"{prefix}:expired", "v", "PX", "50");
+        client.Pipeline([.. Enumerable.Range(0, 100).Select(i => new[] { "INCRBY", $"{prefix}:counter:{i % 40}", $"{i}" })]);
+        if (!stringsOnly)
+        {
+            foreach (var (database, size) in new[] { (15, 3), (1, 40), (0, 1200) })
+            {
+                client.Require("SELECT", $"{database}");
+                FillCollections(client, prefix, size);
+            }
+
+            client.Require(["SADD", Pool, .. Enumerable.Range(0, 2000).Select(static i => $"{i}")]);
+            client.Require("ACL", "SETUSER", $"{prefix}-user", "on", ">secret", "~own:*", "%R~shared:*", "&news", "+@all", "-incr");
+            client.Require("ACL", "SETUSER", $"{prefix}-selector", "off", "(+get ~a*)", "+config|get");
+            client.Require("SCRIPT", "LOAD", $"return '{prefix}'");
+            client.Require("FUNCTION", "LOAD", $$"""
+                #!lua name={{prefix}}
+                redis.register_function('{{prefix}}_draw', function(keys) return redis.call('RPUSH', keys[1], math.random(1e9)) end)
+                redis.register_function{function_name='{{prefix}}_read', callback=function() return 1 end, flags={'no-writes'} }
+                """);
+            client.Require("FCALL", $"{prefix}_draw", "1", "drawn");
+        }
+
+        // Lets the short expiries pass, so that the log holds the entries that remove them.
+        Thread.Sleep(1500);
+    }
+
+    /// <summary>Sends requests that the work budget cuts, and a transaction and a script that exceed theirs and are rolled back.</summary>
+    public static void ExhaustBudgets(RespClient client)
+    {
+        string[][] heavy = [.. Enumerable.Range(0, 40).SelectMany(static i => new string[][]
+        {
+            ["SETRANGE", "heavy", "1000000", $"{i}"], ["DEL", "heavy"], ["INCR", "log:long"], ["SPOP", Pool], ["APPEND", "order", $"{i},"],
+        })];
+        client.Pipeline(heavy);
+        if (client.Send("MULTI").IsError) return;
+        client.Pipeline([.. heavy, ["EXEC"], ["SPOP", Pool]]);
+        foreach (var limit in new[] { "LONG", "SHORT" })
+        {
+            client.Require("SCRIPT", "LIMIT", limit);
+            client.Pipeline([["EVAL", "redis.call('INCR', KEYS[1]) while true do end", "1", "rolled-back"], ["SPOP", Pool]]);
+        }
+
+        client.Send(["ACL", "SETUSER", "limits", .. Enumerable.Range(0, 1000).Select(static i => $">{i}")]);
+        client.Send(["ACL", "SETUSER", "limits", .. Enumerable.Range(0, 1000).Select(static i => $"(~{i})")]);
+        client.Send(["ACL", "SETUSER", "limits", .. Enumerable.Range(0, 1000).Select(static i => $"~{i}")]);
+        client.Send("ACL", "DELUSER", "limits");
+        client.Pipeline(Corpus.Parse("""
+            WATCH order
+            APPEND order watched
+            MULTI
+            SET aborted 1
+            EXEC
+            WATCH order absent
+            MULTI
+            APPEND order unchanged
+            EXEC
+            """));
+    }
+
+    public static void RunAsRestrictedUser(RespClient client)
+    {
+        client.Require("AUTH", "log-user", "secret");
+        foreach (var call in new[] { "'INCR', 'own:n'", "'GET', 'other'", "'SET', 'shared:k', 1", "'PUBLISH', 'other', 1",
+            "'SORT', 'own:errors', 'BY', 'w*'", "'SORT', 'own:errors', 'GET', 'w*'" })
+        {
+            client.Require("EVAL", $"return redis.call('RPUSH', KEYS[1], cjson.encode(redis.pcall({call})))", "1", "own:errors");
+            client.Send("EVAL", $"return {{redis.acl_check_cmd({call}), redis.call({call})}}", "1", "own:errors");
+        }
+    }
+
+    private static void FillCollections(RespClient client, string prefix, int size)
+    {
+        var numbers = Enumerable.Range(1, size).ToList();
+        var (hash, stream) = ($"{prefix}:hash", $"{prefix}:stream");
+        client.Require(["RPUSH", $"{prefix}:list", AllBytes, .. numbers.Select(static i => new string('e', i % 70))]);
+        client.Require(["SADD", $"{prefix}:set", AllBytes, .. numbers.Select(static i => $"member-{i}")]);
+        client.Require(["ZADD", $"{prefix}:zset", "-inf", AllBytes, .. numbers.SelectMany(static i => new[] { $"{i % 97}.25", $"m{i}" })]);
+        client.Require(["HSET", hash, AllBytes, "", .. numbers.SelectMany(static i => new[] { $"f{i}", $"{i}" })]);
+        client.Require(["PFADD", $"{prefix}:hll", .. numbers.Select(static i => $"{i}")]);
+        client.Require("GEOADD", $"{prefix}:geo", "13.361389", "38.115556", "Palermo");
+        client.Require("PEXPIREAT", $"{prefix}:set", FarFuture);
+        client.Require("HPEXPIREAT", hash, FarFuture, "FIELDS", "1", "f1");
+        client.Require("HPEXPIRE", hash, "50", "FIELDS", "1", "f2");
+        client.Pipeline([.. numbers.Select(i => new[] { "XADD", stream, $"{i}-1", "n", $"{i % 7}" })]);
+        client.Require("XADD", stream, "*", "generated", "id");
+        client.Require("XGROUP", "CREATE", stream, "group", "0");
+        client.Require("XGROUP", "CREATECONSUMER", stream, "group", "idle");
+        client.Require("XREADGROUP", "GROUP", "group", "reader", "COUNT", "3", "STREAMS", stream, ">");
+        client.Require("XACK", stream, "group", "1-1");
+        client.Require("XDEL", stream, "2-1");
+        client.Require("XGROUP", "CREATE", $"{prefix}:unused-stream", "group", "$", "MKSTREAM");
+    }
+}

@@ -1,0 +1,78 @@
+using AkkaKv.Compatibility.Tests.Servers;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Compatibility.Tests;
+
+/// <summary>
+/// What earlier releases wrote means the same today. If one of these tests fails, change the product, never the fixture: new behaviour
+/// belongs behind a new feature level.
+/// </summary>
+public sealed class ReleasedDataTests : IDisposable
+{
+    private const string StringsOnlyRelease = "3d2f6b6";
+
+    private readonly LocalCluster _cluster = new(1);
+
+    public static TheoryData<string> Releases => [.. Fixture.Releases];
+
+    public static TheoryData<string> ReleasesWithBackups => [.. Fixture.Releases.Except([StringsOnlyRelease])];
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public void Log_replays_to_the_same_replies_costs_and_keys(string release)
+    {
+        var fixture = Extract(release);
+
+        var replay = LogReplayer.Replay(fixture.DataDirectory);
+
+        if (release != StringsOnlyRelease) Lines.AssertEqual(File.ReadAllLines(fixture.Results), replay.Results, "Results");
+        Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(replay.State), "Keys");
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithBackups))]
+    public void Backup_is_read_whole(string release)
+    {
+        var fixture = Extract(release);
+        var reader = new SnapshotReader();
+
+        reader.Append(File.ReadAllBytes(fixture.Backup));
+        var state = reader.Complete();
+
+        Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(state), "Keys");
+        Assert.Equal(File.ReadAllLines(fixture.Functions).Length, state.ScriptsKept.Libraries);
+        Assert.All(File.ReadAllLines(fixture.Users), line => Assert.NotNull(state.Users?.Find(line.Split(' ')[1])));
+    }
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public void Server_recovers_the_snapshot_and_the_log_after_it(string release)
+    {
+        var fixture = Extract(release);
+        Assert.NotEmpty(Directory.GetFiles(fixture.DataDirectory, "snapshot-*"));
+        Directory.Move(fixture.DataDirectory, _cluster.DataDirectory(1));
+
+        using var client = StartServer();
+
+        Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(client), "Keys");
+        if (release != StringsOnlyRelease) AssertUsersAndFunctions(fixture, client);
+        Assert.Equal(1, client.Require("INCR", "written-after-the-upgrade").Integer);
+    }
+
+    public void Dispose() => _cluster.Dispose();
+
+    private static void AssertUsersAndFunctions(Fixture fixture, RespClient client)
+    {
+        Lines.AssertEqual(File.ReadAllLines(fixture.Users), ContentDump.Users(client), "Users");
+        Lines.AssertEqual(File.ReadAllLines(fixture.Functions), ContentDump.Functions(client), "Functions");
+    }
+
+    private Fixture Extract(string release) => Fixture.Extract(release, _cluster.PathOf("fixture"));
+
+    private RespClient StartServer()
+    {
+        _cluster.Start(1, ServerBuild.Current);
+        _cluster.WaitUntilReady(1);
+        return _cluster.Connect(1);
+    }
+}

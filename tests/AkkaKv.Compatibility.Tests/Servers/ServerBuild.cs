@@ -1,0 +1,24 @@
+using System.Diagnostics;
+
+namespace AkkaKv.Compatibility.Tests.Servers;
+
+/// <summary>A directory that holds a build of AkkaKv.Server.</summary>
+internal sealed class ServerBuild(string directory)
+{
+    public static ServerBuild Current { get; } = new(AppContext.BaseDirectory);
+
+    public string Directory { get; } = Path.GetFullPath(directory);
+
+    /// <summary>True for release 3d2f6b6, which has only strings in one database, no stream port and no subcommands.</summary>
+    public bool IsStringsOnly => !File.Exists(Path.Combine(Directory, "AkkaKv.Lua.dll"));
+
+    public ServerProcess Start(params string[] arguments) =>
+        new(new ProcessStartInfo("dotnet", [Path.Combine(Directory, "AkkaKv.Server.dll"), .. arguments]));
+
+    /// <summary>Runs a subcommand, which must succeed.</summary>
+    public void Run(params string[] arguments)
+    {
+        using var process = Start(arguments);
+        Assert.True(process.WaitForExit() == 0, $"'{string.Join(' ', arguments)}' failed:\n{process.Output}");
+    }
+}
