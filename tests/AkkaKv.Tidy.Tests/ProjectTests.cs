@@ -37,7 +37,7 @@ public sealed partial class ProjectTests
     /// <summary>Who may see what is internal: a project's own tests, and those that drive the core step by step, or upgrade it.</summary>
     private static readonly Dictionary<string, string[]> MayLookInside = new()
     {
-        ["AkkaKv.Core"] = ["AkkaKv.Core.Tests", "AkkaKv.Faults.Tests", "AkkaKv.Simulation"],
+        ["AkkaKv.Core"] = ["AkkaKv.Core.Tests", "AkkaKv.Faults.Tests", "AkkaKv.Server", "AkkaKv.Simulation"],
         ["AkkaKv.Lua"] = ["AkkaKv.Lua.Tests"],
         ["AkkaKv.Polling"] = ["AkkaKv.Polling.Tests"],
         ["AkkaKv.Storage"] = ["AkkaKv.Storage.Tests"],

@@ -3,6 +3,7 @@ using System.CommandLine;
 using AkkaKv.Cli;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Commands.Import;
+using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Storage;
 using AkkaKv.Verification.Load;
 

@@ -1,19 +1,14 @@
-using System.Buffers;
 using System.Collections.Immutable;
 using AkkaKv.Cli;
-using AkkaKv.Core;
 using AkkaKv.Core.State;
-using AkkaKv.Resp;
 
-namespace AkkaKv.Server.Commands;
+namespace AkkaKv.Server.Commands.Transfer;
 
 /// <summary>
 /// Writes all data as of one moment as commands, which <c>redis-cli --pipe</c> takes to any server that speaks the protocol.
 /// </summary>
 internal static class ExportCommand
 {
-    private const int BytesAtOnce = 256 * 1024;
-
     /// <param name="servers">Where the data comes from, if it is from no backup.</param>
     /// <param name="backup">What `backup` wrote; null for the servers.</param>
     /// <param name="file">What to write; "-" for standard output. One that exists is left alone.</param>
@@ -39,26 +34,16 @@ internal static class ExportCommand
 
     private static long Write(KeyValueState state, Stream stream)
     {
-        var (keys, bytes) = (0L, new ArrayBufferWriter<byte>());
-        for (var database = 0; database < Limits.DatabasesMax; database++)
+        var writer = new CommandWriter(stream);
+        var exporter = new ItemExporter(writer);
+        using var capture = state.BeginCapture();
+        while (capture.TryNext(out var items) && capture.Database <= Databases.OfScripts)
         {
-            if (state.CountOf(database).Keys == 0)
-                continue;
-            var items = new ItemCommands(state, database);
-            foreach (var command in items.All().Prepend([ItemCommands.Text("SELECT"), ItemCommands.Text(database)]))
-            {
-                RequestWriter.Write(bytes, command);
-                if (bytes.WrittenCount < BytesAtOnce)
-                    continue;
-                stream.Write(bytes.WrittenSpan);
-                bytes.ResetWrittenCount();
-            }
-
-            keys += items.Keys;
+            foreach (var item in items.Span)
+                exporter.Write(capture.Database, item, state.Stamp);
         }
 
-        stream.Write(bytes.WrittenSpan);
-        stream.Flush();
-        return keys;
+        writer.Flush();
+        return exporter.Keys;
     }
 }

@@ -1,0 +1,101 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Server.Commands.Transfer;
+
+/// <summary>
+/// Writes the commands that recreate one stream. XCLAIM makes an id pending only while its entry exists, and XADD cannot create a stream
+/// without an entry. Deleted pending entries and empty streams therefore get placeholder entries, which are removed at the end.
+/// </summary>
+internal sealed class StreamExporter(CommandWriter writer, byte[] key, StreamValue stream)
+{
+    private static readonly StreamId SmallestId = StreamId.Zero.Next;
+
+    private IEnumerable<StreamGroup> Groups => StreamGroup.In(stream.Record.Groups);
+
+    public void Write()
+    {
+        var placeholders = FindPlaceholders();
+        WriteEntries(placeholders);
+        foreach (var group in Groups)
+            WriteGroup(group);
+        RemovePlaceholders(placeholders);
+
+        var record = stream.Record;
+        writer.Add("XSETID"u8).Add(key).Add(record.Last).Add("ENTRIESADDED"u8).Add(record.Added);
+        writer.Add("MAXDELETEDID"u8).Add(record.Deleted).End();
+
+        // A server caps ENTRIESREAD at the stream's count of added entries, which is only now correct.
+        foreach (var group in Groups.Where(static group => group.Read >= 0))
+            GroupCommand("SETID"u8, group).Add(group.Last).Add("ENTRIESREAD"u8).Add(group.Read).End();
+    }
+
+    /// <summary>Returns the ids that need a placeholder, in ascending order.</summary>
+    private List<StreamId> FindPlaceholders()
+    {
+        var ids = Groups.SelectMany(static group => group.ListPending(StreamId.Zero)).Select(static pending => pending.Id)
+            .Where(id => !stream.Find(id).IsFound).Distinct().OrderBy(static id => id.Value).ToList();
+        return ids.Count == 0 && stream.Count == 0 ? [SmallestId] : ids;
+    }
+
+    private void WriteEntries(List<StreamId> placeholders)
+    {
+        var entry = stream.Elements.First;
+        foreach (var id in placeholders)
+        {
+            for (; entry.IsFound && StreamValue.IdAt(entry) < id; entry.MoveNext())
+                WriteEntry(entry);
+            writer.Add("XADD"u8).Add(key).Add(id).Add("-"u8).Add("-"u8).End();
+        }
+
+        for (; entry.IsFound; entry.MoveNext())
+            WriteEntry(entry);
+    }
+
+    private void WriteEntry(in Place entry)
+    {
+        writer.Add("XADD"u8).Add(key).Add(StreamValue.IdAt(entry));
+        var fields = entry.Value;
+        Varint.TryRead(ref fields, out _); // Skips the number of strings.
+        while (Varint.TryReadBytes(ref fields, out var text))
+            writer.Add(text);
+        writer.End();
+    }
+
+    private void WriteGroup(StreamGroup group)
+    {
+        GroupCommand("CREATE"u8, group).Add(group.Last).End();
+        foreach (var consumer in group.ListConsumers())
+            GroupCommand("CREATECONSUMER"u8, group).Add(group.NameOf(consumer.Number)).End();
+        foreach (var (id, pending) in group.ListPending(StreamId.Zero))
+        {
+            writer.Add("XCLAIM"u8).Add(key).Add(group.Name()).Add(group.NameOf(pending.Consumer)).Add(0).Add(id);
+            writer.Add("TIME"u8).Add(pending.Time).Add("RETRYCOUNT"u8).Add(pending.Deliveries).Add("FORCE"u8).Add("JUSTID"u8).End();
+        }
+    }
+
+    /// <summary>Trims where possible, because XDEL raises the stream's max-deleted-entry-id and XSETID cannot reset that to 0-0.</summary>
+    private void RemovePlaceholders(List<StreamId> placeholders)
+    {
+        if (placeholders.Count == 0)
+            return;
+        if (stream.Count == 0)
+        {
+            writer.Add("XTRIM"u8).Add(key).Add("MAXLEN"u8).Add(0).End();
+            return;
+        }
+
+        var firstId = stream.FirstId;
+        writer.Add("XTRIM"u8).Add(key).Add("MINID"u8).Add(firstId).End();
+        foreach (var id in placeholders.Where(id => id > firstId))
+            writer.Batch("XDEL"u8, key, StreamId.TextMax).Add(id);
+        writer.End();
+
+        // XSETID may have moved the last id below a pending id. It can do so again only after max-deleted-entry-id is lowered.
+        if (placeholders[^1] > stream.Record.Last)
+            writer.Add("XSETID"u8).Add(key).Add(placeholders[^1]).Add("MAXDELETEDID"u8).Add(SmallestId).End();
+    }
+
+    private CommandWriter GroupCommand(ReadOnlySpan<byte> subcommand, StreamGroup group) =>
+        writer.Add("XGROUP"u8).Add(subcommand).Add(key).Add(group.Name());
+}
