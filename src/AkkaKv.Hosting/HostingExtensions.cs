@@ -34,6 +34,7 @@ public static class HostingExtensions
     /// <summary>The same, for whoever wants to keep the store when the actor system has ended.</summary>
     public static AkkaConfigurationBuilder WithKeyValueStore(this AkkaConfigurationBuilder akka, KeyValueStore store)
     {
+        store.PortGuard.Enforce();
         ServerActors.RequireClusterPort(store.Options);
         store.Open();
         ReplicaOptions? replica = null;

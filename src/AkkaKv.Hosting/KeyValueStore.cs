@@ -51,6 +51,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public KeyValueStore(KeyValueStoreOptions options, Action<Exception>? onFatal = null)
     {
         Options = options.Check();
+        PortGuard = new ClusterPortGuard(options);
         Certificate = options.Tls.Open();
         if (options.AreServersSecure)
             PeerCertificate = new PeerCertificate(Certificate!, [.. options.Servers.Select(static server => server.Host)]);
@@ -66,6 +67,8 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
 
     /// <summary>What can be known of the replica, from any thread.</summary>
     public ReplicaView View { get; }
+
+    internal ClusterPortGuard PortGuard { get; }
 
     /// <summary>How this server speaks TLS; null when it does not.</summary>
     internal ServerCertificate? Certificate { get; }
@@ -89,16 +92,20 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     /// Begins to read what the server remembers. It is done when the actors start at the latest; sooner, a large store is read while the
     /// rest starts.
     /// </summary>
-    public void Open() => _opening ??= StoreOpening.Begin(
-        LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable),
-        new StoreOptions
-        {
-            Server = Options.Self.Slot,
-            NewStoreId = new StoreId(Guid.NewGuid()),
-            SegmentBytes = Options.LogSegmentSize,
-            SegmentsKept = (int)((Options.LogKept + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
-            DiscardDamagedInto = Options.DiscardDamaged ? $"damaged-{DateTime.UtcNow:yyyyMMdd-HHmmss}" : null,
-        });
+    public void Open()
+    {
+        PortGuard.InspectData();
+        _opening ??= StoreOpening.Begin(
+            LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable),
+            new StoreOptions
+            {
+                Server = Options.Self.Slot,
+                NewStoreId = new StoreId(Guid.NewGuid()),
+                SegmentBytes = Options.LogSegmentSize,
+                SegmentsKept = (int)((Options.LogKept + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
+                DiscardDamagedInto = Options.DiscardDamaged ? $"damaged-{DateTime.UtcNow:yyyyMMdd-HHmmss}" : null,
+            });
+    }
 
     /// <summary>What is measured, at this moment.</summary>
     public Moment Look() => new(View.Status, View.State, View.DiskCounters ?? default, Gateway);

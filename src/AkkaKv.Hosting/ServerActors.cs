@@ -36,6 +36,8 @@ internal static class ServerActors
     public static void Start(KeyValueStore store, ReplicaOptions replica, ActorSystem system, IActorRegistry registry)
     {
         var (view, options) = (store.View, store.Options);
+        if (store.PortGuard.Warning is { } warning)
+            system.Log.Warning("{0}", warning);
         store.Certificate?.OnProblem =
             problem => system.Log.Warning("The changed TLS files cannot be used, so the previous ones stay in force: {0}", problem);
         var keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
@@ -112,20 +114,11 @@ internal static class ServerActors
     }
 
     /// <summary>Asked before the engine is, which would answer with pages of stack trace.</summary>
-    /// <exception cref="ConfigurationProblemException">Others could reach it, and it would believe them whatever they say.</exception>
     /// <exception cref="IOException">It is taken.</exception>
     public static void RequireClusterPort(KeyValueStoreOptions options)
     {
         var self = options.Self;
         var endpoint = self.Listening(self.ClusterPort);
-        if (!options.InsecureCluster && !options.AreServersSecure && !IPAddress.IsLoopback(endpoint.Address))
-        {
-            throw ConfigurationProblemException.ForKey(
-                "akkakv.insecure-cluster",
-                $"whoever reaches {self.Place(self.ClusterPort)} or {self.Place(self.StreamPort)} can read and change all data. Give the "
-                + "servers certificates (akkakv.tls), or say on if nobody but them does, as in a private network or behind a firewall");
-        }
-
         using var probe = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {

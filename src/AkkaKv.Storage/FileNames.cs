@@ -10,6 +10,9 @@ internal static class FileNames
     public const string Lock = "lock";
     public const string Distrusted = "distrusted";
 
+    /// <summary>See <see cref="InsecureClusterExemption"/>.</summary>
+    public const string InsecureCluster = "insecure-cluster";
+
     /// <summary>See <see cref="Storage.Reserve"/>.</summary>
     public const string Reserve = "reserve";
 

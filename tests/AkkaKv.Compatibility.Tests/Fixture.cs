@@ -5,6 +5,9 @@ namespace AkkaKv.Compatibility.Tests;
 /// <summary>The files of one release's fixture, in a directory. README.md describes them.</summary>
 internal sealed class Fixture(string root)
 {
+    /// <summary>The release that had only strings, and no backups.</summary>
+    public const string FirstRelease = "3d2f6b6";
+
     public string Root => root;
 
     public string DataDirectory => Path.Combine(root, "data");

@@ -9,13 +9,11 @@ namespace AkkaKv.Compatibility.Tests;
 /// </summary>
 public sealed class ReleasedDataTests : IDisposable
 {
-    private const string StringsOnlyRelease = "3d2f6b6";
-
     private readonly LocalCluster _cluster = new(1);
 
     public static TheoryData<string> Releases => [.. Fixture.Releases];
 
-    public static TheoryData<string> ReleasesWithBackups => [.. Fixture.Releases.Except([StringsOnlyRelease])];
+    public static TheoryData<string> ReleasesWithBackups => [.. Fixture.Releases.Except([Fixture.FirstRelease])];
 
     [Theory]
     [MemberData(nameof(Releases))]
@@ -25,7 +23,7 @@ public sealed class ReleasedDataTests : IDisposable
 
         var replay = LogReplayer.Replay(fixture.DataDirectory);
 
-        if (release != StringsOnlyRelease) Lines.AssertEqual(File.ReadAllLines(fixture.Results), replay.Results, "Results");
+        if (release != Fixture.FirstRelease) Lines.AssertEqual(File.ReadAllLines(fixture.Results), replay.Results, "Results");
         Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(replay.State), "Keys");
     }
 
@@ -55,7 +53,7 @@ public sealed class ReleasedDataTests : IDisposable
         using var client = StartServer();
 
         Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(client), "Keys");
-        if (release != StringsOnlyRelease) AssertUsersAndFunctions(fixture, client);
+        if (release != Fixture.FirstRelease) AssertUsersAndFunctions(fixture, client);
         Assert.Equal(1, client.Require("INCR", "written-after-the-upgrade").Integer);
     }
 

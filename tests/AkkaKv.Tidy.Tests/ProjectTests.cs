@@ -44,7 +44,7 @@ public sealed partial class ProjectTests
         ["AkkaKv.Actors"] = ["AkkaKv.Actors.Tests"],
         ["AkkaKv.Gateway"] = ["AkkaKv.Gateway.Tests", "AkkaKv.Gateway.Tls.Tests"],
         ["AkkaKv.Cli"] = ["AkkaKv.Cli.Tests"],
-        ["AkkaKv.Hosting"] = ["AkkaKv.Hosting.Tests"],
+        ["AkkaKv.Hosting"] = ["AkkaKv.Compatibility.Tests", "AkkaKv.Hosting.Tests"],
         ["AkkaKv.Server"] = ["AkkaKv.Server.Tests"],
     };
 

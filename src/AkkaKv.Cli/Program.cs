@@ -1,0 +1,3 @@
+using AkkaKv.Cli;
+
+return Terminal.Run(args);

@@ -1,0 +1,60 @@
+using AkkaKv.Core;
+
+namespace AkkaKv.Storage;
+
+/// <summary>
+/// Release 3d2f6b6 had neither TLS nor the setting <c>insecure-cluster</c>, and its configurations must keep working on their own data.
+/// A marker file records that a directory came from that release, because the log no longer shows it after the first start.
+/// </summary>
+public static class InsecureClusterExemption
+{
+    private const int BytesPerRead = 4 * 1024 * 1024;
+
+    /// <summary>The magic and the format version that only that release's snapshots start with.</summary>
+    private static ReadOnlySpan<byte> FirstSnapshotPreamble => "AKKV-SNP\u0001\0\0\0"u8;
+
+    /// <summary>Returns whether the directory is exempt, and makes that durable. The store must not be open.</summary>
+    /// <exception cref="StoreRefusedException">Another process uses the directory.</exception>
+    public static bool TryClaim(IFileSystem files)
+    {
+        var names = files.List();
+        if (names.Contains(FileNames.InsecureCluster)) return true;
+        if (!names.Contains(FileNames.Identity)) return false;
+        try
+        {
+            using var store = StoppedStore.Open(files);
+            if (!WasLastWrittenByFirstRelease(store)) return false;
+            files.Replace(FileNames.InsecureCluster, "This data predates akkakv.insecure-cluster: its server may start without TLS.\n"u8);
+            return true;
+        }
+        catch (DamagedDataException)
+        {
+            return false; // Recovery reports the damage, or discards the data, once the configuration is accepted.
+        }
+    }
+
+    /// <summary>Ends the exemption, so that a configuration that later loses its certificates is refused.</summary>
+    public static void Revoke(IFileSystem files)
+    {
+        if (!files.List().Contains(FileNames.InsecureCluster)) return;
+        files.Delete(FileNames.InsecureCluster);
+        files.SyncDirectory();
+    }
+
+    private static bool WasLastWrittenByFirstRelease(StoppedStore store)
+    {
+        var hasRequests = false;
+        for (var next = store.Snapshot.Index.Next; store.Read(next, BytesPerRead) is { Count: > 0 } entries; next = entries[^1].Index.Next)
+        {
+            if (entries.Any(static entry => entry.Kind is not (EntryKind.Barrier or EntryKind.UnboundedRequests))) return false;
+            hasRequests |= entries.Any(static entry => entry.Kind == EntryKind.UnboundedRequests);
+        }
+
+        if (hasRequests) return true;
+        using var snapshot = store.OpenSnapshot();
+        if (snapshot is null) return false;
+        Span<byte> preamble = stackalloc byte[FirstSnapshotPreamble.Length];
+        snapshot.OpenContent().ReadExactly(preamble);
+        return preamble.SequenceEqual(FirstSnapshotPreamble);
+    }
+}
