@@ -1,6 +1,9 @@
 using AkkaKv.Benchmarks.Commands;
+using AkkaKv.Benchmarks.Micro;
+using AkkaKv.Benchmarks.Monitoring;
+using AkkaKv.Benchmarks.NoisyNeighbor;
 using AkkaKv.Benchmarks.Scale;
-using AkkaKv.Benchmarks.Worst;
+using AkkaKv.Benchmarks.Standard;
 
 (string Name, string Help, Func<Flags, Task<int>> Run)[] commands =
 [
@@ -10,7 +13,8 @@ using AkkaKv.Benchmarks.Worst;
     ("latency", LatencyCommand.Help, LatencyCommand.RunAsync),
     ("failover", FailoverCommand.Help, FailoverCommand.RunAsync),
     ("idle", IdleCommand.Help, IdleCommand.RunAsync),
-    ("worst", WorstCommand.Help, WorstCommand.RunAsync),
+    ("worst", NoisyNeighborCommand.Help, NoisyNeighborCommand.RunAsync),
+    ("report", ReportCommand.Help, ReportCommand.RunAsync),
     ("fuzz", FuzzCommand.Help, FuzzCommand.RunAsync),
 ];
 
@@ -19,36 +23,36 @@ try
     var wantsHelp = args is [] or ["help", ..] || Array.Exists(args, argument => argument is "--help" or "-h");
     var name = args is ["help", _, ..] ? args[1] : args.Length > 0 ? args[0] : string.Empty;
     if (name == "parts" && !wantsHelp)
-        return PartsCommand.Run(args[1..]);
+        return MicroCommand.Run(args[1..]);
 
     var command = Array.Find(commands, command => command.Name == name);
     if (command.Name is not null && !wantsHelp)
     {
         var flags = new Flags(args.AsSpan(1));
-        await using var awake = flags.Has("--awake") ? new AwakeCores() : null;
+        await using var spinners = flags.Has("--awake") ? new IdleSpinners() : null;
         return await command.Run(flags);
     }
 
-    PrintHelp(name == "parts" ? PartsCommand.Help : command.Help);
+    PrintHelp(name == "parts" ? MicroCommand.Help : command.Help);
     return wantsHelp ? 0 : 2;
 }
-catch (ArgumentException problem)
+catch (ArgumentException error)
 {
-    Console.Error.WriteLine(problem.Message);
+    Console.Error.WriteLine(error.Message);
     return 2;
 }
 
-void PrintHelp(string? one)
+void PrintHelp(string? commandHelp)
 {
-    if (one is not null)
+    if (commandHelp is not null)
     {
-        Console.WriteLine(one);
+        Console.WriteLine(commandHelp);
         return;
     }
 
-    Console.WriteLine("Measures AkkaKv. Run it from a Release build, on a machine that does nothing else.\n");
+    Console.WriteLine("Benchmarks for AkkaKv. Use a Release build on an otherwise idle machine.\n");
     foreach (var command in commands)
         Console.WriteLine(command.Help);
-    Console.WriteLine(PartsCommand.Help);
-    Console.WriteLine(AwakeCores.Help);
+    Console.WriteLine(MicroCommand.Help);
+    Console.WriteLine(IdleSpinners.Help);
 }

@@ -2,72 +2,72 @@ using System.Globalization;
 
 namespace AkkaKv.Benchmarks.Commands;
 
-/// <summary>The options behind a command: <c>--name</c>, and the values that follow it.</summary>
+/// <summary>The options that follow a command name: each <c>--name</c> with its values.</summary>
 internal sealed class Flags
 {
     private readonly Dictionary<string, List<string>> _values = [];
-    private readonly HashSet<string> _asked = [];
+    private readonly HashSet<string> _known = [];
 
-    /// <exception cref="ArgumentException">An argument is no option, or an option is given twice.</exception>
+    /// <exception cref="ArgumentException">A value precedes the first option, or an option is repeated.</exception>
     public Flags(ReadOnlySpan<string> arguments)
     {
         List<string>? values = null;
         foreach (var argument in arguments)
         {
             if (!argument.StartsWith("--", StringComparison.Ordinal))
-                (values ?? throw new ArgumentException($"'{argument}' is no option.")).Add(argument);
+                (values ?? throw new ArgumentException($"Unexpected argument '{argument}': options start with --.")).Add(argument);
             else if (!_values.TryAdd(argument, values = []))
-                throw new ArgumentException($"{argument} is given twice.");
+                throw new ArgumentException($"{argument} is specified more than once.");
         }
     }
 
     public bool Has(string name)
     {
-        _asked.Add(name);
+        _known.Add(name);
         return _values.ContainsKey(name);
     }
 
-    /// <summary>All values of an option; none when it is not there.</summary>
+    /// <summary>Returns all values of an option, or an empty list if it is absent.</summary>
     public IReadOnlyList<string> Texts(string name) => Has(name) ? _values[name] : [];
 
     /// <exception cref="ArgumentException">The option does not have exactly one value.</exception>
     public string? Text(string name) => !Has(name) ? null
         : _values[name] is [var value] ? value
-        : throw new ArgumentException($"{name} wants one value.");
+        : throw new ArgumentException($"{name} requires exactly one value.");
 
-    /// <summary>The parts of a value that is separated by commas; null when the option is not there.</summary>
+    /// <summary>Splits a comma-separated value. Returns null if the option is absent.</summary>
     public string[]? List(string name) => Text(name)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
-    /// <exception cref="ArgumentException">The value is no number.</exception>
-    public int Number(string name, int otherwise) => Text(name) is { } text ? Parse(name, text) : otherwise;
+    /// <exception cref="ArgumentException">The value is not an integer.</exception>
+    public int Number(string name, int defaultValue) => Text(name) is { } text ? Parse(name, text) : defaultValue;
 
-    /// <summary>Numbers that are separated by commas; null when the option is not there.</summary>
-    /// <exception cref="ArgumentException">One of them is no number.</exception>
+    /// <summary>Parses a comma-separated list of integers. Returns null if the option is absent.</summary>
+    /// <exception cref="ArgumentException">An item is not an integer.</exception>
     public int[]? Numbers(string name) => List(name)?.Select(text => Parse(name, text)).ToArray();
 
-    public TimeSpan Seconds(string name, int otherwise) => TimeSpan.FromSeconds(Number(name, otherwise));
+    public TimeSpan Seconds(string name, int defaultValue) => TimeSpan.FromSeconds(Number(name, defaultValue));
 
-    /// <summary>To be called when everything was asked for.</summary>
-    /// <exception cref="ArgumentException">An option was given that nobody asked for.</exception>
-    public void RefuseOthers()
+    /// <summary>Rejects options that the command has not read. Call this after reading all supported options.</summary>
+    /// <exception cref="ArgumentException">An unknown option was given.</exception>
+    public void RejectUnknown()
     {
         foreach (var name in _values.Keys)
         {
-            if (!_asked.Contains(name))
-                throw new ArgumentException($"There is no option {name} here.");
+            if (!_known.Contains(name))
+                throw new ArgumentException($"Unknown option {name}. Run 'help' for usage.");
         }
     }
 
-    /// <summary>Documents get tables of all results: those of a part alone would push out the others, unless these are kept.</summary>
-    /// <exception cref="ArgumentException">Documents shall be updated by a part, and nothing is kept.</exception>
-    public void RefuseUpdateOf(bool isPart)
+    /// <summary>Rejects a partial run that would overwrite a complete table because it has no stored results to merge with.</summary>
+    /// <exception cref="ArgumentException">The run is partial, and has <c>--update</c> but no <c>--out</c>.</exception>
+    public void RejectLossyUpdate(bool isPartial)
     {
-        if (isPart && Has("--update") && !Has("--out"))
-            throw new ArgumentException("--update wants --out where only a part is measured, or the rest would be lost.");
+        if (isPartial && Has("--update") && !Has("--out"))
+            throw new ArgumentException("A partial run with --update requires --out; otherwise the other results would be lost.");
     }
 
     private static int Parse(string name, string text) =>
         int.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number)
             ? number
-            : throw new ArgumentException($"{name} wants a number, not '{text}'.");
+            : throw new ArgumentException($"{name}: invalid integer '{text}'.");
 }

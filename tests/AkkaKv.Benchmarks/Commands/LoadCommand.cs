@@ -3,14 +3,14 @@ using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Commands;
 
-/// <summary>The load generator alone, against servers that run already.</summary>
+/// <summary>Runs the load generator against servers that are already running.</summary>
 internal static class LoadCommand
 {
     public const string Help = """
         load [--servers HOST:PORT,...] [--connections 64] [--depth 1] [--puts PERCENT] [--keys 100000] [--value BYTES] [--zipfian]
              [--no-fill] [--scripts] [--warmup SECONDS] [--seconds 10] [--rate PER-SECOND] [--threads 1]
-          Writes and reads against running servers, checks every reply, and prints throughput and latencies. With --scripts each write is
-          a script that looks at the key, compares, and removes it.
+          Sends reads and writes to running servers, validates every reply, and prints throughput and latency.
+          --scripts replaces each write with a compare-and-delete Lua script.
         """;
 
     public static async Task<int> RunAsync(Flags flags)
@@ -29,29 +29,29 @@ internal static class LoadCommand
             Progress = Console.Error,
         };
         var data = new Dataset(flags.Number("--keys", 100_000), flags.Number("--value", 100));
-        var isFilled = !flags.Has("--no-fill");
-        var isByScript = flags.Has("--scripts");
-        flags.RefuseOthers();
+        var preload = !flags.Has("--no-fill");
+        var useScripts = flags.Has("--scripts");
+        flags.RejectUnknown();
 
-        if (isFilled)
+        if (preload)
             await FillAsync(options, data, () => new RespWire(data)).ConfigureAwait(false);
-        var result = await LoadRun.RunAsync(options, data, () => new RespWire(data, isByScript: isByScript)).ConfigureAwait(false);
+        var result = await LoadRun.RunAsync(options, data, () => new RespWire(data, isByScript: useScripts)).ConfigureAwait(false);
         Console.Write(result.ToText());
         Console.WriteLine(result.ToJson("load"));
         return result.Problems.Count == 0 ? 0 : 1;
     }
 
-    /// <summary>Writes every key once that was not written yet.</summary>
-    /// <exception cref="InvalidOperationException">Not all writes were answered with OK.</exception>
-    public static async Task<LoadResult> FillAsync(LoadOptions options, Dataset data, Func<Wire> wires, bool canPipeline = true)
+    /// <summary>Writes each key of the data set that has not been written yet.</summary>
+    /// <exception cref="InvalidOperationException">A write failed.</exception>
+    public static async Task<LoadResult> FillAsync(LoadOptions options, Dataset data, Func<Wire> createWire, bool canPipeline = true)
     {
-        // Large values fill the pipes with fewer requests. Many connections: Redis' WAIT stops all that is behind it on its own.
+        // Larger values need fewer requests to fill the socket buffers.
         var depth = canPipeline ? Math.Clamp(250_000 / data.ValueBytes, 1, 16) : 1;
         var result = await LoadRun.RunAsync(
-            options with { IsFill = true, Connections = canPipeline ? 48 : 256, Depth = depth, Rate = 0 }, data, wires)
+            options with { IsFill = true, Connections = canPipeline ? 48 : 256, Depth = depth, Rate = 0 }, data, createWire)
             .ConfigureAwait(false);
         return result.Problems.Count == 0
             ? result
-            : throw new InvalidOperationException($"The keys could not be written:\n{result.ToText()}");
+            : throw new InvalidOperationException($"Preloading the keys failed:\n{result.ToText()}");
     }
 }

@@ -3,29 +3,32 @@ using System.Security;
 
 namespace AkkaKv.Benchmarks.Reports;
 
-/// <summary>One curve.</summary>
-/// <param name="Name">What it shows.</param>
-/// <param name="Points">Its points in the order of X; both coordinates above 0.</param>
+/// <summary>One line of a chart.</summary>
+/// <param name="Name">The legend text.</param>
+/// <param name="Points">The points, ordered by X. Points with a coordinate of 0 or less are skipped.</param>
 internal sealed record Curve(string Name, IReadOnlyList<(double X, double Y)> Points);
 
-/// <summary>Curves as a picture in SVG, both scales logarithmic: a straight line is a power law, a level one costs nothing.</summary>
-/// <param name="Title">What stands above.</param>
-/// <param name="XLabel">What stands below.</param>
-/// <param name="YLabel">The unit of all curves.</param>
-/// <param name="Curves">Up to five of them.</param>
+/// <summary>An SVG line chart with two logarithmic axes, on which a power law is a straight line.</summary>
+/// <param name="Title">The chart title.</param>
+/// <param name="XLabel">The label of the X axis.</param>
+/// <param name="YLabel">The label of the Y axis.</param>
+/// <param name="Curves">At most five lines, one for each color.</param>
 internal sealed record Chart(string Title, string XLabel, string YLabel, IReadOnlyList<Curve> Curves)
 {
     private const int Width = 720;
-    private const int Height = 400;
+    private const int Height = 340;
     private const int Left = 70;
     private const int Right = 20;
     private const int Top = 64;
     private const int Bottom = 52;
 
-    // Told apart by the colour-blind, too (Okabe and Ito).
+    /// <summary>The horizontal padding inside the plot, which keeps point labels clear of the Y axis labels.</summary>
+    private const int Inset = 24;
+
+    // The Okabe-Ito palette, which is safe for color-blind readers.
     private static readonly string[] Colors = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#56B4E9"];
 
-    /// <summary>The picture; its background is white, whatever the page's is.</summary>
+    /// <summary>Renders the chart on a white background, so that it is also readable on a dark page.</summary>
     public string ToSvg()
     {
         var svg = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
@@ -40,7 +43,7 @@ internal sealed record Chart(string Title, string XLabel, string YLabel, IReadOn
         var all = Curves.SelectMany(curve => curve.Points).Where(point => point is { X: > 0, Y: > 0 }).ToList();
         if (all.Count > 0)
         {
-            var x = new Axis(all.Min(p => p.X), all.Max(p => p.X), Left, Width - Right);
+            var x = new Axis(all.Min(p => p.X), all.Max(p => p.X), Left + Inset, Width - Right - Inset);
             var y = new Axis(all.Min(p => p.Y), all.Max(p => p.Y), Height - Bottom, Top);
             DrawGrid(svg, x, y);
             for (var i = 0; i < Curves.Count; i++)
@@ -51,13 +54,13 @@ internal sealed record Chart(string Title, string XLabel, string YLabel, IReadOn
         return svg.ToString();
     }
 
-    /// <summary>A number in few characters: 12k, 3.4M, 0.05.</summary>
-    public static string Short(double value) => value switch
+    /// <summary>Formats a number compactly: 12k, 3.4M, 0.05.</summary>
+    public static string Abbreviate(double value) => value switch
     {
         >= 999_500 => string.Create(CultureInfo.InvariantCulture, $"{value / 1e6:0.#}M"),
         >= 10_000 => string.Create(CultureInfo.InvariantCulture, $"{value / 1e3:0}k"),
         >= 1_000 => string.Create(CultureInfo.InvariantCulture, $"{value / 1e3:0.#}k"),
-        >= 100 => string.Create(CultureInfo.InvariantCulture, $"{value:0}"),
+        >= 10 => string.Create(CultureInfo.InvariantCulture, $"{value:0}"),
         _ => string.Create(CultureInfo.InvariantCulture, $"{value:G2}"),
     };
 
@@ -66,41 +69,46 @@ internal sealed record Chart(string Title, string XLabel, string YLabel, IReadOn
         foreach (var tick in x.Ticks)
         {
             svg.WriteLine($"<path d=\"M{x.At(tick):F1} {Top}V{Height - Bottom}\" stroke=\"#ddd\"/>");
-            svg.WriteLine($"<text x=\"{x.At(tick):F1}\" y=\"{Height - Bottom + 18}\" text-anchor=\"middle\">{Short(tick)}</text>");
+            svg.WriteLine($"<text x=\"{x.At(tick):F1}\" y=\"{Height - Bottom + 18}\" text-anchor=\"middle\">{Abbreviate(tick)}</text>");
         }
 
         foreach (var tick in y.Ticks)
         {
             svg.WriteLine($"<path d=\"M{Left} {y.At(tick):F1}H{Width - Right}\" stroke=\"#ddd\"/>");
-            svg.WriteLine($"<text x=\"{Left - 6}\" y=\"{y.At(tick) + 4:F1}\" text-anchor=\"end\">{Short(tick)}</text>");
+            svg.WriteLine($"<text x=\"{Left - 6}\" y=\"{y.At(tick) + 4:F1}\" text-anchor=\"end\">{Abbreviate(tick)}</text>");
         }
     }
 
-    private void DrawCurve(StringWriter svg, Axis x, Axis y, int number)
+    private void DrawCurve(StringWriter svg, Axis x, Axis y, int index)
     {
-        var (curve, color) = (Curves[number], Colors[number % Colors.Length]);
+        var (curve, color) = (Curves[index], Colors[index % Colors.Length]);
         var points = curve.Points.Where(point => point is { X: > 0, Y: > 0 }).ToList();
         var path = string.Join(' ', points.Select(p => string.Create(CultureInfo.InvariantCulture, $"{x.At(p.X):F1},{y.At(p.Y):F1}")));
         svg.WriteLine($"<polyline points=\"{path}\" fill=\"none\" stroke=\"{color}\" stroke-width=\"2\"/>");
         foreach (var point in points)
         {
             svg.WriteLine($"<circle cx=\"{x.At(point.X):F1}\" cy=\"{y.At(point.Y):F1}\" r=\"3.5\" fill=\"{color}\"/>");
-            svg.WriteLine($"<text x=\"{x.At(point.X):F1}\" y=\"{y.At(point.Y) - 8:F1}\" text-anchor=\"middle\" font-size=\"11\" "
-                + $"fill=\"{color}\">{Short(point.Y)}</text>");
+
+            // A label goes below its point when another line passes just above it.
+            var isCrowded = Curves.SelectMany(other => other.Points)
+                .Any(other => other.X == point.X && y.At(point.Y) - y.At(other.Y) is > 0 and < 24);
+            var labelY = y.At(point.Y) + (isCrowded && y.At(point.Y) < Height - Bottom - 16 ? 16 : -8);
+            svg.WriteLine($"<text x=\"{x.At(point.X):F1}\" y=\"{labelY:F1}\" text-anchor=\"middle\" font-size=\"11\" "
+                + $"fill=\"{color}\">{Abbreviate(point.Y)}</text>");
         }
 
-        var at = Left + (number * (Width - Left - Right) / Math.Max(1, Curves.Count));
-        svg.WriteLine($"<rect x=\"{at}\" y=\"36\" width=\"14\" height=\"4\" fill=\"{color}\"/>");
-        svg.WriteLine($"<text x=\"{at + 20}\" y=\"42\">{Escape(curve.Name)}</text>");
+        var legendX = Left + (index * (Width - Left - Right) / Math.Max(3, Curves.Count));
+        svg.WriteLine($"<rect x=\"{legendX}\" y=\"36\" width=\"14\" height=\"4\" fill=\"{color}\"/>");
+        svg.WriteLine($"<text x=\"{legendX + 20}\" y=\"42\">{Escape(curve.Name)}</text>");
     }
 
     private static string Escape(string text) => SecurityElement.Escape(text);
 
-    /// <summary>A logarithmic scale from one power of ten to another.</summary>
-    private sealed class Axis(double least, double most, double from, double to)
+    /// <summary>A logarithmic axis between two powers of ten.</summary>
+    private sealed class Axis(double min, double max, double from, double to)
     {
-        private readonly int _first = (int)Math.Floor(Math.Log10(least) + 1e-9);
-        private readonly int _last = Math.Max((int)Math.Ceiling(Math.Log10(most) - 1e-9), (int)Math.Floor(Math.Log10(least) + 1e-9) + 1);
+        private readonly int _first = (int)Math.Floor(Math.Log10(min) + 1e-9);
+        private readonly int _last = Math.Max((int)Math.Ceiling(Math.Log10(max) - 1e-9), (int)Math.Floor(Math.Log10(min) + 1e-9) + 1);
 
         public IEnumerable<double> Ticks => Enumerable.Range(_first, _last - _first + 1).Select(power => Math.Pow(10, power));
 

@@ -1,19 +1,36 @@
 namespace AkkaKv.Benchmarks.Reports;
 
 /// <summary>
-/// Markdown documents with blocks that are measured: what stands between the lines <c>&lt;!-- name --&gt;</c> and
-/// <c>&lt;!-- /name --&gt;</c> is replaced by each measurement.
+/// Markdown documents with generated blocks. A block is the text between the lines <c>&lt;!-- name --&gt;</c> and
+/// <c>&lt;!-- /name --&gt;</c>.
 /// </summary>
-/// <param name="files">The documents; none of them need have all blocks.</param>
-internal sealed class Documents(IReadOnlyList<string> files)
+internal sealed class Documents
 {
-    /// <summary>Replaces a block wherever it is, and says when it is nowhere.</summary>
-    /// <param name="name">The name of the block.</param>
-    /// <param name="markdown">Makes what shall stand there, for a document in this directory (links are relative to it).</param>
-    public void Update(string name, Func<string, string> markdown)
+    private readonly IReadOnlyList<string> _files;
+
+    /// <param name="files">The paths of the documents. A document does not need to contain every block.</param>
+    /// <exception cref="ArgumentException">A file does not exist. This is checked first so that a long run is not wasted.</exception>
+    public Documents(IReadOnlyList<string> files)
     {
-        var places = 0;
-        foreach (var file in files)
+        if (files.FirstOrDefault(file => !File.Exists(file)) is { } missing)
+            throw new ArgumentException($"--update: file '{missing}' does not exist.");
+        _files = files;
+    }
+
+    /// <summary>Replaces a block in every document that contains it, and warns if none does.</summary>
+    /// <param name="name">The name of the block.</param>
+    /// <param name="render">Returns the new content. It receives the document's directory, for relative links.</param>
+    public void Update(string name, Func<string, string> render)
+    {
+        if (!TryUpdate(name, render) && _files.Count > 0)
+            Console.Error.WriteLine($"No document contains the markers <!-- {name} --> and <!-- /{name} -->.");
+    }
+
+    /// <summary>Replaces an optional block, and returns whether any document contains it.</summary>
+    public bool TryUpdate(string name, Func<string, string> render)
+    {
+        var isFound = false;
+        foreach (var file in _files)
         {
             var text = File.ReadAllText(file);
             var (begin, end) = ($"<!-- {name} -->\n", $"<!-- /{name} -->");
@@ -22,12 +39,11 @@ internal sealed class Documents(IReadOnlyList<string> files)
             if (from < 0 || to < from)
                 continue;
 
-            var block = markdown(Path.GetDirectoryName(Path.GetFullPath(file))!).Trim('\n');
+            var block = render(Path.GetDirectoryName(Path.GetFullPath(file))!).Trim('\n');
             File.WriteAllText(file, $"{text[..(from + begin.Length)]}{block}\n{text[to..]}");
-            places++;
+            isFound = true;
         }
 
-        if (places == 0 && files.Count > 0)
-            Console.Error.WriteLine($"No document has the lines <!-- {name} --> and <!-- /{name} -->.");
+        return isFound;
     }
 }

@@ -1,54 +1,57 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using AkkaKv.Benchmarks.Commands;
+using AkkaKv.Benchmarks.Monitoring;
 using AkkaKv.Core;
 
 namespace AkkaKv.Benchmarks.Reports;
 
-/// <summary>Names the machine and the build that figures come from.</summary>
+/// <summary>Describes the hardware and the build that a result was measured on.</summary>
 internal static class Machine
 {
     private const int Syncs = 300;
     private const int BlockBytes = 4096;
 
-    /// <summary>Version and commit of what is measured.</summary>
+    /// <summary>The version and commit of this build.</summary>
     public static string Version => VersionOf(typeof(Entry).Assembly.Location);
 
-    /// <summary>The same of any assembly, by its path.</summary>
+    /// <summary>Returns the version and commit of the assembly at a path.</summary>
     public static string VersionOf(string assembly) =>
         FileVersionInfo.GetVersionInfo(assembly).ProductVersion?.Split('+') is [var version, var commit]
             ? $"{version} ({commit[..Math.Min(8, commit.Length)]})"
             : "unknown";
 
-    /// <summary>Where servers and their load run: processor, memory, disk, system.</summary>
+    /// <summary>Describes the hardware for a benchmark that runs servers and a load generator.</summary>
     public static string Describe() =>
-        $"{DescribeAlone()} Servers and load generator share the machine{(AwakeCores.Are ? ", whose cores are kept awake" : "")}.";
+        $"{DescribeHardware()} Servers and load generator share the machine{(IdleSpinners.IsEnabled ? ", with `--awake`" : "")}.";
 
-    /// <summary>One sentence: processor, memory, disk, system.</summary>
-    public static string DescribeAlone()
+    /// <summary>Returns the line that identifies a run below its results.</summary>
+    public static string Caption() => $"Version {Version}. {Describe()}";
+
+    /// <summary>Describes CPU, memory, disk, OS and runtime in one sentence.</summary>
+    public static string DescribeHardware()
     {
         var directory = Path.GetTempPath();
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{Environment.ProcessorCount} cores ({Processor()}), {GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1e9:F0} GB of memory, "
-            + $"{FileSystem(directory)} where a write of 4 KiB with fsync takes {SyncMicroseconds(directory):F0} µs (median), "
+            $"{Environment.ProcessorCount} cores ({CpuModel()}), {GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1e9:F0} GB RAM, "
+            + $"{FileSystem(directory)} (4 KiB write + fsync: p50 {SyncMicroseconds(directory):F0} µs), "
             + $"{RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}.");
     }
 
-    private static string Processor()
+    private static string CpuModel()
     {
         var model = !File.Exists("/proc/cpuinfo") ? null : File.ReadLines("/proc/cpuinfo")
             .FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal))?.Split(':')[^1].Trim();
         return model is { Length: > 0 } ? model : RuntimeInformation.ProcessArchitecture.ToString();
     }
 
-    /// <summary>The file system on which the servers of a benchmark have their data.</summary>
+    /// <summary>Returns the type of the file system that holds the servers' data.</summary>
     private static string FileSystem(string directory) => DriveInfo.GetDrives()
         .Where(drive => directory.StartsWith(drive.Name, StringComparison.Ordinal))
         .MaxBy(drive => drive.Name.Length)?.DriveFormat ?? "a disk";
 
-    /// <summary>What the disk takes for the least that a durable write needs; into a file that has its full length already.</summary>
+    /// <summary>Measures the median latency of the smallest durable write: one block and an fsync in a preallocated file.</summary>
     private static double SyncMicroseconds(string directory)
     {
         var path = Path.Combine(directory, $"akkakv-benchmark-sync-{Environment.ProcessId}");
@@ -61,10 +64,10 @@ internal static class Machine
             var times = new double[Syncs];
             for (var i = 0; i < Syncs; i++)
             {
-                var began = Stopwatch.GetTimestamp();
+                var start = Stopwatch.GetTimestamp();
                 RandomAccess.Write(file, block, (long)i * BlockBytes);
                 RandomAccess.FlushToDisk(file);
-                times[i] = Stopwatch.GetElapsedTime(began).TotalMicroseconds;
+                times[i] = Stopwatch.GetElapsedTime(start).TotalMicroseconds;
             }
 
             Array.Sort(times);

@@ -2,17 +2,15 @@ using System.Text.Json;
 
 namespace AkkaKv.Benchmarks.Reports;
 
-/// <summary>A measured figure, or a few that belong together.</summary>
+/// <summary>A benchmark result that can be stored.</summary>
 internal interface IResult
 {
-    /// <summary>What was measured. A later result with the same key takes the place of an earlier one.</summary>
+    /// <summary>Identifies the measurement. A new result replaces a stored result with the same key.</summary>
     string Key { get; }
 }
 
-/// <summary>
-/// Results in a file, one JSON object a line, so that a long series can be measured piece by piece and printed as a whole.
-/// </summary>
-/// <typeparam name="T">The kind of result.</typeparam>
+/// <summary>Stores results as JSON Lines, so that a long series can be measured in several runs and rendered later.</summary>
+/// <typeparam name="T">The result type.</typeparam>
 internal sealed class ResultFile<T>
     where T : IResult
 {
@@ -21,8 +19,8 @@ internal sealed class ResultFile<T>
     private readonly List<T> _results = [];
     private readonly string? _path;
 
-    /// <param name="directory">Where the file is or will be; null to keep results in memory only.</param>
-    /// <param name="name">The name of the file.</param>
+    /// <param name="directory">The directory of the file, created if necessary. With null, results stay in memory.</param>
+    /// <param name="name">The file name.</param>
     public ResultFile(string? directory, string name)
     {
         if (directory is null)
@@ -35,16 +33,27 @@ internal sealed class ResultFile<T>
 
     public IReadOnlyList<T> All => _results;
 
-    /// <summary>Adds a result or replaces the one with the same key, and prints it on standard error.</summary>
+    /// <summary>Adds a result or replaces the one with the same key, and prints it to standard error.</summary>
     public void Put(T result)
     {
-        var place = _results.FindIndex(each => each.Key == result.Key);
-        if (place < 0)
+        var index = _results.FindIndex(each => each.Key == result.Key);
+        if (index < 0)
             _results.Add(result);
         else
-            _results[place] = result;
+            _results[index] = result;
 
         Console.Error.WriteLine(JsonSerializer.Serialize(result, Json));
+        Save();
+    }
+
+    public void RemoveAll(Predicate<T> match)
+    {
+        _results.RemoveAll(match);
+        Save();
+    }
+
+    private void Save()
+    {
         if (_path is not null)
             File.WriteAllLines(_path, _results.Select(each => JsonSerializer.Serialize(each, Json)));
     }

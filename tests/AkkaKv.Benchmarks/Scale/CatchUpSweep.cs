@@ -1,26 +1,27 @@
 using AkkaKv.Benchmarks.Commands;
-using AkkaKv.Benchmarks.Reports;
+using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Scale;
 
-/// <summary>How long a server takes to get what it missed while it was down, and everything when its disk was lost.</summary>
+/// <summary>Measures how long a follower takes to catch up after downtime, and to rebuild after losing its disk.</summary>
 internal sealed class CatchUpSweep : Sweep
 {
     public override string Name => "catchup";
 
-    public override string XLabel => "writes missed";
+    public override string XLabel => "Missed writes";
 
     public override IReadOnlyList<int> Sizes => [1_000, 10_000, 100_000, 1_000_000];
 
-    public override IReadOnlyList<Picture> Pictures =>
-        [new("catchup", "Time to catch up by writes missed", "seconds since the start", "caught up s", "lost disk filled s")];
+    public override IReadOnlyList<ChartSpec> Charts =>
+        [new("catchup", "Follower catch-up time by missed writes", "Seconds from process start",
+            "Catch-up (s)", "Rebuild from empty disk (s)")];
 
     public override async Task RunAsync(
-        LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> found)
+        LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> onResult)
     {
-        var data = new Dataset(1, Workload.ValueBytes);
+        var data = new Dataset(1, Workload.SmallValueBytes);
         foreach (var writes in sizes)
         {
             var follower = await cluster.FindFollowerAsync().ConfigureAwait(false);
@@ -28,19 +29,19 @@ internal sealed class CatchUpSweep : Sweep
             data.Grow(data.Written + writes);
             options = options with { Servers = cluster.Servers.RemoveAt(follower) };
             var fill = await LoadCommand.FillAsync(options, data, () => cluster.Wire(data)).ConfigureAwait(false);
-            var (ready, level) = await cluster.StartAndCatchUpAsync(follower).ConfigureAwait(false);
+            var (ready, caughtUp) = await cluster.StartAndCatchUpAsync(follower).ConfigureAwait(false);
 
             await cluster.StopAsync(follower).ConfigureAwait(false);
-            cluster.LoseDisk(follower);
-            var (_, filled) = await cluster.StartAndCatchUpAsync(follower).ConfigureAwait(false);
+            cluster.DeleteData(follower);
+            var (_, rebuilt) = await cluster.StartAndCatchUpAsync(follower).ConfigureAwait(false);
             var values = new Dictionary<string, double>
             {
-                ["ready s"] = ready.TotalSeconds,
-                ["caught up s"] = level.TotalSeconds,
-                ["keys in all"] = data.Keys,
-                ["lost disk filled s"] = filled.TotalSeconds,
+                ["Ready (s)"] = ready.TotalSeconds,
+                ["Catch-up (s)"] = caughtUp.TotalSeconds,
+                ["Total keys"] = data.Keys,
+                ["Rebuild from empty disk (s)"] = rebuilt.TotalSeconds,
             };
-            found(Result(writes, values, fill));
+            onResult(Result(writes, values, fill));
         }
     }
 }

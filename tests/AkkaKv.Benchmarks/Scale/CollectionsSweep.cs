@@ -2,22 +2,28 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using AkkaKv.Benchmarks.Commands;
-using AkkaKv.Benchmarks.Reports;
+using AkkaKv.Benchmarks.Monitoring;
+using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Scale;
 
 /// <summary>
-/// What the collections of one type cost by the number of their elements: commands, memory (beside Redis's, where that is at hand), a
-/// restart; and how long clients have to wait at worst while snapshots are written, and while a server that lost its disk gets one and
-/// catches up. Of small collections there are as many as make a hundred thousand elements, so that writes do not make them large.
+/// Measures one collection type by element count: command latency, memory (compared with Redis, if installed), restart time, and the
+/// maximum client latency during snapshots and while a follower rebuilds a lost disk. Small sizes use enough collections to total 100,000
+/// elements, so that the benchmark's own writes do not make them large.
 /// </summary>
 internal sealed class CollectionsSweep(string name, string write, string read) : Sweep
 {
-    private const int PeerPort = 80;
+    public const string BytesPerElement = "Bytes per element";
+    public const string RedisBytesPerElement = "Redis bytes per element";
+    public const string SnapshotMaxLatency = "Max latency during snapshots (ms)";
+    public const string RebuildMaxLatency = "Max latency during rebuild (ms)";
 
-    /// <summary>One for each type.</summary>
+    private const int RedisPortOffset = 80;
+
+    /// <summary>One sweep for each collection type.</summary>
     public static readonly IReadOnlyList<Sweep> All =
     [
         new CollectionsSweep("hash", "HSET hash:# key value", "HGET hash:# key"),
@@ -29,44 +35,46 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
 
     public override string Name => name;
 
-    public override string XLabel => "elements";
+    public override string XLabel => "Elements";
 
     public override IReadOnlyList<int> Sizes => [10, 1_000, 1_000_000];
 
-    public override IReadOnlyList<Picture> Pictures => [];
+    public override IReadOnlyList<ChartSpec> Charts => [];
 
-    public override async Task RunAsync(LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> found)
+    public override async Task RunAsync(LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> onResult)
     {
         options = options with { Servers = cluster.Servers };
         foreach (var elements in sizes)
         {
-            // Each size has collections of its own.
-            var commands = new CollectionCommands(Named(write, elements), Named(read, elements), elements);
-            var data = new Dataset(Math.Max(elements, Workload.Keys), Workload.ValueBytes);
+            // Each size uses its own keys.
+            var commands = new CollectionCommands(WithSizeInKey(write, elements), WithSizeInKey(read, elements), elements);
+            var data = new Dataset(Math.Max(elements, Workload.Keys), Workload.SmallValueBytes);
             var follower = await cluster.FindFollowerAsync().ConfigureAwait(false);
-            var each = await BytesEachAsync(cluster, cluster.Servers[follower], data, commands, options).ConfigureAwait(false);
-            var values = new Dictionary<string, double> { ["bytes each"] = each };
-            if (await BytesInRedisAsync(data, commands, options).ConfigureAwait(false) is { } bytes)
-                values["bytes each in Redis"] = bytes;
+            var bytesPerElement = await MeasureMemoryAsync(cluster, cluster.Servers[follower], data, commands, options)
+                .ConfigureAwait(false);
+            var values = new Dictionary<string, double> { [BytesPerElement] = bytesPerElement };
+            if (await MeasureRedisMemoryAsync(data, commands, options).ConfigureAwait(false) is { } bytes)
+                values[RedisBytesPerElement] = bytes;
 
-            var alone = options with { Connections = 1 };
-            var writes = await LoadRun.RunAsync(alone with { PutPercent = 100 }, data, () => cluster.Wire(data, commands))
+            var singleClient = options with { Connections = 1 };
+            var writes = await LoadRun.RunAsync(singleClient with { PutPercent = 100 }, data, () => cluster.Wire(data, commands))
                 .ConfigureAwait(false);
-            var reads = await LoadRun.RunAsync(alone with { PutPercent = 0 }, data, () => cluster.Wire(data, commands))
+            var reads = await LoadRun.RunAsync(singleClient with { PutPercent = 0 }, data, () => cluster.Wire(data, commands))
                 .ConfigureAwait(false);
-            values[$"{write.Split(' ')[0]} ms"] = LoadResult.Milliseconds(writes.All, 50);
-            values[$"{read.Split(' ')[0]} ms"] = LoadResult.Milliseconds(reads.All, 50);
+            values[$"{write.Split(' ')[0]} p50 (ms)"] = LoadResult.Milliseconds(writes.All, 50);
+            values[$"{read.Split(' ')[0]} p50 (ms)"] = LoadResult.Milliseconds(reads.All, 50);
 
             await cluster.KillAsync(follower).ConfigureAwait(false);
             cluster.Start(follower);
-            values["restart s"] = (await cluster.WaitUntilReadyAsync(follower).ConfigureAwait(false)).TotalSeconds;
-            var loads = await WaitsAsync(cluster, follower, data, commands, options, values).ConfigureAwait(false);
-            found(Result(elements, values, writes, reads, loads));
+            values["Restart (s)"] = (await cluster.WaitUntilReadyAsync(follower).ConfigureAwait(false)).TotalSeconds;
+            var loads = await MeasureStallsAsync(cluster, follower, data, commands, options, values).ConfigureAwait(false);
+            var redisVersion = ChildProcess.Find("redis-server") is { } program ? ChildProcess.VersionOf(program) : null;
+            onResult(Result(elements, values, writes, reads, loads) with { RedisVersion = redisVersion });
         }
     }
 
-    /// <summary>Half writes, half reads, for two of the servers, at half of the most that they can do with the third.</summary>
-    private static async Task<LoadResult> WaitsAsync(
+    /// <summary>Measures the maximum latency of a 50% write load on two servers, at half of the cluster's peak throughput.</summary>
+    private static async Task<LoadResult> MeasureStallsAsync(
         LocalCluster cluster, int follower, Dataset data, CollectionCommands commands, LoadOptions options,
         Dictionary<string, double> values)
     {
@@ -76,61 +84,62 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
         var slowestSync = 0.0;
         using (new DiskProbe(cluster.Root, took => slowestSync = Math.Max(slowestSync, took.TotalMilliseconds)))
         {
-            if (commands.Elements >= EnoughKeys)
+            if (commands.Elements >= SignificantKeyCount)
             {
-                // The first may have begun before.
-                await using var watch = new ClusterWatch(cluster);
-                (values["longest wait with snapshots ms"], values["cores withheld then %"]) =
-                    await LongestWaitAsync(() => watch.Snapshots >= 2).ConfigureAwait(false);
+                // Wait for two snapshots, because the first may have started before the measurement.
+                await using var monitor = new ClusterMonitor(cluster);
+                (values[SnapshotMaxLatency], values["Steal (%)"]) =
+                    await MaxLatencyAsync(() => monitor.Snapshots >= 2).ConfigureAwait(false);
             }
 
             await cluster.StopAsync(follower).ConfigureAwait(false);
-            cluster.LoseDisk(follower);
-            var filled = cluster.StartAndCatchUpAsync(follower);
-            var (longest, _) = await LongestWaitAsync(() => filled.IsCompleted).ConfigureAwait(false);
-            values["lost disk filled s"] = (await filled.ConfigureAwait(false)).Level.TotalSeconds;
-            values["longest wait meanwhile ms"] = longest;
+            cluster.DeleteData(follower);
+            var rebuild = cluster.StartAndCatchUpAsync(follower);
+            var (longest, _) = await MaxLatencyAsync(() => rebuild.IsCompleted).ConfigureAwait(false);
+            values["Rebuild from empty disk (s)"] = (await rebuild.ConfigureAwait(false)).CaughtUp.TotalSeconds;
+            values[RebuildMaxLatency] = longest;
         }
 
-        values["longest bare fsync ms"] = slowestSync;
+        values["Max probe fsync (ms)"] = slowestSync;
         return all;
 
         Task<LoadResult> RunAsync() => LoadRun.RunAsync(options, data, () => cluster.Wire(data, commands));
 
-        async Task<(double Milliseconds, double PercentWithheld)> LongestWaitAsync(Func<bool> isOver)
+        async Task<(double Milliseconds, double StealPercent)> MaxLatencyAsync(Func<bool> isDone)
         {
-            var longest = (Milliseconds: 0.0, PercentWithheld: 0.0);
+            var longest = (Milliseconds: 0.0, StealPercent: 0.0);
             do
             {
-                var host = HostMeter.Take();
+                var steal = StealSample.Take();
                 var load = await RunAsync().ConfigureAwait(false);
                 all = all.And(load);
                 if (load.Milliseconds(100) > longest.Milliseconds)
-                    longest = (load.Milliseconds(100), HostMeter.Take().PercentSince(host));
+                    longest = (load.Milliseconds(100), StealSample.Take().PercentSince(steal));
             }
-            while (!isOver());
+            while (!isDone());
             return longest;
         }
     }
 
-    private static string Named(string command, int elements) =>
+    private static string WithSizeInKey(string command, int elements) =>
         command.Replace(":#", string.Create(CultureInfo.InvariantCulture, $":{elements}:#"), StringComparison.Ordinal);
 
-    private static async Task<double?> BytesInRedisAsync(Dataset data, CollectionCommands commands, LoadOptions options)
+    private static async Task<double?> MeasureRedisMemoryAsync(Dataset data, CollectionCommands commands, LoadOptions options)
     {
         if (ChildProcess.Find("redis-server") is not { } program)
             return null;
-        var redis = await RedisTarget.StartAsync(program, options.Servers[0].Port + PeerPort, isDurable: false).ConfigureAwait(false);
+        var redis = await RedisTarget.StartAsync(program, options.Servers[0].Port + RedisPortOffset, isDurable: false)
+            .ConfigureAwait(false);
         await using (redis.ConfigureAwait(false))
         {
             data = new Dataset(data.Keys, data.ValueBytes);
-            return await BytesEachAsync(redis, redis.Servers[0], data, commands, options with { Servers = redis.Servers })
+            return await MeasureMemoryAsync(redis, redis.Servers[0], data, commands, options with { Servers = redis.Servers })
                 .ConfigureAwait(false);
         }
     }
 
-    /// <summary>Writes all elements, and asks a server before and after how much its data takes.</summary>
-    private static async Task<double> BytesEachAsync(
+    /// <summary>Writes all elements and returns the growth of <c>used_memory</c> per element.</summary>
+    private static async Task<double> MeasureMemoryAsync(
         Target target, IPEndPoint server, Dataset data, CollectionCommands commands, LoadOptions options)
     {
         var before = await UsedMemoryAsync(server).ConfigureAwait(false);

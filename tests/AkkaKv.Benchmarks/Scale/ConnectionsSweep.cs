@@ -1,47 +1,47 @@
 using AkkaKv.Benchmarks.Commands;
-using AkkaKv.Benchmarks.Reports;
+using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Scale;
 
-/// <summary>Throughput by the number of clients, each with one request under way.</summary>
+/// <summary>Measures throughput and latency by the number of connections, each with one request in flight.</summary>
 internal sealed class ConnectionsSweep : Sweep
 {
     public override string Name => "connections";
 
-    public override string XLabel => "connections";
+    public override string XLabel => "Connections";
 
     public override IReadOnlyList<int> Sizes => [10, 100, 1_000, 10_000];
 
-    public override IReadOnlyList<Picture> Pictures =>
+    public override IReadOnlyList<ChartSpec> Charts =>
     [
-        new("connections", "Throughput by connections", "a second", "PUT/s", "GET/s"),
-        new("connections-latency", "Latency by connections", "99th percentile, ms", "PUT p99 ms", "GET p99 ms"),
+        new("connections", "Throughput by connections", "Relative to 100 connections", "PUT/s", "GET/s") { BaselineX = 100 },
+        new("connections-latency", "Latency by connections", "p99 (ms)", "PUT p99 (ms)", "GET p99 (ms)"),
     ];
 
     public override async Task RunAsync(
-        LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> found)
+        LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> onResult)
     {
-        var data = new Dataset(Workload.Keys, Workload.ValueBytes);
+        var data = new Dataset(Workload.Keys, Workload.SmallValueBytes);
         options = options with { Servers = cluster.Servers };
         await LoadCommand.FillAsync(options, data, () => cluster.Wire(data)).ConfigureAwait(false);
         foreach (var connections in sizes)
         {
-            var each = options with { Connections = connections };
-            var puts = await LoadRun.RunAsync(each with { PutPercent = 100 }, data, () => cluster.Wire(data)).ConfigureAwait(false);
-            var gets = await LoadRun.RunAsync(each with { PutPercent = 0 }, data, () => cluster.Wire(data)).ConfigureAwait(false);
+            var run = options with { Connections = connections };
+            var puts = await LoadRun.RunAsync(run with { PutPercent = 100 }, data, () => cluster.Wire(data)).ConfigureAwait(false);
+            var gets = await LoadRun.RunAsync(run with { PutPercent = 0 }, data, () => cluster.Wire(data)).ConfigureAwait(false);
             var values = new Dictionary<string, double>
             {
                 ["PUT/s"] = puts.PerSecond,
-                ["PUT p50 ms"] = LoadResult.Milliseconds(puts.All, 50),
-                ["PUT p99 ms"] = P99(puts),
+                ["PUT p50 (ms)"] = LoadResult.Milliseconds(puts.All, 50),
+                ["PUT p99 (ms)"] = P99(puts),
                 ["GET/s"] = gets.PerSecond,
-                ["GET p50 ms"] = LoadResult.Milliseconds(gets.All, 50),
-                ["GET p99 ms"] = P99(gets),
-                ["memory of a server MB"] = MemoryMegabytes(cluster),
+                ["GET p50 (ms)"] = LoadResult.Milliseconds(gets.All, 50),
+                ["GET p99 (ms)"] = P99(gets),
+                ["RSS (MB)"] = MemoryMegabytes(cluster),
             };
-            found(Result(connections, values, puts, gets));
+            onResult(Result(connections, values, puts, gets));
         }
     }
 }

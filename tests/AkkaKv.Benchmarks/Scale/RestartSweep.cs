@@ -1,28 +1,28 @@
 using AkkaKv.Benchmarks.Commands;
-using AkkaKv.Benchmarks.Reports;
+using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Scale;
 
-/// <summary>How long a killed server takes to serve again by the number of keys, alone and when all were killed.</summary>
+/// <summary>Measures the time from restart to ready by the number of keys, for one killed follower and for the whole cluster.</summary>
 internal sealed class RestartSweep : Sweep
 {
     public override string Name => "restart";
 
-    public override string XLabel => "keys";
+    public override string XLabel => "Keys";
 
     public override IReadOnlyList<int> Sizes => [1_000, 10_000, 100_000, 1_000_000, 5_000_000];
 
-    public override IReadOnlyList<Picture> Pictures =>
-        [new("restart", "Time to restart by the number of keys", "seconds to ready", "one server s", "all three s")];
+    public override IReadOnlyList<ChartSpec> Charts =>
+        [new("restart", "Restart time by key count", "Seconds until ready", "One follower (s)", "Whole cluster (s)")];
 
     public override async Task RunAsync(
-        LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> found)
+        LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> onResult)
     {
         options = options with { Servers = cluster.Servers };
         var empty = MemoryMegabytes(cluster);
-        var data = new Dataset(sizes[0], Workload.ValueBytes);
+        var data = new Dataset(sizes[0], Workload.SmallValueBytes);
         foreach (var keys in sizes)
         {
             data.Grow(keys);
@@ -43,14 +43,14 @@ internal sealed class RestartSweep : Sweep
 
             var values = new Dictionary<string, double>
             {
-                ["one server s"] = one.TotalSeconds,
-                ["all three s"] = all.TotalSeconds,
-                ["memory after the restart MB"] = memory,
-                ["disk of a server MB"] = cluster.DiskBytes(follower) / 1e6,
+                ["One follower (s)"] = one.TotalSeconds,
+                ["Whole cluster (s)"] = all.TotalSeconds,
+                ["RSS after restart (MB)"] = memory,
+                ["Disk (MB)"] = cluster.DiskBytes(follower) / 1e6,
             };
-            if (keys >= EnoughKeys)
-                values[BytesEach] = (memory - empty) * 1e6 / keys;
-            found(Result(keys, values, fill));
+            if (keys >= SignificantKeyCount)
+                values[BytesPerKey] = (memory - empty) * 1e6 / keys;
+            onResult(Result(keys, values, fill));
         }
     }
 }

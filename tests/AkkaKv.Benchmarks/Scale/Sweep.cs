@@ -4,38 +4,45 @@ using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Scale;
 
-/// <summary>A picture of a sweep: some columns of its table as curves.</summary>
-/// <param name="Name">The name of the file, without its ending.</param>
-/// <param name="Title">What stands above.</param>
-/// <param name="YLabel">The unit.</param>
-/// <param name="Columns">The curves.</param>
-internal sealed record Picture(string Name, string Title, string YLabel, params string[] Columns);
+/// <summary>Describes a chart that plots some columns of a sweep.</summary>
+/// <param name="Name">The file name without its extension.</param>
+/// <param name="Title">The chart title.</param>
+/// <param name="YLabel">The label of the Y axis.</param>
+/// <param name="Columns">The columns to plot.</param>
+internal sealed record ChartSpec(string Name, string Title, string YLabel, params string[] Columns)
+{
+    /// <summary>
+    /// If set, each line is divided by its value at this X. Absolute throughput on a shared machine varies too much between runs to be
+    /// shown next to the standard workloads.
+    /// </summary>
+    public double? BaselineX { get; init; }
+}
 
-/// <summary>One thing that grows from measurement to measurement, and what grows with it.</summary>
+/// <summary>A series of measurements in which one parameter grows.</summary>
 internal abstract class Sweep
 {
-    /// <summary>The column for what a key costs in memory, over an empty server that was just started.</summary>
-    protected const string BytesEach = "bytes of memory each key";
+    /// <summary>The column for memory per key, relative to a newly started, empty server.</summary>
+    protected const string BytesPerKey = "Bytes per key";
 
-    /// <summary>With fewer keys what a key costs is lost in what the process costs.</summary>
-    protected const int EnoughKeys = 100_000;
+    /// <summary>The minimum key count for per-key results. Below it, the fixed overhead of the process dominates.</summary>
+    protected const int SignificantKeyCount = 100_000;
 
-    /// <summary>Its word for <c>--only</c>; with "scale-" before it also the name of its block in documents.</summary>
+    /// <summary>The name for <c>--only</c>. With the prefix "scale-", it also names the sweep's block in documents.</summary>
     public abstract string Name { get; }
 
     public abstract string XLabel { get; }
 
-    /// <summary>The sizes, growing.</summary>
+    /// <summary>The default parameter values, in ascending order.</summary>
     public abstract IReadOnlyList<int> Sizes { get; }
 
-    public abstract IReadOnlyList<Picture> Pictures { get; }
+    public abstract IReadOnlyList<ChartSpec> Charts { get; }
 
-    /// <summary>Measures against servers that were just started.</summary>
-    /// <param name="cluster">The servers.</param>
-    /// <param name="sizes">The sizes to measure, growing.</param>
-    /// <param name="options">Warm-up and time of each run.</param>
-    /// <param name="found">Takes each result as soon as it is there.</param>
-    public abstract Task RunAsync(LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> found);
+    /// <summary>Runs the sweep against a newly started cluster.</summary>
+    /// <param name="cluster">The cluster under test.</param>
+    /// <param name="sizes">The parameter values, in ascending order.</param>
+    /// <param name="options">The warm-up time and duration of each measurement.</param>
+    /// <param name="onResult">Receives each result as soon as it is available.</param>
+    public abstract Task RunAsync(LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> onResult);
 
     protected ScaleResult Result(double x, Dictionary<string, double> values, params ReadOnlySpan<LoadResult> runs)
     {
@@ -49,7 +56,7 @@ internal abstract class Sweep
         return new ScaleResult(Name, x, values, problems, Machine.Version);
     }
 
-    /// <summary>Resident memory of the server that has most, in MB.</summary>
+    /// <summary>Returns the largest resident set size among the servers, in MB.</summary>
     protected static double MemoryMegabytes(LocalCluster cluster) => cluster.Processes.Max(server => server.Memory) / 1e6;
 
     protected static double P99(LoadResult result) => LoadResult.Milliseconds(result.All, 99);

@@ -1,11 +1,11 @@
 using AkkaKv.Benchmarks.Commands;
-using AkkaKv.Benchmarks.Reports;
+using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Scale;
 
-/// <summary>Throughput by the size of values, with 64 connections.</summary>
+/// <summary>Measures throughput by value size, with 64 connections.</summary>
 internal sealed class ValuesSweep : Sweep
 {
     private const int Connections = 64;
@@ -13,18 +13,17 @@ internal sealed class ValuesSweep : Sweep
 
     public override string Name => "values";
 
-    public override string XLabel => "bytes of a value";
+    public override string XLabel => "Value size (bytes)";
 
     public override IReadOnlyList<int> Sizes => [10, 100, 1_000, 10_000, 100_000, 1_000_000];
 
-    public override IReadOnlyList<Picture> Pictures =>
+    public override IReadOnlyList<ChartSpec> Charts =>
     [
-        new("values", "Throughput by the size of values", "a second", "PUT/s", "GET/s"),
-        new("values-bytes", "Bytes by the size of values", "MB a second", "PUT MB/s", "GET MB/s"),
+        new("values", "Throughput by value size", "Relative to 100 bytes", "PUT/s", "GET/s") { BaselineX = Workload.SmallValueBytes },
     ];
 
     public override async Task RunAsync(
-        LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> found)
+        LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> onResult)
     {
         options = options with { Servers = cluster.Servers, Connections = Connections };
         foreach (var bytes in sizes)
@@ -35,16 +34,16 @@ internal sealed class ValuesSweep : Sweep
             var gets = await LoadRun.RunAsync(options with { PutPercent = 0 }, data, () => cluster.Wire(data)).ConfigureAwait(false);
             var values = new Dictionary<string, double>
             {
-                ["keys"] = data.Keys,
+                ["Keys"] = data.Keys,
                 ["PUT/s"] = puts.PerSecond,
                 ["PUT MB/s"] = puts.PerSecond * bytes / 1e6,
-                ["PUT p99 ms"] = P99(puts),
+                ["PUT p99 (ms)"] = P99(puts),
                 ["GET/s"] = gets.PerSecond,
                 ["GET MB/s"] = gets.PerSecond * bytes / 1e6,
-                ["GET p99 ms"] = P99(gets),
-                ["memory of a server MB"] = MemoryMegabytes(cluster),
+                ["GET p99 (ms)"] = P99(gets),
+                ["RSS (MB)"] = MemoryMegabytes(cluster),
             };
-            found(Result(bytes, values, puts, gets));
+            onResult(Result(bytes, values, puts, gets));
         }
     }
 }

@@ -5,13 +5,13 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Benchmarks.Targets;
 
-/// <summary>A server that runs as a child of this program, and ends with it.</summary>
+/// <summary>A child process that is stopped when this object is disposed.</summary>
 internal sealed partial class ChildProcess : IAsyncDisposable
 {
-    private const int LinesKept = 20;
+    private const int RetainedLines = 20;
     private const int SigTerm = 15;
 
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(15);
 
     private readonly Process _process;
     private readonly ConcurrentQueue<string> _lastLines = new();
@@ -27,8 +27,8 @@ internal sealed partial class ChildProcess : IAsyncDisposable
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
         _process = Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start.");
-        _process.OutputDataReceived += (_, line) => Keep(line.Data);
-        _process.ErrorDataReceived += (_, line) => Keep(line.Data);
+        _process.OutputDataReceived += (_, line) => RecordOutput(line.Data);
+        _process.ErrorDataReceived += (_, line) => RecordOutput(line.Data);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
@@ -37,10 +37,10 @@ internal sealed partial class ChildProcess : IAsyncDisposable
 
     public bool HasExited => _process.HasExited;
 
-    /// <summary>What it wrote last, for the case that it ended.</summary>
+    /// <summary>The last lines of output, for diagnosing an unexpected exit.</summary>
     public string LastLines => string.Join(Environment.NewLine, _lastLines);
 
-    /// <summary>User and system time so far.</summary>
+    /// <summary>The user and system CPU time used so far.</summary>
     public TimeSpan Cpu
     {
         get
@@ -50,7 +50,7 @@ internal sealed partial class ChildProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Resident memory in bytes.</summary>
+    /// <summary>The resident set size, in bytes.</summary>
     public long Memory
     {
         get
@@ -60,13 +60,13 @@ internal sealed partial class ChildProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>The full path of a program that is on the PATH; null when it is not there.</summary>
+    /// <summary>Returns the full path of a program on the PATH, or null if it is not found.</summary>
     public static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? string.Empty)
         .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
         .Select(directory => Path.Combine(directory, program))
         .FirstOrDefault(File.Exists);
 
-    /// <summary>The version that a program names when it is asked with <c>--version</c>.</summary>
+    /// <summary>Returns the version number that a program prints for <c>--version</c>.</summary>
     public static string VersionOf(string program)
     {
         using var process = Process.Start(new ProcessStartInfo(program, "--version") { RedirectStandardOutput = true })
@@ -76,14 +76,14 @@ internal sealed partial class ChildProcess : IAsyncDisposable
         return version.Success ? version.Value : "unknown";
     }
 
-    /// <summary>kill -9.</summary>
+    /// <summary>Sends SIGKILL and waits for the process to exit.</summary>
     public async Task KillAsync()
     {
         _process.Kill();
         await _process.WaitForExitAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Asks it to stop, and ends it when it does not.</summary>
+    /// <summary>Sends SIGTERM, and kills the process if it does not exit in time.</summary>
     public async Task StopAsync()
     {
         if (_process.HasExited)
@@ -92,7 +92,7 @@ internal sealed partial class ChildProcess : IAsyncDisposable
         _ = Signal(_process.Id, SigTerm);
         try
         {
-            await _process.WaitForExitAsync().WaitAsync(StopLimit).ConfigureAwait(false);
+            await _process.WaitForExitAsync().WaitAsync(StopTimeout).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -106,12 +106,12 @@ internal sealed partial class ChildProcess : IAsyncDisposable
         _process.Dispose();
     }
 
-    private void Keep(string? line)
+    private void RecordOutput(string? line)
     {
         if (line is not { Length: > 0 })
             return;
         _lastLines.Enqueue(line);
-        while (_lastLines.Count > LinesKept)
+        while (_lastLines.Count > RetainedLines)
             _lastLines.TryDequeue(out _);
     }
 

@@ -5,12 +5,12 @@ using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Targets;
 
-/// <summary>Three servers of etcd with its default settings.</summary>
+/// <summary>A three-member etcd cluster with default settings.</summary>
 internal sealed class EtcdTarget : Target
 {
     private const int Count = 3;
 
-    private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
 
@@ -29,8 +29,8 @@ internal sealed class EtcdTarget : Target
     public override string Version { get; }
 
     public override string Guarantees =>
-        "Put: fsync on 2 of 3 before the answer. Range: linearizable, at every server. Asked by gRPC, one request at a time on each "
-        + "connection: where the others have 16 connections 16 deep, it has 256";
+        "writes are fsynced on 2 of 3 servers; reads are linearizable on every server. Uses gRPC, with 256 connections "
+        + "in place of 16 x 16 pipelining";
 
     public override ImmutableArray<IPEndPoint> Servers =>
         [.. Enumerable.Range(0, Count).Select(i => new IPEndPoint(IPAddress.Loopback, _port + i))];
@@ -41,7 +41,7 @@ internal sealed class EtcdTarget : Target
 
     /// <summary>Starts the servers and waits until all are healthy.</summary>
     /// <param name="program">The path of etcd.</param>
-    /// <param name="port">The first of 20 ports.</param>
+    /// <param name="port">The first of 20 consecutive ports.</param>
     public static async Task<Target> StartAsync(string program, int port)
     {
         var target = new EtcdTarget(program, port);
@@ -90,10 +90,10 @@ internal sealed class EtcdTarget : Target
     {
         for (var waited = TimeSpan.Zero; !await IsHealthyAsync(server).ConfigureAwait(false); waited += PollInterval)
         {
-            if (waited > ReadyLimit)
+            if (waited > ReadyTimeout)
             {
                 var lines = string.Join('\n', _children.Select(child => child.LastLines));
-                throw new InvalidOperationException($"etcd does not start:\n{lines}");
+                throw new InvalidOperationException($"etcd did not become healthy:\n{lines}");
             }
 
             await Task.Delay(PollInterval).ConfigureAwait(false);

@@ -7,36 +7,36 @@ using AkkaKv.Verification.Load;
 namespace AkkaKv.Benchmarks.Targets;
 
 /// <summary>
-/// The protocol of etcd (version 3 of its API): gRPC over HTTP/2, one request under way. Its frames are made by hand, so that etcd gets
-/// its load at the same small cost as all others. What a unary call of gRPC needs of HTTP/2 (RFC 9113) and HPACK (RFC 7541) is little:
-/// a HEADERS frame and a DATA frame there, and back a message in DATA frames, closed by HEADERS that end the stream. A call that
-/// fails has no message, hence nobody needs to unpack the headers that come back.
+/// A minimal client for the etcd v3 API: gRPC over HTTP/2, with one request in flight. It encodes frames directly, so that load generation
+/// costs as little for etcd as for the other stores. A unary call needs only a small part of HTTP/2 (RFC 9113) and HPACK (RFC 7541): the
+/// request is a HEADERS and a DATA frame, and the response is DATA frames followed by HEADERS that end the stream. A failed call has no
+/// message, so response headers are never decoded.
 /// </summary>
 internal sealed class EtcdWire : Wire
 {
-    private const int FrameHeadBytes = 9;
-    private const int MessageHeadBytes = 5;
+    private const int FrameHeaderBytes = 9;
+    private const int MessageHeaderBytes = 5;
     private const int PingBytes = 8;
 
-    // Larger requests would have to be cut into frames and wait for the server's windows.
+    // Larger requests would need several frames and flow control.
     private const int ValueBytesMax = 15_000;
     private const int WindowBytes = 1 << 30;
 
     private const byte EndStream = 1;
-    private const byte Acknowledged = 1;
+    private const byte Ack = 1;
     private const byte EndHeaders = 4;
 
-    // Fields of the messages: number and wire type "bytes".
+    // Protobuf tags of request fields (length-delimited wire type), and numbers of response fields.
     private const byte RequestKey = (1 << 3) | 2;
     private const byte RequestValue = (2 << 3) | 2;
     private const int ResponseItem = 2;
     private const int ItemValue = 5;
 
-    private static readonly byte[] Start = MakeStart();
+    private static readonly byte[] ConnectionPreface = CreatePreface();
     private static readonly byte[] PutPath = Literal(4, "/etcdserverpb.KV/Put");
     private static readonly byte[] RangePath = Literal(4, "/etcdserverpb.KV/Range");
 
-    // What all requests share is said once and put into the server's table, from where the later ones take it, newest first.
+    // The first request adds the common headers to the HPACK dynamic table. Later requests refer to them by index.
     private static readonly byte[] FirstHeaders =
     [
         .. Indexed(1, "127.0.0.1"), .. Indexed(31, "application/grpc"), .. Indexed(0, "te", "trailers"), .. Indexed(58, "akkakv-benchmark"),
@@ -45,7 +45,7 @@ internal sealed class EtcdWire : Wire
     private static readonly byte[] LaterHeaders = [0x80 | 65, 0x80 | 64, 0x80 | 63, 0x80 | 62];
 
     private readonly ArrayBufferWriter<byte> _message = new();
-    private readonly List<byte> _owed = [];
+    private readonly List<byte> _controlFrames = [];
     private int _stream = -1;
     private int _windowUsed;
     private bool _isPut;
@@ -55,7 +55,7 @@ internal sealed class EtcdWire : Wire
         : base(data)
     {
         if (data.ValueBytes > ValueBytesMax)
-            throw new ArgumentException($"etcd is measured with values of up to {ValueBytesMax} bytes here.");
+            throw new ArgumentException($"The etcd client supports values of at most {ValueBytesMax} bytes.");
     }
 
     private enum Frame : byte
@@ -71,40 +71,40 @@ internal sealed class EtcdWire : Wire
 
     public override int RequestBytesMax => 256 + Data.ValueBytes;
 
-    public override ReadOnlySpan<byte> Preface => Start;
+    public override ReadOnlySpan<byte> Preface => ConnectionPreface;
 
     public override int WritePut(Span<byte> output, int key, int version)
     {
         _isPut = true;
-        var at = WriteHeaders(output, PutPath);
-        var message = output[(at + FrameHeadBytes + MessageHeadBytes)..];
+        var offset = WriteHeaders(output, PutPath);
+        var message = output[(offset + FrameHeaderBytes + MessageHeaderBytes)..];
         var length = WriteKey(message, key);
         message[length++] = RequestValue;
         length += WriteVarint(message[length..], Data.ValueBytes);
         Data.WriteValue(message.Slice(length, Data.ValueBytes), key, version);
-        return at + WriteMessageHead(output[at..], length + Data.ValueBytes);
+        return offset + WriteMessageHeader(output[offset..], length + Data.ValueBytes);
     }
 
     public override int WriteGet(Span<byte> output, int key)
     {
         _isPut = false;
-        var at = WriteHeaders(output, RangePath);
-        return at + WriteMessageHead(output[at..], WriteKey(output[(at + FrameHeadBytes + MessageHeadBytes)..], key));
+        var offset = WriteHeaders(output, RangePath);
+        return offset + WriteMessageHeader(output[offset..], WriteKey(output[(offset + FrameHeaderBytes + MessageHeaderBytes)..], key));
     }
 
     public override OperationStatus Read(ReadOnlySpan<byte> input, out int consumed, out ReplyKind kind, out ReadOnlySpan<byte> text)
     {
         (consumed, kind) = (0, ReplyKind.Interlude);
         text = default;
-        if (input.Length < FrameHeadBytes)
+        if (input.Length < FrameHeaderBytes)
             return OperationStatus.NeedMoreData;
         var length = (int)(BinaryPrimitives.ReadUInt32BigEndian(input) >> 8);
-        if (input.Length < FrameHeadBytes + length)
+        if (input.Length < FrameHeaderBytes + length)
             return OperationStatus.NeedMoreData;
 
-        consumed = FrameHeadBytes + length;
+        consumed = FrameHeaderBytes + length;
         var (frame, flags) = ((Frame)input[3], input[4]);
-        var payload = input[FrameHeadBytes..consumed];
+        var payload = input[FrameHeaderBytes..consumed];
         switch (frame)
         {
             case Frame.Data:
@@ -116,18 +116,18 @@ internal sealed class EtcdWire : Wire
                 kind = ReplyKind.Error;
                 text = "etcd reset the stream"u8;
                 return OperationStatus.Done;
-            case Frame.Settings when (flags & Acknowledged) == 0:
-                Owe(Frame.Settings, []);
+            case Frame.Settings when (flags & Ack) == 0:
+                QueueControlFrame(Frame.Settings, []);
                 break;
-            case Frame.Ping when (flags & Acknowledged) == 0:
-                Owe(Frame.Ping, payload);
+            case Frame.Ping when (flags & Ack) == 0:
+                QueueControlFrame(Frame.Ping, payload);
                 break;
             case Frame.GoAway:
                 return OperationStatus.InvalidData;
         }
 
         if (frame is Frame.Data or Frame.Headers && (flags & EndStream) != 0)
-            kind = End(out text);
+            kind = CompleteCall(out text);
         return OperationStatus.Done;
     }
 
@@ -137,30 +137,30 @@ internal sealed class EtcdWire : Wire
         {
             Span<byte> increment = stackalloc byte[4];
             BinaryPrimitives.WriteInt32BigEndian(increment, _windowUsed);
-            Owe(Frame.WindowUpdate, increment);
+            QueueControlFrame(Frame.WindowUpdate, increment);
             _windowUsed = 0;
         }
 
-        var length = Math.Min(_owed.Count, output.Length);
-        CollectionsMarshal.AsSpan(_owed)[..length].CopyTo(output);
-        _owed.RemoveRange(0, length);
+        var length = Math.Min(_controlFrames.Count, output.Length);
+        CollectionsMarshal.AsSpan(_controlFrames)[..length].CopyTo(output);
+        _controlFrames.RemoveRange(0, length);
         return length;
     }
 
-    private ReplyKind End(out ReadOnlySpan<byte> text)
+    private ReplyKind CompleteCall(out ReadOnlySpan<byte> text)
     {
         var message = _message.WrittenSpan;
         _message.ResetWrittenCount();
         text = default;
-        if (message.Length < MessageHeadBytes)
+        if (message.Length < MessageHeaderBytes)
         {
-            text = "etcd refused the request"u8;
+            text = "etcd rejected the request"u8;
             return ReplyKind.Error;
         }
 
         if (_isPut)
             return ReplyKind.Ok;
-        return TryField(message[MessageHeadBytes..], ResponseItem, out var item) && TryField(item, ItemValue, out text)
+        return TryFindField(message[MessageHeaderBytes..], ResponseItem, out var item) && TryFindField(item, ItemValue, out text)
             ? ReplyKind.Value
             : ReplyKind.Nothing;
     }
@@ -169,36 +169,36 @@ internal sealed class EtcdWire : Wire
     {
         var headers = _stream < 0 ? FirstHeaders : LaterHeaders;
         _stream += 2;
-        var block = output[FrameHeadBytes..];
+        var block = output[FrameHeaderBytes..];
         block[0] = 0x80 | 3; // POST
         block[1] = 0x80 | 6; // http
         path.CopyTo(block[2..]);
         headers.CopyTo(block[(2 + path.Length)..]);
         var length = 2 + path.Length + headers.Length;
-        WriteFrameHead(output, length, Frame.Headers, EndHeaders, _stream);
-        return FrameHeadBytes + length;
+        WriteFrameHeader(output, length, Frame.Headers, EndHeaders, _stream);
+        return FrameHeaderBytes + length;
     }
 
-    /// <summary>Puts the heads of the frame and of gRPC's message before a message that stands there already.</summary>
-    private int WriteMessageHead(Span<byte> output, int length)
+    /// <summary>Writes the frame header and the gRPC message header before a message that is already in the buffer.</summary>
+    private int WriteMessageHeader(Span<byte> output, int length)
     {
-        WriteFrameHead(output, MessageHeadBytes + length, Frame.Data, EndStream, _stream);
-        output[FrameHeadBytes] = 0; // Not compressed.
-        BinaryPrimitives.WriteInt32BigEndian(output[(FrameHeadBytes + 1)..], length);
-        return FrameHeadBytes + MessageHeadBytes + length;
+        WriteFrameHeader(output, MessageHeaderBytes + length, Frame.Data, EndStream, _stream);
+        output[FrameHeaderBytes] = 0; // Not compressed.
+        BinaryPrimitives.WriteInt32BigEndian(output[(FrameHeaderBytes + 1)..], length);
+        return FrameHeaderBytes + MessageHeaderBytes + length;
     }
 
-    private void Owe(Frame frame, ReadOnlySpan<byte> payload)
+    private void QueueControlFrame(Frame frame, ReadOnlySpan<byte> payload)
     {
-        Span<byte> bytes = stackalloc byte[FrameHeadBytes + PingBytes];
-        var flags = frame == Frame.WindowUpdate ? (byte)0 : Acknowledged;
+        Span<byte> bytes = stackalloc byte[FrameHeaderBytes + PingBytes];
+        var flags = frame == Frame.WindowUpdate ? (byte)0 : Ack;
         payload = payload[..Math.Min(payload.Length, PingBytes)];
-        WriteFrameHead(bytes, payload.Length, frame, flags, 0);
-        payload.CopyTo(bytes[FrameHeadBytes..]);
-        _owed.AddRange(bytes[..(FrameHeadBytes + payload.Length)]);
+        WriteFrameHeader(bytes, payload.Length, frame, flags, 0);
+        payload.CopyTo(bytes[FrameHeaderBytes..]);
+        _controlFrames.AddRange(bytes[..(FrameHeaderBytes + payload.Length)]);
     }
 
-    private static void WriteFrameHead(Span<byte> output, int length, Frame frame, byte flags, int stream)
+    private static void WriteFrameHeader(Span<byte> output, int length, Frame frame, byte flags, int stream)
     {
         BinaryPrimitives.WriteInt32BigEndian(output, length << 8);
         (output[3], output[4]) = ((byte)frame, flags);
@@ -222,8 +222,8 @@ internal sealed class EtcdWire : Wire
         return length;
     }
 
-    /// <summary>Finds a field of bytes in a message of protobuf.</summary>
-    private static bool TryField(ReadOnlySpan<byte> message, int number, out ReadOnlySpan<byte> field)
+    /// <summary>Finds a length-delimited field in a protobuf message.</summary>
+    private static bool TryFindField(ReadOnlySpan<byte> message, int number, out ReadOnlySpan<byte> field)
     {
         field = default;
         while (!message.IsEmpty)
@@ -258,24 +258,24 @@ internal sealed class EtcdWire : Wire
         return value;
     }
 
-    private static byte[] MakeStart()
+    private static byte[] CreatePreface()
     {
-        // No table for the headers that come back, nothing pushed, and a window that is never in the way.
+        // Disable the dynamic table for responses and server push, and open a large flow-control window.
         ReadOnlySpan<byte> settings = [0, 1, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0];
-        var start = new byte[24 + FrameHeadBytes + settings.Length + FrameHeadBytes + 4];
-        "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.CopyTo(start);
-        var rest = start.AsSpan(24);
-        WriteFrameHead(rest, settings.Length, Frame.Settings, 0, 0);
-        settings.CopyTo(rest[FrameHeadBytes..]);
-        rest = rest[(FrameHeadBytes + settings.Length)..];
-        WriteFrameHead(rest, 4, Frame.WindowUpdate, 0, 0);
-        BinaryPrimitives.WriteInt32BigEndian(rest[FrameHeadBytes..], WindowBytes);
-        return start;
+        var preface = new byte[24 + FrameHeaderBytes + settings.Length + FrameHeaderBytes + 4];
+        "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.CopyTo(preface);
+        var remaining = preface.AsSpan(24);
+        WriteFrameHeader(remaining, settings.Length, Frame.Settings, 0, 0);
+        settings.CopyTo(remaining[FrameHeaderBytes..]);
+        remaining = remaining[(FrameHeaderBytes + settings.Length)..];
+        WriteFrameHeader(remaining, 4, Frame.WindowUpdate, 0, 0);
+        BinaryPrimitives.WriteInt32BigEndian(remaining[FrameHeaderBytes..], WindowBytes);
+        return preface;
     }
 
     private static byte[] Literal(byte name, string value) => [name, (byte)value.Length, .. Encoding.ASCII.GetBytes(value)];
 
-    /// <summary>A header that enters the server's table, under a name of the fixed table or, with 0, one that is spelled.</summary>
+    /// <summary>Encodes a literal header with incremental indexing. The name is a static table index, or 0 for a literal name.</summary>
     private static byte[] Indexed(byte name, params ReadOnlySpan<string> texts)
     {
         List<byte> bytes = [(byte)(0x40 | name)];

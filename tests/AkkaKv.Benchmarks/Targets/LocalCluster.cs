@@ -7,15 +7,16 @@ using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Targets;
 
-/// <summary>Three AkkaKv servers on this machine, each a process of its own, with their data in a directory that goes with them.</summary>
+/// <summary>A local AkkaKv cluster with one process per server. Its data directory is deleted on disposal.</summary>
 internal sealed class LocalCluster : Target
 {
-    public const string OurName = "AkkaKv, 3 servers";
+    public const string ThisBuildName = "AkkaKv, 3 servers";
+    public const string OtherBuildName = "AkkaKv, other build";
 
     private const string CommitIndex = "akkakv_commit_index";
     private const string SupervisedVariable = "AKKAKV_SUPERVISED";
 
-    private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
 
@@ -24,7 +25,7 @@ internal sealed class LocalCluster : Target
     private readonly int _basePort;
     private readonly string? _build;
 
-    /// <summary>Asked for once: the question costs the servers time, which would count for the turn that follows.</summary>
+    /// <summary>The cached follower index. Finding it costs server CPU time, which would be charged to the next time slice.</summary>
     private int? _follower;
 
     private LocalCluster(int basePort, string settings, int count, string? build)
@@ -41,14 +42,14 @@ internal sealed class LocalCluster : Target
         File.WriteAllText(_config, $"akkakv {{\n  servers = [\n    {string.Join("\n    ", servers)}\n  ]\n  {settings}\n}}\n");
     }
 
-    /// <summary>Where all of them have their data.</summary>
+    /// <summary>The parent directory of all data directories.</summary>
     public string Root { get; }
 
-    public override string Name => _build is null ? OurName : "AkkaKv, another build";
+    public override string Name => _build is null ? ThisBuildName : OtherBuildName;
 
     public override string Version => _build is null ? Machine.Version : Machine.VersionOf(Program);
 
-    public override string Guarantees => "PUT: fsync on 2 of 3 before OK. GET: linearizable, at every server";
+    public override string Guarantees => "writes are fsynced on 2 of 3 servers; reads are linearizable on every server";
 
     public override ImmutableArray<IPEndPoint> Servers =>
         [.. Enumerable.Range(0, Count).Select(i => new IPEndPoint(IPAddress.Loopback, ClientPort(i)))];
@@ -60,10 +61,10 @@ internal sealed class LocalCluster : Target
     private string Program => Path.Combine(_build ?? AppContext.BaseDirectory, "AkkaKv.Server.dll");
 
     /// <summary>Starts the servers and waits until all are ready.</summary>
-    /// <param name="basePort">The first of 30 ports.</param>
-    /// <param name="settings">More lines for the akkakv section of the configuration.</param>
-    /// <param name="count">Of the servers.</param>
-    /// <param name="build">The directory of another build of the server; null for this one.</param>
+    /// <param name="basePort">The first of 30 consecutive ports.</param>
+    /// <param name="settings">Additional lines for the akkakv section of the configuration.</param>
+    /// <param name="count">The number of servers.</param>
+    /// <param name="build">The directory of another server build, or null for this build.</param>
     public static async Task<LocalCluster> StartAsync(int basePort, string settings = "", int count = 3, string? build = null)
     {
         var cluster = new LocalCluster(basePort, settings, count, build);
@@ -82,7 +83,7 @@ internal sealed class LocalCluster : Target
         }
     }
 
-    public ChildProcess this[int server] => _children[server] ?? throw new InvalidOperationException("This server does not run.");
+    public ChildProcess this[int server] => _children[server] ?? throw new InvalidOperationException("The server is not running.");
 
     public void Start(int server) => _children[server] = new ChildProcess(
         Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet",
@@ -93,11 +94,11 @@ internal sealed class LocalCluster : Target
 
     public string DataDirectory(int server) => Path.Combine(Root, (server + 1).ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Bytes of the files that a server has, as long as they are; preallocated room counts.</summary>
+    /// <summary>Returns the total length of a server's files, including preallocated space.</summary>
     public long DiskBytes(int server) => new DirectoryInfo(DataDirectory(server)).EnumerateFiles().Sum(file => file.Length);
 
-    /// <summary>Takes everything from a server that does not run.</summary>
-    public void LoseDisk(int server) => Directory.Delete(DataDirectory(server), recursive: true);
+    /// <summary>Deletes the data directory of a stopped server.</summary>
+    public void DeleteData(int server) => Directory.Delete(DataDirectory(server), recursive: true);
 
     public async Task KillAsync(int server)
     {
@@ -112,41 +113,41 @@ internal sealed class LocalCluster : Target
     }
 
     /// <summary>Waits until the server serves reads and writes.</summary>
-    /// <returns>How long it took.</returns>
+    /// <returns>The time spent waiting.</returns>
     public async Task<TimeSpan> WaitUntilReadyAsync(int server)
     {
-        var began = Stopwatch.GetTimestamp();
+        var start = Stopwatch.GetTimestamp();
         while (!await IsReadyAsync(server).ConfigureAwait(false))
         {
-            if (this[server].HasExited || Stopwatch.GetElapsedTime(began) > ReadyLimit)
+            if (this[server].HasExited || Stopwatch.GetElapsedTime(start) > ReadyTimeout)
                 throw new InvalidOperationException($"Server {server + 1} did not become ready:\n{this[server].LastLines}");
             await Task.Delay(PollInterval).ConfigureAwait(false);
         }
 
-        return Stopwatch.GetElapsedTime(began);
+        return Stopwatch.GetElapsedTime(start);
     }
 
-    /// <summary>Starts a server and waits until it has all that was committed before.</summary>
-    /// <returns>The times from the start until it served requests, and until it had everything.</returns>
-    public async Task<(TimeSpan Ready, TimeSpan Level)> StartAndCatchUpAsync(int server)
+    /// <summary>Starts a server and waits until it reaches the commit index that the leader had at that time.</summary>
+    /// <returns>The times from process start until the server was ready, and until it had caught up.</returns>
+    public async Task<(TimeSpan Ready, TimeSpan CaughtUp)> StartAndCatchUpAsync(int server)
     {
         var leader = await FindLeaderAsync().ConfigureAwait(false);
-        var goal = (await MetricsAsync(leader).ConfigureAwait(false))[CommitIndex];
-        var began = Stopwatch.GetTimestamp();
+        var targetIndex = (await MetricsAsync(leader).ConfigureAwait(false))[CommitIndex];
+        var start = Stopwatch.GetTimestamp();
         Start(server);
         var ready = await WaitUntilReadyAsync(server).ConfigureAwait(false);
-        while ((await MetricsAsync(server).ConfigureAwait(false))[CommitIndex] < goal)
+        while ((await MetricsAsync(server).ConfigureAwait(false))[CommitIndex] < targetIndex)
             await Task.Delay(PollInterval).ConfigureAwait(false);
-        return (ready, Stopwatch.GetElapsedTime(began));
+        return (ready, Stopwatch.GetElapsedTime(start));
     }
 
-    /// <summary>A server on which the leader does not run.</summary>
+    /// <summary>Returns the index of a follower.</summary>
     public async Task<int> FindFollowerAsync() => (await FindLeaderAsync().ConfigureAwait(false) + 1) % Count;
 
-    /// <summary>A follower: any server serves reads, and the leader has no part in them.</summary>
-    public override async Task<IPEndPoint> OneServerAsync() => Servers[_follower ??= await FindFollowerAsync().ConfigureAwait(false)];
+    /// <summary>Returns a follower, because every server serves reads without contacting the leader.</summary>
+    public override async Task<IPEndPoint> SingleServerAsync() => Servers[_follower ??= await FindFollowerAsync().ConfigureAwait(false)];
 
-    /// <summary>The server on which the leader runs.</summary>
+    /// <summary>Waits for a leader and returns its index.</summary>
     public async Task<int> FindLeaderAsync()
     {
         while (true)
@@ -161,7 +162,7 @@ internal sealed class LocalCluster : Target
         }
     }
 
-    /// <summary>The figures of a server.</summary>
+    /// <summary>Reads a server's Prometheus metrics.</summary>
     public async Task<Dictionary<string, double>> MetricsAsync(int server)
     {
         var text = await Http.GetStringAsync(Address(server, "metrics")).ConfigureAwait(false);

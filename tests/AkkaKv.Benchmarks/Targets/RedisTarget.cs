@@ -2,20 +2,24 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Targets;
 
 /// <summary>
-/// Redis as durable as it can be made (a primary and two replicas that all sync each write, and WAIT 2 after each), or a single one that
-/// promises nothing.
+/// Either a Redis primary with two replicas, all with <c>appendfsync always</c>, or a standalone Redis without persistence.
 /// </summary>
 internal sealed class RedisTarget : Target
 {
+    public const string StandaloneName = "Redis, no persistence";
+
     private const int Replicas = 2;
 
-    private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly byte[] DrainRequest = Encoding.ASCII.GetBytes($"SET drain 1\r\nWAIT {Replicas} 0\r\nQUIT\r\n");
 
     private readonly List<ChildProcess> _children = [];
     private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-benchmark-redis-").FullName;
@@ -29,14 +33,14 @@ internal sealed class RedisTarget : Target
         _isDurable = isDurable;
     }
 
-    public override string Name => _isDurable ? "Redis, primary and 2 replicas" : "Redis, alone";
+    public override string Name => _isDurable ? "Redis, primary and 2 replicas" : StandaloneName;
 
     public override string Version { get; }
 
     public override string Guarantees => _isDurable
-        ? "SET with AOF always, then WAIT 2: fsync on the primary, received by both replicas; no automatic failover. "
-            + "GET: at the primary, no protection against a second primary"
-        : "Nothing is durable, nothing is replicated";
+        ? "`appendfsync always`, and `WAIT 2` after each write except in W8 and W9. No automatic failover; "
+            + "reads go to the primary, without split-brain protection"
+        : "one server, neither durable nor replicated";
 
     public override ImmutableArray<IPEndPoint> Servers => [new IPEndPoint(IPAddress.Loopback, _port)];
 
@@ -45,14 +49,41 @@ internal sealed class RedisTarget : Target
     public static async Task<Target> StartAsync(string program, int port, bool isDurable)
     {
         var target = new RedisTarget(program, port, isDurable);
-        for (var i = 0; i <= (isDurable ? Replicas : 0); i++)
-            await target.StartAsync(program, i).ConfigureAwait(false);
-        return target;
+        try
+        {
+            for (var i = 0; i <= (isDurable ? Replicas : 0); i++)
+                await target.StartAsync(program, i).ConfigureAwait(false);
+            return target;
+        }
+        catch
+        {
+            await target.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
     }
 
     public override Wire Wire(Dataset data) => new RespWire(data, _isDurable ? Replicas : 0);
 
     public override Wire Wire(Dataset data, CollectionCommands commands) => new CollectionWire(data, commands, _isDurable ? Replicas : 0);
+
+    public override Wire BulkWire(Dataset data, CollectionCommands? commands) =>
+        commands is null ? new RespWire(data) : new CollectionWire(data, commands);
+
+    public override async Task DrainAsync()
+    {
+        if (!_isDurable)
+            return;
+
+        // WAIT covers the connection's own last write, and with it all earlier writes in the replication stream.
+        using var timeout = new CancellationTokenSource(DrainTimeout);
+        using var client = new TcpClient();
+        await client.ConnectAsync(Servers[0], timeout.Token).ConfigureAwait(false);
+        await client.GetStream().WriteAsync(DrainRequest, timeout.Token).ConfigureAwait(false);
+        using var reader = new StreamReader(client.GetStream());
+        var replies = await reader.ReadToEndAsync(timeout.Token).ConfigureAwait(false);
+        if (replies != $"+OK\r\n:{Replicas}\r\n+OK\r\n")
+            throw new InvalidOperationException($"The Redis replicas did not catch up: {replies}");
+    }
 
     public override async ValueTask DisposeAsync()
     {
@@ -74,11 +105,11 @@ internal sealed class RedisTarget : Target
             arguments.AddRange(["--replicaof", "127.0.0.1", Text(_port)]);
         _children.Add(new ChildProcess(program, arguments));
 
-        // Replicas need not be in step yet: the first WAIT of the fill waits for that.
+        // The replica does not have to be in sync yet: DrainAsync waits for that before any measurement.
         for (var waited = TimeSpan.Zero; !await AcceptsAsync(_port + number).ConfigureAwait(false); waited += PollInterval)
         {
-            if (waited > ReadyLimit)
-                throw new InvalidOperationException($"redis-server does not start:\n{_children[^1].LastLines}");
+            if (waited > ReadyTimeout)
+                throw new InvalidOperationException($"redis-server did not start:\n{_children[^1].LastLines}");
             await Task.Delay(PollInterval).ConfigureAwait(false);
         }
     }

@@ -4,33 +4,40 @@ using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Targets;
 
-/// <summary>A store that is measured: its running servers, and how clients speak with it.</summary>
+/// <summary>A store under test: its server processes and its client protocol.</summary>
 internal abstract class Target : IAsyncDisposable
 {
     public abstract string Name { get; }
 
-    /// <summary>Which version of it runs here.</summary>
+    /// <summary>The version of the running servers.</summary>
     public abstract string Version { get; }
 
-    /// <summary>What an OK and a value mean there.</summary>
+    /// <summary>The durability and consistency of the store in this configuration.</summary>
     public abstract string Guarantees { get; }
 
-    /// <summary>Where connections of writers and readers go.</summary>
+    /// <summary>The endpoints that client connections are spread over.</summary>
     public abstract ImmutableArray<IPEndPoint> Servers { get; }
 
-    /// <summary>One of them, for a workload that keeps to one: where reads are served as well as anywhere.</summary>
-    public virtual Task<IPEndPoint> OneServerAsync() => Task.FromResult(Servers[^1]);
+    /// <summary>Returns the endpoint for single-server workloads. It must serve reads as fast as any other.</summary>
+    public virtual Task<IPEndPoint> SingleServerAsync() => Task.FromResult(Servers[^1]);
 
-    /// <summary>False when a connection cannot have several requests under way: more connections take their place.</summary>
+    /// <summary>Whether a connection can have several requests in flight. If not, workloads use more connections instead.</summary>
     public virtual bool CanPipeline => true;
 
-    /// <summary>The processes of its servers.</summary>
+    /// <summary>The server processes.</summary>
     public abstract IEnumerable<ChildProcess> Processes { get; }
 
+    /// <summary>Creates the protocol state of one connection for string commands.</summary>
     public abstract Wire Wire(Dataset data);
 
-    /// <summary>The same for collections; null where there are none.</summary>
+    /// <summary>Creates a client for collection commands, or returns null if the store has no collections.</summary>
     public virtual Wire? Wire(Dataset data, CollectionCommands commands) => null;
+
+    /// <summary>Creates a client that omits per-write replica confirmation (Redis's WAIT), which would serialize a pipeline.</summary>
+    public virtual Wire? BulkWire(Dataset data, CollectionCommands? commands) => commands is null ? Wire(data) : Wire(data, commands);
+
+    /// <summary>Waits for asynchronous replication to finish, so that it does not use CPU time during the next measurement.</summary>
+    public virtual Task DrainAsync() => Task.CompletedTask;
 
     public abstract ValueTask DisposeAsync();
 }

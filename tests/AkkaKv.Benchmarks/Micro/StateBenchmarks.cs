@@ -5,29 +5,29 @@ using AkkaKv.Resp;
 using AkkaKv.Verification.Load;
 using BenchmarkDotNet.Attributes;
 
-namespace AkkaKv.Benchmarks.Parts;
+namespace AkkaKv.Benchmarks.Micro;
 
-/// <summary>The map: reads as sessions make them, and a snapshot written.</summary>
+/// <summary>Measures reads of the state machine and snapshot serialization.</summary>
 [MemoryDiagnoser]
 public class StateBenchmarks
 {
-    private static readonly byte[] Copied = new byte[1024];
+    private static readonly byte[] CopyBuffer = new byte[1024];
     private static readonly ReplyWriter Replies = new();
 
-    /// <summary>What a session does with a value.</summary>
-    private static readonly Action<Item?> Copy = static item => item!.Value.CopyTo(Copied);
+    /// <summary>Copies the value, as a client session does.</summary>
+    private static readonly Action<Item?> Copy = static item => item!.Value.CopyTo(CopyBuffer);
 
     private readonly byte[] _key = new byte[Dataset.KeyBytes];
-    private readonly ArgumentRange[] _places = [new(0, 0), new(0, Dataset.KeyBytes)];
+    private readonly ArgumentRange[] _argumentRanges = [new(0, 0), new(0, Dataset.KeyBytes)];
     private readonly Operation _get = CommandsInTests.Find("GET");
     private KeyValueState _state = null!;
-    private int _next;
+    private int _nextKey;
     private Item? _item;
 
     [GlobalSetup]
     public void Prepare()
     {
-        _state = Entries.Filled(out _, ref _next);
+        _state = Entries.CreateState(out _, ref _nextKey);
         Dataset.WriteKey(_key, 0);
         _item = _state.Find(_key);
     }
@@ -35,21 +35,21 @@ public class StateBenchmarks
     [Benchmark]
     public bool TryReadOne()
     {
-        _next = (_next + 7919) % Entries.Keys;
-        Dataset.WriteKey(_key, _next);
+        _nextKey = (_nextKey + 7919) % Entries.Keys;
+        Dataset.WriteKey(_key, _nextKey);
         return _state.TryReadOne(_key, Copy, out _);
     }
 
-    /// <summary>GET of a key that was looked up, and its reply.</summary>
+    /// <summary>Executes GET on an item that has already been looked up, and writes the reply.</summary>
     [Benchmark]
     public int RunGet()
     {
         Replies.Clear();
-        _get.Read(new RequestArguments(_key, _places), _item, Replies, new Circumstances(int.MaxValue));
+        _get.Read(new RequestArguments(_key, _argumentRanges), _item, Replies, new Circumstances(int.MaxValue));
         return Replies.Length;
     }
 
-    /// <summary>All keys; divide by their number for one.</summary>
+    /// <summary>Serializes a snapshot of all keys. The result is per snapshot.</summary>
     [Benchmark]
     public long WriteSnapshot()
     {

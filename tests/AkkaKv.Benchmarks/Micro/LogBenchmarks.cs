@@ -3,21 +3,21 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Storage;
 using BenchmarkDotNet.Attributes;
 
-namespace AkkaKv.Benchmarks.Parts;
+namespace AkkaKv.Benchmarks.Micro;
 
-/// <summary>Entries made durable: one write and one sync for a whole group. The figure is for the group.</summary>
+/// <summary>Measures group commit: one write and one fsync for a group of entries. Results are per group.</summary>
 [MemoryDiagnoser]
 public class LogBenchmarks
 {
-    private const int RequestsInEntry = 16;
+    private const int RequestsPerEntry = 16;
 
     private string _directory = string.Empty;
     private DurableStore _store = null!;
     private DurableRecord[] _records = [];
-    private long _last;
+    private long _lastIndex;
     private int _key;
 
-    /// <summary>Entries in a group.</summary>
+    /// <summary>The number of entries per group.</summary>
     [Params(1, 4, 16)]
     public int Group { get; set; }
 
@@ -38,12 +38,12 @@ public class LogBenchmarks
     }
 
     [IterationSetup]
-    public void MakeRecords()
+    public void CreateRecords()
     {
         for (var i = 0; i < Group; i++)
         {
-            var entry = Entries.Make(++_last, RequestsInEntry, ref _key);
-            _records[i] = new DurableRecord { Kind = DurableRecordKind.Append, Ticket = _last, Entry = entry };
+            var entry = Entries.Create(++_lastIndex, RequestsPerEntry, ref _key);
+            _records[i] = new DurableRecord { Kind = DurableRecordKind.Append, Ticket = _lastIndex, Entry = entry };
         }
     }
 

@@ -4,9 +4,9 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using BenchmarkDotNet.Attributes;
 
-namespace AkkaKv.Benchmarks.Parts;
+namespace AkkaKv.Benchmarks.Micro;
 
-/// <summary>The messages between servers, to bytes and back.</summary>
+/// <summary>Measures encoding and decoding of replication messages.</summary>
 [MemoryDiagnoser]
 public class WireBenchmarks
 {
@@ -18,11 +18,11 @@ public class WireBenchmarks
     {
         var key = 0;
         _message = new Message.Replicate(
-            new Epoch(1, 0, 1), LogPosition.Start, ImmutableArray.Create(Entries.Make(1, 16, ref key)), LogIndex.Zero);
+            new Epoch(1, 0, 1), LogPosition.Start, ImmutableArray.Create(Entries.Create(1, 16, ref key)), LogIndex.Zero);
         _bytes = PeerMessageCodec.Encode(new PeerMessage(new ReplicaId(0), Part.Leader, _message)).ToArray();
     }
 
-    /// <summary>An entry of 16 writes.</summary>
+    /// <summary>Encodes a message with one entry of 16 writes.</summary>
     [Benchmark]
     public int WriteReplicate() => PeerMessageCodec.Encode(new PeerMessage(new ReplicaId(0), Part.Leader, _message)).Length;
 

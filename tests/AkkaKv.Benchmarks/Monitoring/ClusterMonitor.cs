@@ -2,32 +2,29 @@ using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Benchmarks.Targets;
 
-namespace AkkaKv.Benchmarks.Commands;
+namespace AkkaKv.Benchmarks.Monitoring;
 
-/// <summary>Notes what servers do by themselves while they are under load: snapshots and new log files.</summary>
-internal sealed class ClusterWatch : IAsyncDisposable
+/// <summary>Records a timeline of the servers' background activity: new snapshots and log segments.</summary>
+internal sealed class ClusterMonitor : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
-    private readonly long _began = Stopwatch.GetTimestamp();
+    private readonly long _start = Stopwatch.GetTimestamp();
     private readonly LocalCluster _cluster;
     private readonly List<(TimeSpan At, string Text)> _events = [];
     private readonly CancellationTokenSource _stop = new();
-    private readonly Task _watching;
+    private readonly Task _polling;
     private int _snapshots;
-    private int _logFiles;
 
-    public ClusterWatch(LocalCluster cluster)
+    public ClusterMonitor(LocalCluster cluster)
     {
         _cluster = cluster;
-        _watching = Task.WhenAll(Enumerable.Range(0, cluster.Servers.Length).Select(WatchAsync));
+        _polling = Task.WhenAll(Enumerable.Range(0, cluster.Servers.Length).Select(PollAsync));
     }
 
     public int Snapshots => _snapshots;
 
-    public int LogFiles => _logFiles;
-
-    /// <summary>What happened, in its order.</summary>
+    /// <summary>The recorded events in time order.</summary>
     public IReadOnlyList<(TimeSpan At, string Text)> Events
     {
         get
@@ -37,11 +34,11 @@ internal sealed class ClusterWatch : IAsyncDisposable
         }
     }
 
-    /// <summary>Notes something.</summary>
-    /// <returns>The time of it, since the watch began.</returns>
-    public TimeSpan Note(string text)
+    /// <summary>Records an event and prints it to standard error.</summary>
+    /// <returns>The time of the event, relative to the start of monitoring.</returns>
+    public TimeSpan Record(string text)
     {
-        var now = Stopwatch.GetElapsedTime(_began);
+        var now = Stopwatch.GetElapsedTime(_start);
         lock (_events)
             _events.Add((now, text));
         Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {now.TotalSeconds:F3} s: {text}"));
@@ -51,33 +48,30 @@ internal sealed class ClusterWatch : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _polling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stop.Dispose();
     }
 
-    private async Task WatchAsync(int server)
+    private async Task PollAsync(int server)
     {
-        var (snapshots, logs) = (Names(server, "snapshot-*.kv"), Names(server, "log-0*.wal"));
+        var (snapshots, logs) = (FileNames(server, "snapshot-*.kv"), FileNames(server, "log-0*.wal"));
         while (true)
         {
             await Task.Delay(Interval, _stop.Token).ConfigureAwait(false);
-            var (newSnapshots, newLogs) = (Names(server, "snapshot-*.kv"), Names(server, "log-0*.wal"));
+            var (newSnapshots, newLogs) = (FileNames(server, "snapshot-*.kv"), FileNames(server, "log-0*.wal"));
             foreach (var name in newSnapshots.Except(snapshots))
             {
                 Interlocked.Increment(ref _snapshots);
-                Note($"server {server + 1} has written {name}");
+                Record($"server {server + 1} wrote {name}");
             }
 
             foreach (var name in newLogs.Except(logs))
-            {
-                Interlocked.Increment(ref _logFiles);
-                Note($"server {server + 1} has begun {name}");
-            }
+                Record($"server {server + 1} opened {name}");
 
             (snapshots, logs) = (newSnapshots, newLogs);
         }
     }
 
-    private HashSet<string> Names(int server, string pattern) =>
+    private HashSet<string> FileNames(int server, string pattern) =>
         [.. new DirectoryInfo(_cluster.DataDirectory(server)).EnumerateFiles(pattern).Select(file => file.Name)];
 }

@@ -4,35 +4,35 @@ using System.Net.Sockets;
 using System.Text;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Benchmarks.Worst;
+namespace AkkaKv.Benchmarks.NoisyNeighbor;
 
-/// <summary>A client that asks for the same thing again and again, as fast as it is let, and never waits for an answer.</summary>
-/// <param name="Name">What it does, for people.</param>
-/// <param name="Request">What it asks for: words, and <see cref="Value"/> where a long value belongs.</param>
-internal sealed record BadClient(string Name, params string[] Request)
+/// <summary>A client that repeats one expensive request as fast as the server accepts it, without waiting for replies.</summary>
+/// <param name="Name">The label in the report.</param>
+/// <param name="Request">The command and its arguments. <see cref="Value"/> is replaced by a large value.</param>
+internal sealed record NoisyClient(string Name, params string[] Request)
 {
-    /// <summary>Stands for the longest value that servers take by default.</summary>
+    /// <summary>A placeholder for a value of the default maximum size.</summary>
     public const string Value = "<8 MiB>";
 
-    /// <summary>So much is sent at once, if the request is not larger: hundreds of requests in one go.</summary>
+    /// <summary>The minimum size of one send, in bytes, so that small requests arrive in pipelines of hundreds.</summary>
     private const int BatchBytes = 16 * 1024;
 
-    private static readonly byte[] LongValue = new byte[8 * 1024 * 1024];
+    private static readonly byte[] LargeValue = new byte[8 * 1024 * 1024];
 
-    /// <summary>Over how many connections.</summary>
+    /// <summary>The number of concurrent connections.</summary>
     public int Connections { get; init; } = 1;
 
-    /// <summary>It takes no answers, either.</summary>
+    /// <summary>Whether the client leaves all replies unread.</summary>
     public bool NeverReads { get; init; }
 
-    /// <summary>Goes on until it is told to stop, and hangs up in the middle of everything.</summary>
+    /// <summary>Sends requests until it is cancelled, then disconnects with requests in flight.</summary>
     public Task RunAsync(IPEndPoint server, CancellationToken stop)
     {
         var batch = new ArrayBufferWriter<byte>();
         do
         {
-            RequestWriter.Write(batch, [.. Request.Select(static word =>
-                (ReadOnlyMemory<byte>)(word == Value ? LongValue : Encoding.ASCII.GetBytes(word)))]);
+            RequestWriter.Write(batch, [.. Request.Select(static argument =>
+                (ReadOnlyMemory<byte>)(argument == Value ? LargeValue : Encoding.ASCII.GetBytes(argument)))]);
         }
         while (batch.WrittenCount < BatchBytes);
         return Task.WhenAll(Enumerable.Range(0, Connections).Select(_ => Task.Run(() => ConnectAsync(server, batch.WrittenMemory, stop))));
@@ -44,7 +44,7 @@ internal sealed record BadClient(string Name, params string[] Request)
         {
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
 
-            // Or its own kernel would take 4 MiB for each connection that the server does not read, on the cores of the servers.
+            // Without this limit the kernel buffers 4 MiB for each stalled connection, using CPU time that the servers need.
             if (NeverReads)
                 socket.SendBufferSize = BatchBytes;
             try
@@ -54,7 +54,7 @@ internal sealed record BadClient(string Name, params string[] Request)
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
-                // It was hung up on, as it deserves, and comes again.
+                // The server may disconnect this client. The loop reconnects unless the run is over.
             }
         }
     }
@@ -63,8 +63,8 @@ internal sealed record BadClient(string Name, params string[] Request)
     {
         while (true)
         {
-            for (var rest = batch; !rest.IsEmpty;)
-                rest = rest[await socket.SendAsync(rest, stop).ConfigureAwait(false)..];
+            for (var remaining = batch; !remaining.IsEmpty;)
+                remaining = remaining[await socket.SendAsync(remaining, stop).ConfigureAwait(false)..];
         }
     }
 
@@ -75,7 +75,7 @@ internal sealed record BadClient(string Name, params string[] Request)
         var replies = new byte[256 * 1024];
         while (await socket.ReceiveAsync(replies, stop).ConfigureAwait(false) > 0)
         {
-            // Nobody looks at them.
+            // Discard the replies.
         }
     }
 }

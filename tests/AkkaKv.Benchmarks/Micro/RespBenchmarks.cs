@@ -2,9 +2,9 @@ using System.Buffers;
 using AkkaKv.Resp;
 using BenchmarkDotNet.Attributes;
 
-namespace AkkaKv.Benchmarks.Parts;
+namespace AkkaKv.Benchmarks.Micro;
 
-/// <summary>One pipelined read's worth of requests parsed, and of replies written and found again. Figures are for one of them.</summary>
+/// <summary>Measures parsing requests, and writing and scanning replies, in pipelined batches. Results are per message.</summary>
 [MemoryDiagnoser]
 public class RespBenchmarks
 {
@@ -39,11 +39,11 @@ public class RespBenchmarks
     public int ParseRequest()
     {
         var bytes = 0;
-        var rest = _requests.AsSpan();
-        while (_parser.Read(rest, out var consumed) == RequestStatus.Complete)
+        var input = _requests.AsSpan();
+        while (_parser.Read(input, out var consumed) == RequestStatus.Complete)
         {
-            bytes += _parser.Arguments(rest)[2].Length;
-            rest = rest[consumed..];
+            bytes += _parser.Arguments(input)[2].Length;
+            input = input[consumed..];
         }
 
         return bytes;
@@ -56,7 +56,7 @@ public class RespBenchmarks
     public int ScanReply()
     {
         var replies = 0;
-        for (var rest = _replies.AsSpan(); _scanner.Scan(rest, out var consumed) == OperationStatus.Done; rest = rest[consumed..])
+        for (var input = _replies.AsSpan(); _scanner.Scan(input, out var consumed) == OperationStatus.Done; input = input[consumed..])
             replies++;
         return replies;
     }

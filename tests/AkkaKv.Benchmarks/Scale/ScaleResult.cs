@@ -1,19 +1,26 @@
 using System.Globalization;
+using AkkaKv.Benchmarks.Reports;
 
-namespace AkkaKv.Benchmarks.Reports;
+namespace AkkaKv.Benchmarks.Scale;
 
-/// <summary>What one size of one thing (connections, bytes, keys) leads to.</summary>
-/// <param name="Sweep">The thing.</param>
-/// <param name="X">Its size.</param>
-/// <param name="Values">What was measured, by the heads of the table's columns.</param>
-/// <param name="Problems">Replies that were wrong or missing, and how often.</param>
-/// <param name="Version">What was measured.</param>
+/// <summary>One data point of a sweep.</summary>
+/// <param name="Sweep">The name of the sweep.</param>
+/// <param name="X">The value of the swept parameter, such as the number of connections.</param>
+/// <param name="Values">The measurements, by column name.</param>
+/// <param name="Problems">The number of wrong or missing replies, by description.</param>
+/// <param name="Version">The version and commit of the server.</param>
 internal sealed record ScaleResult(
     string Sweep, double X, Dictionary<string, double> Values, Dictionary<string, long> Problems, string Version) : IResult
 {
+    /// <summary>The hardware that the result was measured on.</summary>
+    public string? Hardware { get; init; }
+
+    /// <summary>The version of Redis, if the result includes a measurement of it.</summary>
+    public string? RedisVersion { get; init; }
+
     public string Key => string.Create(CultureInfo.InvariantCulture, $"{Sweep} {X}");
 
-    /// <summary>The table of one sweep.</summary>
+    /// <summary>Renders the results of one sweep as a Markdown table.</summary>
     public static string Table(string xLabel, IReadOnlyList<ScaleResult> results)
     {
         var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 
-namespace AkkaKv.Benchmarks.Commands;
+namespace AkkaKv.Benchmarks.Monitoring;
 
 /// <summary>
-/// Syncs a small file of its own beside the servers' data, fifty times a second, and tells how long that took: what stands still then
-/// is the disk, whoever asks it. The file has its full length from the start, like a log, so the file system has nothing else to write.
+/// Times an fsync of a small file next to the servers' data 50 times a second, to distinguish disk stalls from server stalls. The file is
+/// preallocated like a log segment, so that the fsync does not have to extend it.
 /// </summary>
 internal sealed class DiskProbe : IDisposable
 {
@@ -12,16 +12,16 @@ internal sealed class DiskProbe : IDisposable
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
-    private readonly Action<TimeSpan> _synced;
+    private readonly Action<TimeSpan> _onSync;
     private readonly FileStream _file;
     private readonly ManualResetEventSlim _stop = new();
     private readonly Thread _thread;
 
-    /// <param name="directory">Where the file is made; nobody else removes it before this is disposed of.</param>
-    /// <param name="synced">Is told what each sync took, on the probe's thread.</param>
-    public DiskProbe(string directory, Action<TimeSpan> synced)
+    /// <param name="directory">The directory for the file. It must exist until the probe is disposed.</param>
+    /// <param name="onSync">Receives the duration of each fsync, on the probe's thread.</param>
+    public DiskProbe(string directory, Action<TimeSpan> onSync)
     {
-        _synced = synced;
+        _onSync = onSync;
         _file = new FileStream(Path.Combine(directory, "probe"), FileMode.Create, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
         _file.Write(new byte[FileBytes]);
         _file.Flush(flushToDisk: true);
@@ -43,11 +43,11 @@ internal sealed class DiskProbe : IDisposable
         for (long offset = 0; !_stop.Wait(Interval); offset = (offset + block.Length) % FileBytes)
         {
             RandomAccess.Write(_file.SafeFileHandle, block, offset);
-            var began = Stopwatch.GetTimestamp();
+            var start = Stopwatch.GetTimestamp();
 
-            // That .NET says nothing of a failed fsync does not matter here: nothing is kept, only timed.
+            // .NET does not report a failed fsync. That is acceptable here because the data is never read.
             RandomAccess.FlushToDisk(_file.SafeFileHandle);
-            _synced(Stopwatch.GetElapsedTime(began));
+            _onSync(Stopwatch.GetElapsedTime(start));
         }
     }
 }

@@ -10,30 +10,30 @@ using AkkaKv.Resp;
 using AkkaKv.Verification.Load;
 using BenchmarkDotNet.Attributes;
 
-namespace AkkaKv.Benchmarks.Parts;
+namespace AkkaKv.Benchmarks.Micro;
 
 /// <summary>
-/// The way of GETs through a session: socket, parser, local reads, replies, socket, with one client. The figure is for all that are sent
-/// together, and holds the client's share of the socket.
+/// Measures the GET path through a client session: socket, parser, local read and reply. Results are per pipeline, and include the client's
+/// socket calls.
 /// </summary>
 /// <remarks>
-/// How two threads share the processors varies from second to second. Left alone, BenchmarkDotNet would go on for two minutes a depth in
-/// search of a steady figure that is not there.
+/// The iteration count is capped because thread scheduling keeps the result from converging. BenchmarkDotNet would otherwise run for two
+/// minutes per depth.
 /// </remarks>
 [MemoryDiagnoser]
 [MaxIterationCount(20)]
 public class SessionBenchmarks
 {
-    private const int ReplyBytes = 6 + 100 + 2; // "$100", the value, and two ends of lines.
+    private const int ReplyBytes = 6 + 100 + 2; // "$100", the value, and two CRLFs.
 
-    private static readonly TimeSpan BindLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan BindTimeout = TimeSpan.FromSeconds(30);
 
     private readonly byte[] _replies = new byte[64 * 1024];
     private ActorSystem _system = null!;
     private Socket _client = null!;
     private byte[] _requests = [];
 
-    /// <summary>Requests that are sent together.</summary>
+    /// <summary>The number of requests per pipeline.</summary>
     [Params(1, 16, 64)]
     public int Depth { get; set; }
 
@@ -44,8 +44,8 @@ public class SessionBenchmarks
         _system = ActorSystem.Create("benchmark");
         var settings = new GatewaySettings { Endpoint = new IPEndPoint(IPAddress.Loopback, 0), ClientEndpoints = ["127.0.0.1:7001"] };
         var gateway = _system.ActorOf(
-            TcpGatewayActor.Props(settings, new View(Entries.Filled(out _, ref next)), ActorRefs.Nobody), "gateway");
-        var bound = (GatewayMessage.Bound)gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), BindLimit).GetAwaiter().GetResult();
+            TcpGatewayActor.Props(settings, new LeasedView(Entries.CreateState(out _, ref next)), ActorRefs.Nobody), "gateway");
+        var bound = (GatewayMessage.Bound)gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), BindTimeout).GetAwaiter().GetResult();
         _client = Connect(bound.Endpoint);
 
         var requests = new ArrayBufferWriter<byte>();
@@ -85,8 +85,8 @@ public class SessionBenchmarks
         return socket;
     }
 
-    /// <summary>A replica that holds a lease for ever.</summary>
-    private sealed class View(KeyValueState state) : IReplicaView, ILocalReads
+    /// <summary>A replica view whose lease never expires.</summary>
+    private sealed class LeasedView(KeyValueState state) : IReplicaView, ILocalReads
     {
         public KeyValueState State => state;
 
@@ -98,7 +98,7 @@ public class SessionBenchmarks
 
         public long UnixMicroseconds => 1_750_000_000_000_000;
 
-        /// <summary>That of a replica that was not started: nothing in reads depends on it.</summary>
+        /// <summary>The status of a replica that has not started. Reads do not depend on it.</summary>
         public ReplicaStatus Status { get; } = new ReplicaView(new ReplicaId(0)).Status;
 
         public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0) => state.TryReadOne(key, read, out _, database);

@@ -4,26 +4,28 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Verification.Load;
 
-namespace AkkaKv.Benchmarks.Parts;
+namespace AkkaKv.Benchmarks.Micro;
 
-/// <summary>Entries as a leader makes them, for the parts that carry, keep and apply them.</summary>
+/// <summary>Builds log entries like a leader's, for the benchmarks that encode, store and apply them.</summary>
 internal static class Entries
 {
-    /// <summary>Keys in the map of the suites.</summary>
+    /// <summary>The number of keys in the preloaded state.</summary>
     public const int Keys = 100_000;
 
-    private const long FirstStamp = 1_700_000_000_000;
+    private const long FirstTimestamp = 1_700_000_000_000;
 
-    /// <summary>The first that a state opens; requests of servers are told from requests of clients by their session.</summary>
+    /// <summary>The id of the first session that a state opens. Session 0 is reserved for the servers' own requests.</summary>
     private const long Session = 1;
 
     private static readonly Epoch Epoch = new(1, 0, 1);
 
     private static long _sequence;
 
-    /// <summary>An entry of so many requests, each one command with a key and a value of 100 bytes.</summary>
-    /// <param name="command">SET, or what adds to a collection: the key is a field or a member of it then.</param>
-    public static Entry Make(long index, int requests, ref int key, string command = "SET")
+    /// <summary>Creates an entry in which each request is one command. Values have 100 bytes.</summary>
+    /// <param name="command">
+    /// SET, or a command that adds to a collection. In the latter case the key is used as the field or member.
+    /// </param>
+    public static Entry Create(long index, int requests, ref int key, string command = "SET")
     {
         var commands = new OperationWriter();
         var payload = new ArrayBufferWriter<byte>(requests * (RequestCodec.HeaderBytes + 160));
@@ -41,21 +43,21 @@ internal static class Entries
         return Entry(index, payload);
     }
 
-    /// <summary>A map with <see cref="Keys"/> keys in it.</summary>
-    public static KeyValueState Filled(out long last, ref int key)
+    /// <summary>Creates a state that holds <see cref="Keys"/> keys.</summary>
+    public static KeyValueState CreateState(out long lastIndex, ref int key)
     {
         var state = new KeyValueState(new ClusterId(new Guid("c1c1c1c1-0000-4000-8000-00000000c1c1")));
-        last = 1;
-        Apply(state, OpenSession(last));
+        lastIndex = 1;
+        Apply(state, OpenSession(lastIndex));
         while (key < Keys)
-            Apply(state, Make(++last, 100, ref key));
+            Apply(state, Create(++lastIndex, 100, ref key));
         return state;
     }
 
     public static void Apply(KeyValueState state, Entry entry)
     {
         state.MarkPending(entry);
-        state.Apply(entry, Deaf.Instance);
+        state.Apply(entry, NullResultSink.Instance);
     }
 
     private static void Write(OperationWriter commands, string command, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
@@ -83,11 +85,11 @@ internal static class Entries
     }
 
     private static Entry Entry(long index, ArrayBufferWriter<byte> payload) =>
-        new(new LogPosition(Epoch, new LogIndex(index)), FirstStamp + index, EntryKind.Requests, payload.WrittenMemory);
+        new(new LogPosition(Epoch, new LogIndex(index)), FirstTimestamp + index, EntryKind.Requests, payload.WrittenMemory);
 
-    private sealed class Deaf : IResultSink
+    private sealed class NullResultSink : IResultSink
     {
-        public static readonly Deaf Instance = new();
+        public static readonly NullResultSink Instance = new();
 
         public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
         {

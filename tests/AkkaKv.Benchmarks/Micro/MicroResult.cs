@@ -1,30 +1,31 @@
 using System.Globalization;
+using AkkaKv.Benchmarks.Reports;
 using BenchmarkDotNet.Reports;
 
-namespace AkkaKv.Benchmarks.Reports;
+namespace AkkaKv.Benchmarks.Micro;
 
-/// <summary>What one part costs alone.</summary>
-internal sealed record PartResult : IResult
+/// <summary>The result of one microbenchmark.</summary>
+internal sealed record MicroResult : IResult
 {
-    /// <summary>Its suite and its method, and the parameters if there are any.</summary>
+    /// <summary>The suite, the method and any parameters.</summary>
     public required string Part { get; init; }
 
     public required double MeanNanoseconds { get; init; }
 
-    /// <summary>Half of the interval in which the mean lies with a confidence of 99.9 %; null for a single measurement.</summary>
+    /// <summary>Half the width of the mean's 99.9% confidence interval, or null for a single measurement.</summary>
     public required double? ErrorNanoseconds { get; init; }
 
     public required long AllocatedBytes { get; init; }
 
-    /// <summary>So many the mean is of; each may be of many calls.</summary>
+    /// <summary>The number of iterations behind the mean. An iteration may consist of many calls.</summary>
     public required int Measurements { get; init; }
 
     public required string Version { get; init; }
 
     public string Key => Part;
 
-    /// <summary>Null for one that did not run to its end.</summary>
-    public static PartResult? Of(BenchmarkReport report)
+    /// <summary>Converts a report. Returns null if the benchmark did not complete.</summary>
+    public static MicroResult? From(BenchmarkReport report)
     {
         if (!report.Success || report.ResultStatistics is not { } statistics)
             return null;
@@ -33,7 +34,7 @@ internal sealed record PartResult : IResult
         var suite = benchmark.Descriptor.Type.Name.Replace("Benchmarks", string.Empty, StringComparison.Ordinal);
         var parameters = benchmark.Parameters.Items
             .Select(item => string.Create(CultureInfo.InvariantCulture, $"{item.Name} {item.Value}"));
-        return new PartResult
+        return new MicroResult
         {
             Part = string.Join(", ", parameters.Prepend($"{suite}.{benchmark.Descriptor.WorkloadMethod.Name}")),
             MeanNanoseconds = Math.Round(statistics.Mean, 2),
@@ -44,15 +45,15 @@ internal sealed record PartResult : IResult
         };
     }
 
-    /// <summary>All in one table.</summary>
-    public static string Table(IReadOnlyList<PartResult> results, string machine)
+    /// <summary>Renders all results as one Markdown table.</summary>
+    public static string Table(IReadOnlyList<MicroResult> results, string machine)
     {
         var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
-        text.WriteLine("| part | mean | error | measurements | allocated bytes |\n|---|--:|--:|--:|--:|");
+        text.WriteLine("| Benchmark | Mean | Error | Iterations | Allocated (bytes) |\n|---|--:|--:|--:|--:|");
         foreach (var each in results)
         {
             text.WriteLine(
-                $"| {each.Part} | {Time(each.MeanNanoseconds)} | {Time(each.ErrorNanoseconds)} | {each.Measurements} "
+                $"| {each.Part} | {FormatTime(each.MeanNanoseconds)} | {FormatTime(each.ErrorNanoseconds)} | {each.Measurements} "
                 + $"| {each.AllocatedBytes:N0} |");
         }
 
@@ -60,7 +61,7 @@ internal sealed record PartResult : IResult
         return text.ToString();
     }
 
-    private static string Time(double? nanoseconds)
+    private static string FormatTime(double? nanoseconds)
     {
         if (nanoseconds is not { } time)
             return string.Empty;

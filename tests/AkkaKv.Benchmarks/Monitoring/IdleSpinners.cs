@@ -1,0 +1,45 @@
+using System.Diagnostics;
+using System.Globalization;
+using AkkaKv.Benchmarks.Targets;
+
+namespace AkkaKv.Benchmarks.Monitoring;
+
+/// <summary>
+/// Prevents CPUs from halting, like the kernel's <c>idle=poll</c>. The hypervisor deschedules a halted vCPU and may take tens of
+/// milliseconds to resume it, so servers that wait for each other would measure the host. Each CPU gets a busy loop in the SCHED_IDLE
+/// class, which yields to all other work. The loops are processes because the GC would have to wait for a starved thread.
+/// </summary>
+internal sealed class IdleSpinners : IAsyncDisposable
+{
+    public const string Help = """
+        Every command except parts accepts --awake, for virtual machines: it stops idle vCPUs from halting, which reduces steal time.
+        """;
+
+    private readonly List<ChildProcess> _loops = [];
+
+    /// <exception cref="ArgumentException">The system is not Linux, or lacks chrt or taskset.</exception>
+    public IdleSpinners()
+    {
+        if (!OperatingSystem.IsLinux() || ChildProcess.Find("chrt") is not { } chrt || ChildProcess.Find("taskset") is not { } taskset)
+            throw new ArgumentException("--awake requires Linux, with chrt and taskset on the PATH.");
+
+        using var self = Process.GetCurrentProcess();
+        var cores = (long)self.ProcessorAffinity;
+        foreach (var core in Enumerable.Range(0, 64).Where(core => ((cores >> core) & 1) != 0))
+        {
+            var number = core.ToString(CultureInfo.InvariantCulture);
+            _loops.Add(new ChildProcess(taskset, ["-c", number, chrt, "--idle", "0", "sh", "-c", "while kill -0 $PPID; do :; done"]));
+        }
+
+        IsEnabled = true;
+    }
+
+    /// <summary>Whether the busy loops were started for this run.</summary>
+    public static bool IsEnabled { get; private set; }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var loop in _loops)
+            await loop.DisposeAsync().ConfigureAwait(false);
+    }
+}

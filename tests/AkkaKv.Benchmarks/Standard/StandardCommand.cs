@@ -1,0 +1,111 @@
+using AkkaKv.Benchmarks.Commands;
+using AkkaKv.Benchmarks.Reports;
+using AkkaKv.Benchmarks.Targets;
+using AkkaKv.Verification.Load;
+
+namespace AkkaKv.Benchmarks.Standard;
+
+/// <summary>Runs the standard workloads against three AkkaKv servers, and optionally against other stores or another build.</summary>
+internal static class StandardCommand
+{
+    public const string FileName = "standard.jsonl";
+
+    public const string Help = """
+        standard [--peers | --peers-only] [--against DIRECTORY] [--only W1,W7,X,...] [--warmup SECONDS] [--seconds 10] [--threads 1]
+                 [--port 21000] [--out DIRECTORY] [--update FILE ...]
+          Starts three servers and runs the string workloads (W1 to W9) and the collection workloads (X1 to Z3), interleaved in 250 ms
+          slices. Prints each result as JSON to standard error, and Markdown tables to standard output.
+          --peers also measures etcd and Redis, if etcd and redis-server are on the PATH.
+          --against also measures the server build in DIRECTORY, and prints the throughput ratios.
+          --only selects workloads by name, or groups by letter.
+          --out stores the results in DIRECTORY. Stored results that are not measured again remain, unless the version has changed.
+          --update replaces the blocks "standard" and "standard-collections" in the given documents, and "standard-headline" and
+          "standard-details" where present.
+        """;
+
+    public static async Task<int> RunAsync(Flags flags)
+    {
+        var port = flags.Number("--port", 21_000);
+        flags.RejectLossyUpdate(isPartial: flags.Has("--only") || flags.Has("--peers-only"));
+        var selectors = flags.List("--only");
+        var workloads = Workload.All.Where(workload => selectors?.Any(workload.Matches) ?? true).ToList();
+        var options = new LoadOptions
+        {
+            Servers = [],
+            WarmUp = flags.Seconds("--warmup", 3),
+            Duration = flags.Seconds("--seconds", 10),
+            Threads = flags.Number("--threads", 1),
+        };
+        List<Func<Task<Target>>> targets = [];
+        if (!flags.Has("--peers-only"))
+            targets.Add(async () => await LocalCluster.StartAsync(port).ConfigureAwait(false));
+        if (flags.Text("--against") is { } build)
+            targets.Add(async () => await LocalCluster.StartAsync(port + 40, build: build).ConfigureAwait(false));
+        if (flags.Has("--peers") || flags.Has("--peers-only"))
+            targets.AddRange(Peers.Find(port + 200));
+        var stored = new ResultFile<StandardResult>(flags.Text("--out"), FileName);
+        var documents = new Documents(flags.Texts("--update"));
+        flags.RejectUnknown();
+        if (selectors?.FirstOrDefault(selector => !workloads.Exists(workload => workload.Matches(selector))) is { } unknown)
+            throw new ArgumentException($"Unknown workload '{unknown}'.");
+        if (targets.Count == 0 || workloads.Count == 0)
+            throw new ArgumentException("Nothing to measure: no store or no workload is selected.");
+
+        var hardware = Machine.Describe();
+        var results = await MeasureAsync(targets, workloads, options).ConfigureAwait(false);
+        Store(stored, results.ConvertAll(result => result with { Hardware = hardware }));
+        new StandardReport(stored.All).Publish(documents);
+        return results.Exists(result => result.Problems > 0) ? 1 : 0;
+    }
+
+    /// <summary>Merges new results into the stored ones, so that a table never mixes versions of one store.</summary>
+    private static void Store(ResultFile<StandardResult> stored, List<StandardResult> results)
+    {
+        bool IsOutdated(StandardResult old) => results.Exists(result => result.Target == old.Target && result.Version != old.Version);
+
+        // A new AkkaKv version also discards the peers' results: they were measured when the machine ran at a different speed.
+        var isNewBuild = stored.All.Any(old => old.Target == LocalCluster.ThisBuildName && IsOutdated(old));
+        stored.RemoveAll(old => isNewBuild || IsOutdated(old));
+        results.ForEach(stored.Put);
+    }
+
+    private static async Task<List<StandardResult>> MeasureAsync(
+        List<Func<Task<Target>>> starters, List<Workload> workloads, LoadOptions options)
+    {
+        var targets = new List<Target>();
+        try
+        {
+            foreach (var start in starters)
+                targets.Add(await start().ConfigureAwait(false));
+
+            // Each value size is a separate phase. Large values overwrite the same keys, and cause many more snapshots.
+            var results = new List<StandardResult>();
+            foreach (var phase in workloads.GroupBy(workload => workload.ValueBytes).OrderBy(phase => phase.Key))
+            {
+                var trials = new List<Trial>();
+                foreach (var target in targets)
+                    trials.AddRange(await Trial.PrepareAsync(target, phase, options).ConfigureAwait(false));
+                await InterleaveAsync(trials, options.Duration).ConfigureAwait(false);
+                results.AddRange(trials.Select(trial => trial.Result()));
+            }
+
+            return results;
+        }
+        finally
+        {
+            await Task.WhenAll(targets.Select(target => target.DisposeAsync().AsTask())).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Runs the trials round-robin, so that the slow and fast periods of a shared machine affect all of them equally.</summary>
+    private static async Task InterleaveAsync(List<Trial> trials, TimeSpan duration)
+    {
+        var rounds = Math.Max(1, (int)(duration / Trial.Slice));
+        for (var round = 1; round <= rounds; round++)
+        {
+            await Console.Error.WriteLineAsync($"Round {round} of {rounds}").ConfigureAwait(false);
+            foreach (var trial in trials.OrderBy(trial => trial.Name, StringComparer.Ordinal))
+                await trial.RunSliceAsync().ConfigureAwait(false);
+        }
+    }
+}
