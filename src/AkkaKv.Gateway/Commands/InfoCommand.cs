@@ -19,28 +19,29 @@ internal static class InfoCommand
     /// </summary>
     public static string RedisVersion { get; } = Declaration.RedisVersion.ToString();
 
-    private static readonly (string Name, Action<GatewayContext, StringBuilder> Write)[] Sections =
+    /// <summary>The headings are spelled and ordered as in Redis. A client names a section in any case.</summary>
+    private static readonly (string Heading, Action<GatewayContext, StringBuilder> Write)[] Sections =
     [
-        ("server", Server), ("clients", Clients), ("memory", Memory), ("persistence", Persistence), ("stats", StatisticsFields.WriteTotals),
-        ("replication", Replication), ("cpu", Cpu), ("modules", static (_, _) => { }), ("commandstats", StatisticsFields.WriteCommands),
-        ("errorstats", StatisticsFields.WriteErrors), ("latencystats", StatisticsFields.WriteTimes), ("cluster", Cluster),
-        ("keyspace", Keyspace), ("akkakv", AkkaKv),
+        ("Server", Server), ("Clients", Clients), ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
+        ("Replication", Replication), ("CPU", Cpu), ("Modules", static (_, _) => { }), ("Commandstats", StatisticsFields.WriteCommands),
+        ("Errorstats", StatisticsFields.WriteErrors), ("Latencystats", StatisticsFields.WriteTimes), ("Cluster", Cluster),
+        ("Keyspace", Keyspace), ("Akkakv", AkkaKv),
     ];
 
     /// <summary>True for what adds up the figures of every command.</summary>
     public static bool AsksForMuch(ClientSession _, RequestArguments arguments) =>
-        IsWanted(arguments, "commandstats") || IsWanted(arguments, "latencystats");
+        IsWanted(arguments, "Commandstats") || IsWanted(arguments, "Latencystats");
 
     public static void Run(ClientSession session, RequestArguments arguments)
     {
         var text = new StringBuilder();
-        foreach (var (name, write) in Sections)
+        foreach (var (heading, write) in Sections)
         {
-            if (!IsWanted(arguments, name))
+            if (!IsWanted(arguments, heading))
                 continue;
             if (text.Length > 0)
                 text.Append("\r\n");
-            text.Append("# ").Append(char.ToUpperInvariant(name[0])).Append(name.AsSpan(1)).Append("\r\n");
+            text.Append("# ").Append(heading).Append("\r\n");
             write(session.Gateway, text);
         }
 
@@ -54,7 +55,7 @@ internal static class InfoCommand
 
     private static bool IsWanted(RequestArguments arguments, string section)
     {
-        var isDefault = section is not ("commandstats" or "latencystats");
+        var isDefault = section is not ("Commandstats" or "Latencystats");
         for (var i = 1; i < arguments.Count; i++)
         {
             var word = arguments[i];
