@@ -25,6 +25,14 @@ public interface IChangeListener
     }
 
     /// <summary>
+    /// The entry that is being applied has just flushed or swapped a database, whose new contents can be inspected now. The change may
+    /// still be rolled back.
+    /// </summary>
+    void OnDatabaseReplacing(int database)
+    {
+    }
+
+    /// <summary>
     /// An entry was applied, and every reader sees it from now on: what it changed, in order, as far as this one wanted it.
     /// </summary>
     void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes);

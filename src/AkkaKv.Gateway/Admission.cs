@@ -11,7 +11,10 @@ internal sealed class Admission(GatewayContext gateway)
     private readonly Dictionary<IPAddress, int> _connected = [];
 
     /// <summary>Those who had not said who they are when they came, the first first.</summary>
-    private readonly Queue<ClientSession> _strangers = new();
+    private readonly LinkedList<ClientSession> _strangers = new();
+
+    /// <summary>Lets a session leave that list as soon as it ends, wherever it is in the list.</summary>
+    private readonly Dictionary<ClientSession, LinkedListNode<ClientSession>> _nodes = [];
 
     /// <summary>Why there is no room for one more; null when there is, for which the oldest stranger may have had to go.</summary>
     public string? Refusal(EndPoint? from)
@@ -29,15 +32,14 @@ internal sealed class Admission(GatewayContext gateway)
     {
         if (gateway.Settings.MaxClientsPerAddress > 0 && NetworkOf(session.Client.Remote) is { } network)
             _connected[network] = _connected.GetValueOrDefault(network) + 1;
-        while (_strangers.TryPeek(out var first) && !IsStranger(first))
-            _strangers.Dequeue();
         if (IsStranger(session))
-            _strangers.Enqueue(session);
+            _nodes[session] = _strangers.AddLast(session);
     }
 
     /// <summary>One has left.</summary>
     public void Remove(ClientSession session)
     {
+        Unlist(session);
         if (NetworkOf(session.Client.Remote) is not { } network || !_connected.TryGetValue(network, out var count))
             return;
         if (count > 1)
@@ -46,13 +48,20 @@ internal sealed class Admission(GatewayContext gateway)
             _connected.Remove(network);
     }
 
+    private void Unlist(ClientSession session)
+    {
+        if (_nodes.Remove(session, out var node))
+            _strangers.Remove(node);
+    }
+
     private static bool IsStranger(ClientSession session) => session.Client.User is null && !session.IsGone;
 
     /// <summary>A flood of those who say nothing keeps nobody out who knows a password.</summary>
     private bool TryMakeRoom()
     {
-        while (_strangers.TryDequeue(out var oldest))
+        while (_strangers.First?.Value is { } oldest)
         {
+            Unlist(oldest);
             if (!IsStranger(oldest))
                 continue;
             oldest.Abort();

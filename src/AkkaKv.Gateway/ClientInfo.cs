@@ -28,9 +28,6 @@ internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, Use
     /// <summary>Who it has said it is, and so what it may do; null before that.</summary>
     public User? User { get; set; } = user;
 
-    /// <summary>His name, if what his scripts call must be held against his rights.</summary>
-    public string? RestrictedName => User is { MayDoAll: false } restricted ? restricted.Name : null;
-
     public string Name { get; set; } = "";
 
     public string LibraryName { get; set; } = "";
@@ -59,8 +56,16 @@ internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, Use
     /// <summary>The one that it has chosen.</summary>
     public int Database { get; set; }
 
-    /// <summary>Null while it watches no key and has not said MULTI.</summary>
-    public TransactionQueue? Transaction { get; set; }
+    /// <summary>Null while it watches no key and has not said MULTI. Replacing a transaction releases its watched keys.</summary>
+    public TransactionQueue? Transaction
+    {
+        get;
+        set
+        {
+            field?.Watched.Truncate(0);
+            field = value;
+        }
+    }
 
     /// <summary>What it listens to; null before it ever subscribed.</summary>
     public Subscriptions? Subscriptions { get; set; }

@@ -37,8 +37,9 @@ internal sealed partial class ClientSession
     /// <summary>It is who everybody is at first. If that is nobody, it is trusted with as little as a new connection.</summary>
     public void LogOut()
     {
+        if (Client.User is not null)
+            _strangeSince = Loop.Now; // An unauthenticated client cannot extend its login timeout.
         Client.User = Gateway.FirstUser;
-        _strangeSince = Loop.Now;
         if (Client.User is null)
             _parser.Use(RespLimits.BeforeAuthentication);
     }

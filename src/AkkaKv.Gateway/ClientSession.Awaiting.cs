@@ -169,7 +169,7 @@ internal sealed partial class ClientSession
         var refusal = operation.Is(CommandFlags.DenyOutOfMemory) ? ReplyTable.RefusalOfGrowth(Gateway.View.Status) : null;
         if (refusal is not null)
             return AnswerAwaiting(refusal);
-        _run.Add(operation, arguments, Gateway.View.State.Level, null, Client.Database, isMuted: false);
+        _run.Add(operation, arguments, Gateway.View.State.Level, null, Client.Database, isMuted: false, Client.User!);
         return Step.Submit;
     }
 

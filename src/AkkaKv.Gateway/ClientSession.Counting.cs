@@ -116,8 +116,8 @@ internal sealed partial class ClientSession
         var reader = new OperationReader();
         while (reader.TryRead(ref submitted, out var command))
         {
-            if (command.Operation is ScriptOnAnyKeys)
-                command = ScriptOnAnyKeys.ScriptIn(command.Arguments);
+            if (command.Operation is ScriptEnvelope)
+                command = ScriptEnvelope.ScriptIn(command.Arguments);
             NoteIfSlow(share, command.Operation is Transaction ? CommandTable.Exec : command.Operation, command.Arguments);
         }
     }

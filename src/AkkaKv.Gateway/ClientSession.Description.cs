@@ -60,7 +60,7 @@ internal sealed partial class ClientSession
             $"ssub={listens?.Count(ChannelKind.Shard) ?? 0} multi={(transaction is { IsOpen: true } ? transaction.Count : -1)} ");
         text.Append(
             CultureInfo.InvariantCulture,
-            $"watch={transaction?.WatchedCount ?? 0} qbuf={unread} qbuf-free={free} argv-mem={_parser.Bytes} "
+            $"watch={transaction?.Watched.Count ?? 0} qbuf={unread} qbuf-free={free} argv-mem={_parser.Bytes} "
             + $"multi-mem={transaction?.Bytes ?? 0} ");
         text.Append(
             CultureInfo.InvariantCulture,

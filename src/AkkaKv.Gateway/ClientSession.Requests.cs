@@ -64,6 +64,8 @@ internal sealed partial class ClientSession
             if (_current is null)
             {
                 var status = _parser.Read(_input.Unread, out _currentBytes);
+                if (status == RequestStatus.NeedMoreData && TryGather())
+                    continue;
                 if (status == RequestStatus.NeedMoreData)
                     return _run.IsEmpty ? Step.Receive : Step.Submit;
                 if (status == RequestStatus.Malformed)
@@ -122,8 +124,7 @@ internal sealed partial class ClientSession
                 return Step.MakeRoom;
             if (_run.IsEmpty)
                 _refusal = ReplyTable.RefusalOfGrowth(Gateway.View.Status);
-            _run.Add(
-                operation, arguments, Gateway.View.State.Level, _refusal, Client.Database, Client.TakeSilence(), Client.RestrictedName);
+            _run.Add(operation, arguments, Gateway.View.State.Level, _refusal, Client.Database, Client.TakeSilence(), Client.User!);
             return Step.Next;
         }
 
@@ -161,7 +162,7 @@ internal sealed partial class ClientSession
     private bool GoesThroughLog(Operation operation, RequestArguments arguments) => operation.OnlyReads(arguments)
         ? !_run.IsEmpty && operation.Is(CommandFlags.Fast) && IsOfOneKey(operation, arguments)
             && !TellsOfMisses && Remembering is null
-        : operation is not ScriptOperation { IsTriedOutside: true } || _belongsInLog || Client.RestrictedName is not null;
+        : operation is not ScriptOperation { IsTriedOutside: true } || _belongsInLog || !Client.User!.MayDoAll;
 
     /// <summary>The current command, for which the session went away.</summary>
     private Step AnswerLong()

@@ -212,6 +212,18 @@ internal sealed partial class ClientSession
         }
     }
 
+    /// <summary>Takes more of a pipeline that has already arrived, so that its writes share one commit. Never waits for input.</summary>
+    private bool TryGather()
+    {
+        if (!_run.MayGather || _isDraining || (_input.IsEmpty && !_input.WasFilled && _ahead.Bytes == 0))
+            return false;
+
+        // A closed or broken connection is reported again by the next receive, after the run has been answered.
+        var received = Receive();
+        _run.CountGathered(Math.Max(0, received));
+        return received > 0;
+    }
+
     private int Receive()
     {
         _hasReceived = true;

@@ -1,5 +1,4 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -15,7 +14,8 @@ internal sealed partial class ClientSession
 
     private static readonly byte[] Aborted = ReadyReply.Error("EXECABORT Transaction discarded because of previous errors.");
 
-    private long _watchedVersion;
+    private static readonly byte[] TooLargeWithContext = ReadyReply.Error(
+        $"ERR the transaction exceeds {TransactionQueue.PreparedBytesMax} bytes with the permissions of its scripts; queue fewer scripts");
 
     /// <summary>What EXEC is to read takes so long that it must be begun anew, elsewhere.</summary>
     private bool _isExecLong;
@@ -30,7 +30,7 @@ internal sealed partial class ClientSession
         {
             if (objection is not null || command != CommandTable.Multi)
                 return null;
-            transaction = Client.Transaction ??= new TransactionQueue(Gateway.Settings);
+            transaction = Client.Transaction ??= new TransactionQueue(Gateway);
             transaction.Open(Client.Database);
             _run.Answer(ReadyReply.Ok, Client.TakeSilence());
             return Step.Next;
@@ -50,7 +50,7 @@ internal sealed partial class ClientSession
         else if (command is Operation && LacksRoom(_currentBytes, transaction.MovedFor(_currentBytes)))
             return Step.MakeRoom;
         else
-            transaction.Add(command, arguments, _currentBytes, Client.RestrictedName);
+            transaction.Add(command, arguments, _currentBytes);
         _run.Answer(objection is null ? ReadyReply.Queued : ReadyReply.Error(objection), Client.TakeSilence());
         return Step.Next;
     }
@@ -62,8 +62,9 @@ internal sealed partial class ClientSession
             transaction.Remember(Gateway.TrackedKeys!, tracker);
         var ready = transaction.IsRefused ? Aborted
             : transaction.Refusal(Client.User!) is { } denial ? ReadyReply.Error(denial.ToError(Client.User!.Name))
-            : transaction.IsTouched(Gateway.View.State) ? ReadyReply.NullArray
+            : transaction.Watched.IsViolated ? ReadyReply.NullArray
             : transaction.NeedsMemory && ReplyTable.RefusalOfGrowth(Gateway.View.Status) is { } refusal ? ReadyReply.Error(refusal)
+            : !transaction.TryPrepare(Client.User!) ? TooLargeWithContext
             : null;
         if (ready is null && transaction.OnlyReads)
             return null;
@@ -80,62 +81,41 @@ internal sealed partial class ClientSession
         return Step.Next;
     }
 
-    /// <summary>
-    /// Notes the versions of keys, each as of some moment of this command: a transaction takes effect only if all still have them.
-    /// </summary>
+    /// <summary>Watches keys, each as of some moment of this command.</summary>
+    /// <param name="arguments">Those of WATCH.</param>
+    /// <param name="state">The state, when called on the replica's thread; null to read under the lease.</param>
     /// <returns>False when the replica must be asked.</returns>
-    private bool TryWatch(RequestArguments arguments)
+    private bool TryWatch(RequestArguments arguments, KeyValueState? state = null)
     {
-        var transaction = Client.Transaction ??= new TransactionQueue(Gateway.Settings);
-        var watched = transaction.WatchedCount;
+        var transaction = Client.Transaction ??= new TransactionQueue(Gateway);
+        var before = transaction.Watched.Count;
         for (var i = 1; i < arguments.Count; i++)
         {
-            var lastWrite = Gateway.View.State.LastWriteTo(arguments[i]);
-            if (!Gateway.View.Reads.TryGet(arguments[i], NoteVersion, Client.Database))
-            {
-                transaction.Unwatch(watched);
-                return false;
-            }
+            var isAllowed = transaction.MayWatch(arguments[i].Length);
+            if (isAllowed && transaction.Watched.TryAdd(arguments[i], Client.Database, state))
+                continue;
 
-            if (!transaction.Watch(arguments[i], _watchedVersion, Client.Database, lastWrite))
-                return RefuseToWatch(transaction, watched);
+            transaction.Watched.Truncate(before);
+            if (!isAllowed)
+                Replies.Error("ERR too many keys are watched; say UNWATCH when they are needed no more");
+            return !isAllowed;
         }
 
         Replies.Ok();
         return true;
     }
-
-    private void NoteVersion(Item? item) => _watchedVersion = item?.Version.Value ?? Transaction.Absent;
 
     /// <summary>Runs a WATCH, or an EXEC that only reads, over the whole map: see <see cref="ReadStore"/>.</summary>
     private void ReadForTransaction(KeyValueState state)
     {
-        var transaction = Client.Transaction!;
-        if (_current == CommandTable.Exec)
+        if (_current != CommandTable.Exec)
         {
-            var isHere = _phase == Phase.Running; // And not on a thread on which nobody waits for it.
-            var work = transaction.Read(state, Replies, isHere ? AllCircumstances.Quickly : AllCircumstances);
-            _isExecLong = isHere && !Findings.WasQuick(work, Replies.Length - _mark);
+            TryWatch(CurrentArguments, state);
             return;
         }
 
-        var watched = transaction.WatchedCount;
-        var arguments = CurrentArguments;
-        for (var i = 1; i < arguments.Count; i++)
-        {
-            var lastWrite = state.LastWriteTo(arguments[i]);
-            NoteVersion(state.Peek(arguments[i], Client.Database));
-            if (!transaction.Watch(arguments[i], _watchedVersion, Client.Database, lastWrite) && RefuseToWatch(transaction, watched))
-                return;
-        }
-
-        Replies.Ok();
-    }
-
-    private bool RefuseToWatch(TransactionQueue transaction, int watched)
-    {
-        transaction.Unwatch(watched);
-        Replies.Error("ERR too many keys are watched; say UNWATCH when they are needed no more");
-        return true;
+        var isHere = _phase == Phase.Running; // And not on a thread on which nobody waits for it.
+        var work = Client.Transaction!.Read(state, Replies, isHere ? AllCircumstances.Quickly : AllCircumstances);
+        _isExecLong = isHere && !Findings.WasQuick(work, Replies.Length - _mark);
     }
 }

@@ -50,7 +50,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         Client = new ClientInfo(id, caller.Remote, caller.Local, gateway.FirstUser);
         _strangeSince = Client.Connected;
         _parser = new RequestParser(Client.User is null ? RespLimits.BeforeAuthentication : gateway.Settings.RespLimits);
-        _run = new WriteRun(gateway.Settings, gateway.WideScripts, CountError, CountSearch);
+        _run = new WriteRun(gateway, CountError, CountSearch);
         _readKey = ReadKey;
         _call = new ReplicaCall(ReadStore, () => Post(Signals.Answered));
 
@@ -357,6 +357,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         if (_phase != Phase.InLine)
             LeaveLine(); // Otherwise when its turn comes.
         _phase = Phase.Ended;
+        Client.Transaction = null;
         CountTurn();
         TryHold(0);
         Gateway.CountLeft(Interlocked.Exchange(ref _leavingBytes, -1)); // From now on it cannot be dismissed.

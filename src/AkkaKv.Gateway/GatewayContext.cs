@@ -10,6 +10,7 @@ using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Figures;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Tracking;
+using AkkaKv.Gateway.Transactions;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
@@ -44,6 +45,8 @@ internal sealed class GatewayContext
         Monitors = new Monitors(this);
         Publications = new Publications(keyValue);
         Log = new RecentLog(view);
+        Scripts = new ScriptEncoder(this);
+        AbsentKeys = new AbsentKeyMonitor(view);
     }
 
     public GatewaySettings Settings { get; }
@@ -75,6 +78,11 @@ internal sealed class GatewayContext
 
     /// <summary>Scripts that write to keys which they do not name.</summary>
     public WideScripts WideScripts { get; } = new();
+
+    public ScriptEncoder Scripts { get; }
+
+    /// <summary>The watched keys that were absent at WATCH.</summary>
+    public AbsentKeyMonitor AbsentKeys { get; }
 
     /// <summary>Clients that wait for keys.</summary>
     public WaitingRoom Waiting { get; } = new();

@@ -8,6 +8,9 @@ public sealed class GatewayFigures
 {
     private volatile GatewayContext? _gateway;
 
+    /// <summary>The gateway that is counted; null before the first one starts.</summary>
+    internal GatewayContext? Gateway => _gateway;
+
     /// <summary>Connected clients.</summary>
     public int Clients => _gateway?.Sessions.Count ?? 0;
 

@@ -105,6 +105,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _ = AcceptAsync(_listener, Self);
         _leader = _gateway.View.Status.Leader;
         _gateway.View.Changes.Add(_gateway.Waiting);
+        _gateway.View.Changes.Add(_gateway.AbsentKeys);
         Timers.StartPeriodicTimer(nameof(Sweep), Sweep.Instance, SweepInterval);
         _log.Info("Clients can connect to {0}", endpoint);
     }
@@ -113,6 +114,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         _gateway.View.Changes.Remove(_gateway.Waiting);
+        _gateway.View.Changes.Remove(_gateway.AbsentKeys);
         foreach (var relay in _relays)
             _gateway.View.Changes.Remove(relay);
         _gateway.View.Changes.Audience = null;

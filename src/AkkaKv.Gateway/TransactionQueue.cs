@@ -6,6 +6,7 @@ using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Tracking;
+using AkkaKv.Gateway.Transactions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
@@ -14,7 +15,7 @@ namespace AkkaKv.Gateway;
 /// The keys that a client watches and, after MULTI, the commands that it has queued: what one EXEC will carry out. Other sessions read its
 /// figures for CLIENT LIST.
 /// </summary>
-internal sealed class TransactionQueue(GatewaySettings settings)
+internal sealed class TransactionQueue(GatewayContext gateway)
 {
     /// <summary>
     /// Commands about the connection or the server in one transaction. They run one after another while the replies are written, and others
@@ -22,12 +23,15 @@ internal sealed class TransactionQueue(GatewaySettings settings)
     /// </summary>
     private const int LocalCommandsMax = 512;
 
-    /// <summary>What a watched key takes beside its bytes.</summary>
-    private const int WatchBytes = 64;
+    /// <summary>The size to which envelopes may grow a transaction: above the limit for queued bytes, below that of a log entry.</summary>
+    public const int PreparedBytesMax = Limits.TransactionWorkBytesMax + (Limits.TransactionWorkBytesMax / 2);
 
     private readonly OperationWriter _commands = new();
-    private readonly List<Watched> _watched = [];
-    private long _watchedBytes;
+    private long _localBytes;
+    private bool _hasScripts;
+
+    /// <summary>The commands with their scripts in envelopes, see <see cref="TryPrepare"/>; null if no script needs one.</summary>
+    private OperationWriter? _prepared;
 
     /// <summary>The database that the next command will find chosen.</summary>
     private int _database;
@@ -52,10 +56,10 @@ internal sealed class TransactionQueue(GatewaySettings settings)
 
     public int Count => _commands.Count + (LocalCommands?.Count ?? 0);
 
-    public int WatchedCount => _watched.Count;
+    public WatchList Watched { get; } = new(gateway.View, gateway.AbsentKeys);
 
     /// <summary>Bytes that are held for the client.</summary>
-    public long Bytes => _commands.Length + _watchedBytes;
+    public long Bytes => (_prepared ?? _commands).Length + _localBytes + Watched.Bytes;
 
     /// <param name="database">The one that is chosen now.</param>
     public void Open(int database)
@@ -80,7 +84,7 @@ internal sealed class TransactionQueue(GatewaySettings settings)
         if (Count == Limits.CommandsPerRequestMax)
             return $"ERR a transaction cannot have more than {Limits.CommandsPerRequestMax} commands";
         if (command is Operation operation)
-            return operation.Misfit(arguments, settings.KeyBytesMax, settings.ValueBytesMax);
+            return operation.Misfit(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax);
         return LocalCommands?.Count == LocalCommandsMax
             ? $"ERR a transaction cannot have more than {LocalCommandsMax} commands that are not about data"
             : null;
@@ -90,15 +94,12 @@ internal sealed class TransactionQueue(GatewaySettings settings)
     /// <param name="command">What it is.</param>
     /// <param name="arguments">What the client sent; copied.</param>
     /// <param name="requestBytes">How long that is.</param>
-    /// <param name="user">Whose rights a script has; null for all.</param>
-    public void Add(Declaration command, RequestArguments arguments, int requestBytes, string? user)
+    public void Add(Declaration command, RequestArguments arguments, int requestBytes)
     {
         if (command is Operation operation)
         {
-            if (operation is ScriptOperation && user is not null)
-                ScriptOnAnyKeys.Write(_commands, operation, arguments, settings.ValueBytesMax, _database, user);
-            else
-                _commands.Write(operation, arguments, settings.ValueBytesMax, _database);
+            _commands.Write(operation, arguments, gateway.Settings.ValueBytesMax, _database);
+            _hasScripts |= operation is ScriptOperation;
             OnlyReads &= operation.OnlyReads(arguments);
             Writes |= Pause.IsWrite(operation, arguments);
             NeedsMemory |= operation.Is(CommandFlags.DenyOutOfMemory | CommandFlags.Grows);
@@ -109,48 +110,36 @@ internal sealed class TransactionQueue(GatewaySettings settings)
         if (command == CommandTable.Select && DatabaseIndex.Check(arguments, 1) is null)
             _database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
         LocalCommands.Add(new QueuedCommand(Count, (LocalCommand)command, arguments));
-        _watchedBytes += requestBytes;
+        _localBytes += requestBytes;
         OnlyReads = false;
         Writes |= Pause.IsWrite(command, arguments);
     }
 
-    /// <summary>Notes a key as it is now.</summary>
-    /// <param name="key">The key; copied.</param>
-    /// <param name="version">That of its item, or <see cref="Transaction.Absent"/>.</param>
-    /// <param name="database">Where the key is.</param>
-    /// <param name="lastWrite">What <see cref="KeyValueState.LastWriteTo"/> said before the version was looked up.</param>
-    /// <returns>False when that would be too many.</returns>
-    public bool Watch(ReadOnlySpan<byte> key, long version, int database, LogIndex lastWrite)
-    {
-        if (Bytes + key.Length + WatchBytes > BytesMax)
-            return false;
+    /// <summary>Returns true if watching a key of this length stays within the limit of a transaction.</summary>
+    public bool MayWatch(int keyBytes) => Bytes + keyBytes + WatchList.OverheadBytes <= BytesMax;
 
-        _watched.Add(new Watched(key.ToArray(), version, database, lastWrite));
-        _watchedBytes += key.Length + WatchBytes;
-        return true;
-    }
-
-    /// <summary>Forgets the keys that were watched behind the first so many.</summary>
-    public void Unwatch(int count = 0)
+    /// <summary>Gives the queued scripts the permissions and subscriber counts that hold at EXEC.</summary>
+    /// <returns>False if they make the transaction too large for the log.</returns>
+    public bool TryPrepare(User user)
     {
-        for (var i = count; i < _watched.Count; i++)
-            _watchedBytes -= _watched[i].Key.Length + WatchBytes;
-        _watched.RemoveRange(count, _watched.Count - count);
-    }
+        _prepared = null;
+        if (!_hasScripts || gateway.Scripts.NeedsNoContext(user))
+            return true;
 
-    /// <summary>
-    /// True if a key that was absent may have been there since. It has no version by which the log could tell: it may be absent once more,
-    /// and what the client saw of it meanwhile is gone.
-    /// </summary>
-    public bool IsTouched(KeyValueState state)
-    {
-        foreach (var watched in _watched)
+        var (reader, prepared) = (new OperationReader(), new OperationWriter());
+        var commands = _commands.Written;
+        while (reader.TryRead(ref commands, out var command))
         {
-            if (watched.Version == Transaction.Absent && state.LastWriteTo(watched.Key) != watched.LastWrite)
-                return true;
+            if (command.Operation is ScriptOperation)
+                gateway.Scripts.Write(prepared, command, user);
+            else
+                prepared.Write(command.Operation, command.Arguments, command.ValueBytesMax, command.Database);
+            if (prepared.Length + Watched.Bytes > PreparedBytesMax)
+                return false;
         }
 
-        return false;
+        _prepared = prepared;
+        return true;
     }
 
     /// <summary>Why a user may not do it, or not any more; null when he may.</summary>
@@ -160,8 +149,6 @@ internal sealed class TransactionQueue(GatewaySettings settings)
         var commands = _commands.Written;
         while (!user.MayDoAll && reader.TryRead(ref commands, out var command))
         {
-            if (command.Operation is ScriptOnAnyKeys)
-                command = ScriptOnAnyKeys.ScriptIn(command.Arguments);
             if (user.Refusal(command.Operation, command.Arguments) is { } denial)
                 return denial;
         }
@@ -182,9 +169,8 @@ internal sealed class TransactionQueue(GatewaySettings settings)
     /// <summary>Writes all of it as one operation.</summary>
     public void WriteTo(OperationWriter writer)
     {
-        Transaction.Begin(writer, _commands, _watched.Count);
-        foreach (var watched in _watched)
-            Transaction.Watch(writer, watched.Key, watched.Version, watched.Database);
+        Transaction.Begin(writer, _prepared ?? _commands, Watched.Count);
+        Watched.WriteTo(writer);
     }
 
     /// <summary>Answers it from the map, see <see cref="OnlyReads"/>.</summary>
@@ -200,9 +186,7 @@ internal sealed class TransactionQueue(GatewaySettings settings)
     }
 
     /// <summary>One transaction may be as long as one command.</summary>
-    private long BytesMax => Math.Min(settings.RespLimits.RequestBytesMax, Limits.TransactionWorkBytesMax);
-
-    private readonly record struct Watched(byte[] Key, long Version, int Database, LogIndex LastWrite);
+    private long BytesMax => Math.Min(gateway.Settings.RespLimits.RequestBytesMax, Limits.TransactionWorkBytesMax);
 }
 
 /// <summary>A command about the connection or the server that waits for EXEC.</summary>

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Resp;
@@ -15,12 +16,14 @@ internal delegate void CommandFailed(int place, ReadOnlySpan<byte> error, bool i
 /// Write commands that follow each other in one connection's input, encoded into one submission. A command that turned out to be wrong, or
 /// is answered already, keeps its place in the row of replies and is never submitted.
 /// </summary>
-/// <param name="settings">How long keys and values may be.</param>
-/// <param name="wideScripts">The scripts that write to keys which they do not name.</param>
+/// <param name="gateway">Provides the limits and encodes scripts.</param>
 /// <param name="failed">Is told of every error among the replies.</param>
 /// <param name="read">Is told of every read among them whether it found anything.</param>
-internal sealed class WriteRun(GatewaySettings settings, WideScripts wideScripts, CommandFailed failed, Action<bool> read)
+internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Action<bool> read)
 {
+    /// <summary>A run of at least so many commands ends before it would become a long request, which is throttled (rule R18).</summary>
+    private const int SharingCommandsMin = 8;
+
     private readonly OperationWriter _commands = new();
 
     /// <summary>The commands that are answered otherwise than by their reply, in their order. Most runs have none.</summary>
@@ -34,6 +37,9 @@ internal sealed class WriteRun(GatewaySettings settings, WideScripts wideScripts
     /// <summary>Commands of the run that have their replies already.</summary>
     private int _answered;
     private int _rest;
+
+    /// <summary>Bytes of input that were received while the run was open.</summary>
+    private int _gatheredBytes;
 
     public bool IsEmpty => _length == 0;
 
@@ -54,8 +60,18 @@ internal sealed class WriteRun(GatewaySettings settings, WideScripts wideScripts
     /// commands about the connection waits for them.
     /// </summary>
     public bool IsFull(int requestBytes) =>
-        _length > 0 && (_length >= Limits.CommandsPerRequestMax || _commands.Length + requestBytes > Limits.EntryBytesTarget
+        _length > 0 && (_length >= Limits.CommandsPerRequestMax || _commands.Length + requestBytes > BytesMax
             || (_exceptions.Count > 0 && _exceptions[^1].Transaction is not null));
+
+    /// <summary>True while the run has writes and may take in more input before it is submitted.</summary>
+    public bool MayGather => _commands.Count > 0 && _gatheredBytes < Limits.EntryBytesTarget;
+
+    private int BytesMax => _commands.Count >= SharingCommandsMin && _commands.Length <= Limits.ShortRequestBytesMax
+        ? Limits.ShortRequestBytesMax - RequestCodec.HeaderBytes
+        : Limits.EntryBytesTarget;
+
+    /// <summary>Counts input that was received for this run, see <see cref="MayGather"/>.</summary>
+    public void CountGathered(int bytes) => _gatheredBytes += bytes;
 
     /// <summary>See <see cref="OperationWriter.Frame"/>; to be asked before <see cref="Take"/>.</summary>
     public Memory<byte> Frame => _commands.Count > 0 ? _commands.Frame : default;
@@ -75,10 +91,10 @@ internal sealed class WriteRun(GatewaySettings settings, WideScripts wideScripts
     /// <param name="refusal">Why commands that need memory are refused at this time; null when they are not.</param>
     /// <param name="database">Where it is done.</param>
     /// <param name="isMuted">Its answer is not sent: the client asked for silence.</param>
-    /// <param name="user">Whose rights a script has; null for all.</param>
-    public void Add(
-        Operation operation, RequestArguments arguments, int level, string? refusal, int database, bool isMuted, string? user = null)
+    /// <param name="user">The client's user, whose permissions limit a script.</param>
+    public void Add(Operation operation, RequestArguments arguments, int level, string? refusal, int database, bool isMuted, User user)
     {
+        var settings = gateway.Settings;
         var error = operation.Objection(arguments, settings.KeyBytesMax, settings.ValueBytesMax, level);
         if (operation.Is(CommandFlags.DenyOutOfMemory))
             error ??= refusal;
@@ -89,8 +105,8 @@ internal sealed class WriteRun(GatewaySettings settings, WideScripts wideScripts
         }
 
         var valueBytesMax = refusal is null ? settings.ValueBytesMax : 0; // A script may still delete.
-        if (operation is ScriptOperation && (user is not null || wideScripts.Contains(arguments[1])))
-            ScriptOnAnyKeys.Write(_commands, operation, arguments, valueBytesMax, database, user);
+        if (operation is ScriptOperation)
+            gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
         else
             _commands.Write(operation, arguments, valueBytesMax, database);
         var isRead = operation.Is(CommandFlags.ReadOnly) && operation is not ScriptOperation;
@@ -117,6 +133,7 @@ internal sealed class WriteRun(GatewaySettings settings, WideScripts wideScripts
     public ReadOnlyMemory<byte> Take()
     {
         _submittedCount = Count;
+        _gatheredBytes = 0;
         if (!HasRest)
             _submitted = _commands.Take();
         return _submitted;
@@ -163,7 +180,7 @@ internal sealed class WriteRun(GatewaySettings settings, WideScripts wideScripts
 
         Forget(place, exceptions);
         _rest = IsEmpty ? 0 : _submittedCount - executed;
-        _submitted = IsEmpty ? default : new OperationReader().RestOf(_submitted, executed, replies, wideScripts);
+        _submitted = IsEmpty ? default : new OperationReader().RestOf(_submitted, executed, replies, gateway.WideScripts);
     }
 
     private void Forget(int commands, int exceptions)

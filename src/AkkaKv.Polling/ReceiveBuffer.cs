@@ -30,6 +30,9 @@ public sealed class ReceiveBuffer : IDisposable
 
     public bool IsEmpty => _start == _end;
 
+    /// <summary>True if the last read used all free space, so more input is probably waiting.</summary>
+    public bool WasFilled => _wasFilled;
+
     public void Consume(int bytes) => _start += bytes;
 
     /// <summary>Room for more input. Moves or replaces the unread bytes, so spans taken before are void.</summary>
@@ -44,6 +47,10 @@ public sealed class ReceiveBuffer : IDisposable
                 Replace(BytesUsual);
             else if (_wasFilled && _buffer.Length < BytesUsual)
                 Replace(_buffer.Length * 2); // A pipelining client: fewer, larger reads.
+        }
+        else if (_wasFilled && _buffer.Length < BytesUsual)
+        {
+            Replace(_buffer.Length * 2); // The reads of a pipeline rarely end between two requests.
         }
         else if (_buffer.Length - _end < _buffer.Length / 4)
         {

@@ -66,6 +66,9 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>What the thread that looked up the last key had allocated by then, ever since it began.</summary>
     public long AllocatedByReader => Volatile.Read(ref _allocatedByReader);
 
+    /// <summary>The feature level that the log starts with.</summary>
+    public int Level { get; set; } = FeatureLevel.Current;
+
     public bool AreDisksFull { get; set; }
 
     /// <summary>What it says of scripts that somebody wants to end.</summary>
@@ -204,7 +207,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             var open = new OperationWriter();
             open.OpenSession(new ReplicaId(0), incarnation: 1);
             open.Begin(OperationTable.Named("raiselevel"), 1);
-            open.Add(FeatureLevel.Current);
+            open.Add(replica.Level);
             Apply(0, 0, open.Count, open.Take());
             _session = 1;
         }

@@ -5,6 +5,8 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using Akka.Actor;
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
 using AkkaKv.Polling;
 using AkkaKv.Resp;
 using AkkaKv.TestSupport;
@@ -21,8 +23,11 @@ internal sealed class GatewayFixture : IDisposable
 
     /// <param name="change">What is not as usual.</param>
     /// <param name="certificates">Of who signs certificates: then clients speak TLS. Null for what <see cref="IsSecure"/> says.</param>
-    public GatewayFixture(Func<GatewaySettings, GatewaySettings>? change = null, CertificateFolder? certificates = null)
+    /// <param name="level">The feature level of the cluster.</param>
+    public GatewayFixture(
+        Func<GatewaySettings, GatewaySettings>? change = null, CertificateFolder? certificates = null, int level = FeatureLevel.Current)
     {
+        Replica.Level = level;
         _own = certificates is null && IsSecure ? new CertificateFolder() : null;
         _certificates = certificates ??= _own;
         var settings = new GatewaySettings
@@ -37,6 +42,7 @@ internal sealed class GatewayFixture : IDisposable
         Gateway = _system.ActorOf(TcpGatewayActor.Props(settings, Replica, keyValue), "gateway");
         var bound = Gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), RawClient.Patience).GetAwaiter().GetResult();
         Endpoint = Assert.IsType<GatewayMessage.Bound>(bound).Endpoint;
+        Context = settings.Figures.Gateway!;
     }
 
     /// <summary>These tests are built twice; the second time all clients speak TLS.</summary>
@@ -47,6 +53,8 @@ internal sealed class GatewayFixture : IDisposable
     public IActorRef Gateway { get; }
 
     public IPEndPoint Endpoint { get; }
+
+    public GatewayContext Context { get; }
 
     /// <summary>How a client speaks TLS with it; null for plain TCP.</summary>
     public SslClientAuthenticationOptions? Tls() => _certificates?.Client();
@@ -67,6 +75,13 @@ internal sealed class GatewayFixture : IDisposable
         client.Send(command + "\r\n");
         Assert.True(SpinWait.SpinUntil(() => Waiting(other) > waiting, RawClient.Patience));
         return client;
+    }
+
+    /// <summary>Asserts that a leader at this feature level would accept every request that the gateway has submitted.</summary>
+    public void AssertLogIsValidAt(int level)
+    {
+        lock (Replica.Entries)
+            Assert.All(Replica.Entries.Skip(1), entry => Assert.True(RequestCodec.Validate(entry.Payload.Span, new(), level)));
     }
 
     /// <summary>How many clients wait for keys.</summary>

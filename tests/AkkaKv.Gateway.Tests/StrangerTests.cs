@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using AkkaKv.Core.Access;
 
 namespace AkkaKv.Gateway.Tests;
@@ -32,6 +33,7 @@ public sealed class StrangerTests
     [Theory]
     [InlineData("PING\r\nPIN", "G\r\nPIN", true)]
     [InlineData("PING\r\n", "PING\r\n", false)]
+    [InlineData("RESET\r\n", "RESET\r\n", true)]
     public void A_stranger_cannot_stay(string first, string next, bool reads)
     {
         using var fixture = new GatewayFixture(
@@ -74,6 +76,25 @@ public sealed class StrangerTests
         });
         Assert.InRange(Figure(admin, stranger, "obl"), 1, 2000);
         Assert.InRange(Figure(admin, stranger, "tot-mem"), 1, 100_000);
+    }
+
+    [Fact]
+    public void An_unauthenticated_client_does_not_keep_later_sessions_in_memory()
+    {
+        using var fixture = new GatewayFixture(settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromHours(1) });
+        var stranger = fixture.Connect();
+        stranger.Run("RESET => RESET");
+        var ended = ConnectAndQuit(fixture);
+        Assert.True(SpinWait.SpinUntil(
+            () =>
+            {
+                // New sessions displace the references that the event loops hold to the last one they served.
+                ConnectAndQuit(fixture);
+                GC.Collect();
+                return !ended.IsAlive;
+            },
+            RawClient.Patience));
+        stranger.Run("AUTH secret => OK");
     }
 
     [Fact]
@@ -165,6 +186,16 @@ public sealed class StrangerTests
     }
 
     private static int Connected(RawClient observer) => observer.Do("CLIENT", "LIST").Count(static letter => letter == '\n');
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference ConnectAndQuit(GatewayFixture fixture)
+    {
+        using var client = fixture.Connect();
+        client.Run("AUTH secret => OK");
+        var session = new WeakReference(fixture.Context.Sessions[client.Ask("CLIENT", "ID").Integer]);
+        client.Run("QUIT => OK");
+        return session;
+    }
 
     private static bool IsConnected(RawClient client, string next, bool reads)
     {

@@ -80,6 +80,22 @@ public sealed class SeedTests
     }
 
     [Fact]
+    public void An_absent_watched_key_that_is_created_and_removed_aborts_in_every_schedule()
+    {
+        var (executed, aborted) = (0, 0);
+        for (var seed = 750_001UL; seed <= 750_040; seed++)
+        {
+            var cluster = new SimulatedCluster(seed, change: static plan => plan with { Watchers = 3 });
+            var failure = Schedules.Run(cluster);
+            Assert.True(failure is null, $"seed {seed} with three watchers: {failure}");
+            executed += cluster.Watchers.Sum(static client => client.Executed);
+            aborted += cluster.Watchers.Sum(static client => client.Aborted);
+        }
+
+        Assert.True(Math.Min(executed, aborted) > 100, $"only {executed} transactions were executed and {aborted} aborted");
+    }
+
+    [Fact]
     public void Scripts_do_and_cost_the_same_at_every_server_in_every_schedule()
     {
         var failures = new ConcurrentQueue<string>();

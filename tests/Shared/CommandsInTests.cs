@@ -61,7 +61,7 @@ internal static class CommandsInTests
         foreach (var command in commands) queue.Add(command.Split(' '));
         Core.Operations.Transactions.Transaction.Begin(writer, queue, watched.Length);
         foreach (var (key, version) in watched)
-            Core.Operations.Transactions.Transaction.Watch(writer, Encoding.Latin1.GetBytes(key), version, database: 0);
+            Core.Operations.Transactions.Transaction.Watch(writer, Encoding.Latin1.GetBytes(key), new(version), database: 0);
     }
 
     public static void FlushAll(this OperationWriter writer) => writer.Add("FLUSHALL");

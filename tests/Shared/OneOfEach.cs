@@ -59,6 +59,7 @@ internal static class OneOfEach
         "EVAL return(redis.call('set',KEYS[1],ARGV[1])) 1 key value", "EVAL_RO return(redis.call('get',KEYS[1])) 1 key",
         "EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 key value", "EVALSHA_RO e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0",
         "SCRIPTONANYKEYS \u00BE\u0005\u0002\treturn(1)\u00010",
+        "SCRIPTINCONTEXT \u00BE\u0005\u0002\treturn(1)\u00010 joe rules \u0002\u0001\u0001",
         "SCRIPT LIMIT SHORT",
         "FCALL function 1 key value", "FCALL_RO function 0", "SCRIPT LOAD return(1)", "SCRIPT FLUSH SYNC", "FUNCTION LOAD REPLACE code",
         "FUNCTION DELETE library", "FUNCTION FLUSH ASYNC", "FUNCTION RESTORE \n\0]\u009B\\@\u000F\u007F\u00A2\u00DA FLUSH",

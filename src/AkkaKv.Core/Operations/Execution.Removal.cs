@@ -6,6 +6,12 @@ namespace AkkaKv.Core.Operations;
 /// <content>How keys go.</content>
 internal ref partial struct Execution
 {
+    /// <summary>Recent removals, in the log or in a read of the whole map.</summary>
+    public readonly RemovalHistory Removals => _databases?.Removals ?? _state!.Removals;
+
+    /// <summary>Returns the hash by which <see cref="Removals"/> knows a key.</summary>
+    public readonly ulong HashOf(ReadOnlySpan<byte> key) => _store?.Table.Hash(key) ?? _state!.HashOf(key);
+
     /// <summary>Removes a key, if it is there.</summary>
     /// <param name="item">What it holds.</param>
     /// <param name="name">What that is in Redis's words, where it is no deletion.</param>

@@ -54,8 +54,9 @@ internal ref partial struct Execution
         return false;
     }
 
-    /// <summary>How much may be done as a whole, at most; outside the log that is little, as other clients of the thread wait.</summary>
-    public readonly long WholeWorkMax => _databases?.Budget.WholeWorkBytes ?? Findings.QuickBytesMax;
+    /// <summary>How much may be done as a whole, at most; that is little on a thread whose other clients wait.</summary>
+    public readonly long WholeWorkMax =>
+        _databases?.Budget.WholeWorkBytes ?? (OthersWait ? Findings.QuickBytesMax : Limits.TransactionWorkBytesMax);
 
     /// <summary>What is left to do of what takes effect as a whole.</summary>
     public readonly long WorkLeft => Math.Max(0, Math.Min(_workEnd - Work, _replyEnd - Reply.Length));

@@ -56,6 +56,9 @@ public sealed class Capture : IDisposable
     /// <summary>How many items it will give out.</summary>
     public long Count { get; private set; }
 
+    /// <summary>The encoded <see cref="RemovalHistory"/>.</summary>
+    internal ReadOnlyMemory<byte> Removals { get; init; }
+
     internal IReadOnlyList<SessionImage> Sessions { get; }
 
     internal long LastSessionId { get; }

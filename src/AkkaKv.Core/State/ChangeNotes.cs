@@ -47,7 +47,9 @@ internal sealed class ChangeNotes
         if (!IsOpen) return;
         foreach (var listener in Feed!.Listeners)
         {
-            if (listener.IsListening) Add(listener, new KeyChange(database, null, KeyEvent.Replaced, null, Origin));
+            if (!listener.IsListening) continue;
+            Add(listener, new KeyChange(database, null, KeyEvent.Replaced, null, Origin));
+            listener.OnDatabaseReplacing(database);
         }
     }
 

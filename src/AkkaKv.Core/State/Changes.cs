@@ -22,6 +22,8 @@ internal sealed class Changes
     /// <summary>What became of commands, of this one too.</summary>
     public Outcomes Outcomes { get; } = new();
 
+    public RemovalHistory Removals { get; } = new();
+
     /// <summary>True while something may be taken back.</summary>
     public bool AreNoted { get; private set; }
 
@@ -42,6 +44,7 @@ internal sealed class Changes
     public void Note(ItemStore store, Item? old, Item? item)
     {
         if (store.Number != Databases.OfScripts) Outcomes.Note();
+        if (item is null) Removals.RecordRemoval(store.Number, old!);
         if (!AreNoted) return;
         if (old is not null && item is not null && !Keep(old))
         {
@@ -59,6 +62,7 @@ internal sealed class Changes
     public void Note(ItemStore store, StoreContents former)
     {
         Outcomes.Note();
+        Removals.RecordReplacement(store.Number);
         if (AreNoted) _changes.Add(new Change(store, null, null, former));
     }
 

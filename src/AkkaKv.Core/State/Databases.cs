@@ -39,6 +39,8 @@ internal sealed class Databases
 
     public Outcomes Outcomes => _changes.Outcomes;
 
+    public RemovalHistory Removals => _changes.Removals;
+
     /// <summary>Keys in all that clients can choose.</summary>
     public long Count => Sum(static store => store.Table.Count) - (Find(OfScripts)?.Table.Count ?? 0);
 

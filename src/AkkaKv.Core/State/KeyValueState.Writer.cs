@@ -203,6 +203,7 @@ public sealed partial class KeyValueState
         var capture = new Capture(Cluster, Applied, Stamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes)
         {
             Checksum = _checksum,
+            Removals = only is null ? Removals.Encode() : default,
         };
         _databases.Attach(capture, only);
         return capture;
@@ -215,6 +216,7 @@ public sealed partial class KeyValueState
     {
         Invariant.Holds(_applied == 0 && _lastLog == 0);
         Applied = position;
+        RestoredIndex = position.Index;
         _stamp = _lastLogStamp = stamp;
         Stores = stores;
         _sessions.Restore(lastSessionId, sessions);
@@ -287,6 +289,7 @@ public sealed partial class KeyValueState
     private void ApplyRequests(Entry entry, IResultSink sink)
     {
         _isFirst = true;
+        Removals.Begin(entry.Index, Level);
         _work = _lookedAhead = 0;
         _budget = entry.Kind == EntryKind.UnboundedRequests ? EntryBudget.Former : Budget;
         var payload = RequestsOf(entry).Span;

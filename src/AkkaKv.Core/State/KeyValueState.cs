@@ -67,6 +67,8 @@ public sealed partial class KeyValueState
 
     public ClusterId Cluster { get; }
 
+    internal RemovalHistory Removals => _databases.Removals;
+
     internal ReadingEngines ReadingEngines { get; } = new();
 
     /// <summary>
@@ -82,6 +84,9 @@ public sealed partial class KeyValueState
 
     /// <summary>The last entry in this replica's log, committed or not, or <see cref="AppliedIndex"/> if that is later.</summary>
     public LogIndex LastLogIndex => new(Volatile.Read(ref _lastLog));
+
+    /// <summary>The last entry of the snapshot that this state was loaded from; listeners were not notified of entries up to it.</summary>
+    public LogIndex RestoredIndex { get; private set; }
 
     /// <summary>The stamp of the last entry applied, Unix milliseconds: what expires by then is gone. 0 before the first.</summary>
     public long Stamp => Volatile.Read(ref _stamp);

@@ -61,6 +61,7 @@ internal sealed class SnapshotAssembler(bool keepsItems)
             case SnapshotBlock.Header: TakeHeader(payload); break;
             case SnapshotBlock.Level: TakeLevel(payload); break;
             case SnapshotBlock.Checksum: TakeChecksum(payload); break;
+            case SnapshotBlock.Removals: TakeRemovals(payload); break;
             case SnapshotBlock.Users: TakeUsers(payload); break;
             case SnapshotBlock.Outcomes: TakeOutcomes(payload); break;
             case SnapshotBlock.Session: TakeSession(payload); break;
@@ -106,6 +107,12 @@ internal sealed class SnapshotAssembler(bool keepsItems)
     {
         if (payload.Length != sizeof(ulong)) throw Damaged("the state checksum has the wrong length");
         State.Restore(new StateChecksum((ulong)TakeInt64(ref payload)));
+    }
+
+    private void TakeRemovals(ReadOnlySpan<byte> payload)
+    {
+        if (_blocks != 3 || State.Level < FeatureLevel.V3 || !State.Removals.TryRestore(payload, _position.Index))
+            throw Damaged("the removal history is malformed or out of order");
     }
 
     private void TakeUsers(ReadOnlySpan<byte> payload)

@@ -12,6 +12,7 @@ namespace AkkaKv.Core.State;
 ///            sessions i32, registry of stores to the end                                         exactly one, first
 /// Level      feature level i32                                                                   one if it is above 1, second
 /// Checksum   <see cref="StateChecksum"/> u64                                                     one from level 3 on, third
+/// Removals   <see cref="RemovalHistory"/>                                                        fourth, if it is not empty
 /// Users      lines as ACL LIST shows them, Latin-1              one if anybody has changed a user, before the first session
 /// Session    id i64, slot u8, incarnation i64, low i64, results i64                              one for each, ids rising
 /// Results    (sequence i64, length i32, bytes)...                                                of the session before, rising
@@ -76,4 +77,5 @@ internal enum SnapshotBlock : byte
     Outcomes = 8,
     Users = 10,
     Checksum = 11,
+    Removals = 13,
 }

@@ -64,6 +64,12 @@ public sealed class SnapshotWriter(Capture capture)
                     WriteBlock(output, SnapshotBlock.Checksum);
                 }
 
+                if (!capture.Removals.IsEmpty)
+                {
+                    _block.Write(capture.Removals.Span);
+                    WriteBlock(output, SnapshotBlock.Removals);
+                }
+
                 if (capture.Users is { } users)
                 {
                     _block.Write(Encoding.Latin1.GetBytes(users.ToString()));

@@ -37,7 +37,7 @@ internal static class TransactionCommands
     private static void Unwatch(ClientSession session, RequestArguments arguments)
     {
         if (session.Client.Transaction is { IsOpen: true } transaction)
-            transaction.Unwatch();
+            transaction.Watched.Truncate(0);
         else
             session.Client.Transaction = null;
         session.Replies.Ok();

@@ -10,7 +10,7 @@ internal readonly record struct Census(int Listeners, int Watchers, int WatchedK
 {
     public Census With(ClientSession session)
     {
-        var watched = session.Client.Transaction?.WatchedCount ?? 0;
+        var watched = session.Client.Transaction?.Watched.Count ?? 0;
         return new Census(
             Listeners + (session.IsListener ? 1 : 0),
             Watchers + (watched > 0 ? 1 : 0),

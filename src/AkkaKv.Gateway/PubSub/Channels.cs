@@ -16,8 +16,27 @@ internal sealed class Channels(GatewayContext gateway)
     public AudienceTable<ClientSession> this[ChannelKind kind] => _tables[(int)kind];
 
     /// <summary>Comparing a name with all patterns takes long enough to do it beside the loop.</summary>
-    public bool AreManyPatterns(int nameBytes) =>
-        (long)this[ChannelKind.Pattern].Names * (1 + (nameBytes / 64)) > Subscriptions.PatternsMax;
+    public bool AreManyPatterns(int nameBytes) => MatchCost(nameBytes) > Subscriptions.PatternsMax;
+
+    /// <summary>No client of this server subscribes to anything.</summary>
+    public bool IsEmpty => Array.TrueForAll(_tables, static table => table.Names == 0);
+
+    /// <summary>Estimates the cost of matching a name against all patterns, in matches of a short name.</summary>
+    public long MatchCost(int nameBytes) => (long)this[ChannelKind.Pattern].Names * (1 + (nameBytes / 64));
+
+    /// <summary>Counts the clients that subscribe to a channel by its name.</summary>
+    public int CountSubscribers(ChannelKind kind, ReadOnlySpan<byte> channel) => this[kind].Find(channel)?.Count ?? 0;
+
+    /// <summary>Counts the pattern subscriptions that match a channel.</summary>
+    public int CountPatternSubscribers(ReadOnlySpan<byte> channel)
+    {
+        if (this[ChannelKind.Pattern].Names == 0)
+            return 0;
+        var count = 0;
+        foreach (var pattern in this[ChannelKind.Pattern].All)
+            count += IsMatch(pattern.Name, channel) ? pattern.Count : 0;
+        return count;
+    }
 
     /// <summary>Sends a message to those who listen at this server.</summary>
     /// <returns>How often it was sent: who listens to a channel by its name and by a pattern gets it twice.</returns>

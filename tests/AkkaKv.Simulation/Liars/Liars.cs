@@ -87,6 +87,11 @@ internal static class Liars
             WatchesNothing = true,
             Change = static plan => Hard(plan, Faults.None) with { Transfers = 4 },
         },
+        new("transactions ignore the removal history")
+        {
+            IgnoresRemovals = true,
+            Change = static plan => Hard(plan, Faults.None) with { Watchers = 3 },
+        },
         new("transactions are cut in two")
         {
             CutsTransactions = true,

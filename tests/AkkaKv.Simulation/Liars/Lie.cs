@@ -34,6 +34,9 @@ internal sealed record Lie(string Name)
     /// <summary>Transactions take effect whatever became of the keys that were watched.</summary>
     public bool WatchesNothing { get; init; }
 
+    /// <summary>Transactions compare only the versions of watched keys, not the removal history.</summary>
+    public bool IgnoresRemovals { get; init; }
+
     /// <summary>What a transaction holds is executed one by one.</summary>
     public bool CutsTransactions { get; init; }
 
@@ -88,6 +91,7 @@ internal sealed record Lie(string Name)
         ["one replica writes in place to collections that others have"] = 3,
         ["snapshot is in force before it is synced"] = 3,
         ["transactions are cut in two"] = 1,
+        ["transactions ignore the removal history"] = 1,
         ["transactions look at no watched keys"] = 1,
         ["two leaders with one nonce"] = 6,
     };

@@ -58,6 +58,9 @@ internal sealed record Plan
     /// <summary>Clients that move money between accounts, beside the others.</summary>
     public int Transfers { get; init; }
 
+    /// <summary>Additional clients that watch an absent key.</summary>
+    public int Watchers { get; init; }
+
     /// <summary>Clients that run scripts, beside the others.</summary>
     public int Scripters { get; init; }
 

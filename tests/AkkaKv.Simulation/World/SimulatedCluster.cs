@@ -53,6 +53,8 @@ internal sealed class SimulatedCluster
         var scripters = new Prng(seed + 3);
         Scripters = new SimulatedScripter[Plan.Scripters];
         for (var i = 0; i < Scripters.Length; i++) Scripters[i] = new SimulatedScripter(this, i % Plan.Servers, scripters.Fork());
+        var watchers = new Prng(seed + 7);
+        Watchers = [.. Enumerable.Range(0, Plan.Watchers).Select(_ => new SimulatedWatcher(this, watchers.Fork()))];
         _nemesis = new Nemesis(this, _random.Fork());
         _oracle = new Oracle(this, _random.Fork());
         _fileNemesis = new FileNemesis(this, files);
@@ -74,6 +76,8 @@ internal sealed class SimulatedCluster
     public SimulatedServer[] Servers { get; }
 
     public SimulatedTransfer[] Transfers { get; }
+
+    public SimulatedWatcher[] Watchers { get; }
 
     public SimulatedScripter[] Scripters { get; }
 
@@ -127,6 +131,7 @@ internal sealed class SimulatedCluster
         RunUntil(
             () => Array.TrueForAll(_clients, static client => client.IsIdle)
                 && Array.TrueForAll(Transfers, static client => client.IsIdle)
+                && Array.TrueForAll(Watchers, static client => client.IsIdle)
                 && Array.TrueForAll(Scripters, static client => client.IsIdle),
             "every request is answered");
         if (Plan.ReadMode == ReadMode.Lease)
@@ -178,6 +183,7 @@ internal sealed class SimulatedCluster
         _oracle.Begin();
         foreach (var client in _clients) client.Begin();
         foreach (var client in Transfers) client.Begin();
+        foreach (var client in Watchers) client.Begin();
         foreach (var client in Scripters) client.Begin();
         _nemesis.Begin();
         _fileNemesis.Begin();
@@ -188,6 +194,7 @@ internal sealed class SimulatedCluster
     {
         foreach (var client in _clients) client.OnServerDied(server);
         foreach (var client in Transfers) client.OnServerDied(server);
+        foreach (var client in Watchers) client.OnServerDied(server);
         foreach (var client in Scripters) client.OnServerDied(server);
         if (Plan.IsScripted && !IsHealed) return;
         Timeline.After(Timeline.Milliseconds(5 + _random.Next(_random.Chance(0.3) ? 3_000 : 200)), server.Start);

@@ -57,7 +57,7 @@ internal sealed partial class SimulatedServer
     public void Start()
     {
         if (IsUp) return;
-        Software = IsUpgraded ? Upgrades.Next : _cluster.Plan.Scripters > 0 ? OperationSet.Ours : Upgrades.First;
+        Software = IsUpgraded ? Upgrades.Next : _cluster.Plan.Scripters + _cluster.Plan.Watchers > 0 ? OperationSet.Ours : Upgrades.First;
         DurableStore? store = null;
         var options = Options() with { DiscardDamagedInto = _discards ? $"damaged-{++_discarded}" : null };
         try

@@ -132,7 +132,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
         if (cluster.Lie.CutsTransactions) return new ClientRequest(commands.Take(), count: 2, this);
         var writer = new OperationWriter();
         Transaction.Begin(writer, commands, watched.Length);
-        foreach (var account in watched) Transaction.Watch(writer, Accounts[account], _seen[account].Version, account);
+        foreach (var account in watched) Transaction.Watch(writer, Accounts[account], new(_seen[account].Version), account);
         return new ClientRequest(writer.Take(), count: 1, this);
     }
 

@@ -81,10 +81,11 @@ internal sealed class ConnectionCommand : Declaration
         reply.Ok();
     }
 
-    /// <summary>Who hears it is not the same at all servers, so nobody counts: no script is to believe in who is not there.</summary>
+    /// <summary>Subscribers differ between servers, so the reply is the count that the client's server logged with the script.</summary>
     private static void Publish(RequestArguments arguments, ScriptLoan loan, ReplyWriter reply)
     {
-        loan.Databases!.Notes.Publish(isSharded: arguments.Is(0, "SPUBLISH"u8), arguments[1], arguments[2]);
-        reply.Integer(0);
+        var isSharded = arguments.Is(0, "SPUBLISH"u8);
+        loan.Databases!.Notes.Publish(isSharded, arguments[1], arguments[2]);
+        reply.Integer(loan.Subscribers?.Of(arguments[1], isSharded) ?? 0);
     }
 }

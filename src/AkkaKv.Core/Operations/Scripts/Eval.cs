@@ -56,7 +56,8 @@ public abstract class ScriptOperation : Operation
 
     protected const CommandFlags WritesData = CommandFlags.Write | CommandFlags.Grows;
 
-    private const int FirstKey = 3;
+    /// <summary>The index of the first argument after the script and the number of keys.</summary>
+    public const int FirstKey = 3;
 
     /// <summary>Said when it is not a number how many keys there are.</summary>
     private protected virtual string NoNumberOfKeys => Errors.NotAnInteger;

@@ -30,6 +30,15 @@ internal sealed class ScriptEngine
 
     public CompiledScripts Compiled { get; } = new();
 
+    public ConfiguredUserCache ConfiguredUsers { get; } = new();
+
+    /// <inheritdoc cref="ScriptLoan.Subscribers"/>
+    public SubscriberCounts? Subscribers
+    {
+        get => _calls.Loan.Subscribers;
+        set => _calls.Loan.Subscribers = value;
+    }
+
     /// <summary>Runs a script, and answers what it returns.</summary>
     /// <param name="script">The script.</param>
     /// <param name="onlyReads">It must not write.</param>

@@ -39,6 +39,9 @@ internal sealed class ScriptLoan
     /// <summary>See <see cref="Execution.Caller"/>.</summary>
     public User? Caller { get; set; }
 
+    /// <summary>The subscriber counts that were logged with the script; null if there are none.</summary>
+    public SubscriberCounts? Subscribers { get; set; }
+
     /// <summary>Learns what the script reads; null for nobody.</summary>
     public IReadObserver? Observer { get; set; }
 

@@ -10,12 +10,8 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// whoever submitted it submits the rest again, with this around the script, and all reads wait.
 /// So does a script of a user who may not do everything: what it calls is held against his rights at this place in the log.
 /// </summary>
-public sealed class ScriptOnAnyKeys() : Operation(
-    367, "scripting", "SCRIPTONANYKEYS command [user]", "Runs a script that may write to any key.",
-    CommandFlags.Write | CommandFlags.Script | CommandFlags.Varies | CommandFlags.Composed, KeyPlaces.WholeStore)
+public sealed class ScriptOnAnyKeys() : ScriptEnvelope(367, "SCRIPTONANYKEYS command [user]", "Runs a script that may write to any key.")
 {
-    private const string Malformed = "ERR malformed script";
-
     /// <summary>Stands in the place of a reply, as the last of its request: the script has to come again in this.</summary>
     public static ReadOnlySpan<byte> Mark => "|"u8;
 
@@ -45,35 +41,8 @@ public sealed class ScriptOnAnyKeys() : Operation(
         writer.Add(Encoding.Latin1.GetBytes(user));
     }
 
-    /// <summary>The script in a command that was checked.</summary>
-    public static OperationFrame ScriptIn(RequestArguments arguments)
-    {
-        var script = arguments[1];
-        Invariant.Holds(new OperationReader().TryRead(ref script, out var command));
-        return command;
-    }
-
-    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal override string? CheckAt(int level, RequestArguments arguments)
-    {
-        var script = arguments[1];
-        return new OperationReader().TryRead(ref script, out var command) && script.IsEmpty && command.Operation is ScriptOperation
-            ? command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level)
-            : Malformed;
-    }
-
-    internal override void Run(ref Execution x)
-    {
-        var command = ScriptIn(x.Arguments);
-        var isPart = x.MayWriteAnyKey;
-        x.MayWriteAnyKey = true;
-        x.Caller = x.Count > 2 ? CallerOf(Encoding.Latin1.GetString(x[2]), x.Users) : null;
-        x.Enter(command);
-        command.Operation.Apply(ref x);
-        x.Caller = null;
-        x.MayWriteAnyKey = isPart;
-    }
+    internal override void Run(ref Execution x) =>
+        RunScript(ref x, x.Count > 2 ? CallerOf(Encoding.Latin1.GetString(x[2]), x.Users) : null);
 
     /// <summary>Who was removed meanwhile may do nothing.</summary>
     private static User CallerOf(string name, UserList? users) => users?.Find(name) ?? new User(name);

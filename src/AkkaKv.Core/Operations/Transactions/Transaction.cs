@@ -29,11 +29,11 @@ public sealed class Transaction() : Operation(
         writer.Add(commands.Written);
     }
 
-    /// <summary>The next watched key, and the version it must still have.</summary>
-    public static void Watch(OperationWriter writer, ReadOnlySpan<byte> key, long version, int database)
+    /// <summary>Writes the next watched key and the condition that must hold for it.</summary>
+    public static void Watch(OperationWriter writer, ReadOnlySpan<byte> key, in WatchCondition condition, int database)
     {
         writer.Add(key);
-        writer.Add(version);
+        condition.WriteTo(writer);
         writer.Add(database);
     }
 
@@ -44,13 +44,14 @@ public sealed class Transaction() : Operation(
     internal static int CountIn(in OperationFrame frame) =>
         frame.Operation is Transaction && RespNumber.TryParse(frame.Arguments[1], out var count) ? (int)count : 0;
 
-    /// <summary>The feature level that a good transaction needs: that of the newest command in it.</summary>
+    /// <summary>The feature level that a good transaction needs: that of the newest command or condition in it.</summary>
     internal static int LevelOf(RequestArguments arguments)
     {
         var level = 1;
         var reader = new OperationReader();
         var commands = CommandsOf(arguments);
         while (reader.TryRead(ref commands, out var command)) level = Math.Max(level, command.Operation.Level);
+        for (var i = 3; i < arguments.Count; i += 3) level = Math.Max(level, ConditionAt(arguments, i + 1).Level);
         return level;
     }
 
@@ -68,7 +69,7 @@ public sealed class Transaction() : Operation(
 
         for (var i = 3; i < arguments.Count; i += 3)
         {
-            if (i + 2 >= arguments.Count || !RespNumber.TryParse(arguments[i + 1], out _)) return Malformed;
+            if (i + 2 >= arguments.Count || !WatchCondition.TryParse(arguments[i + 1], out _)) return Malformed;
             if (DatabaseIndex.Check(arguments, i + 2) is not null) return Malformed;
         }
 
@@ -80,7 +81,7 @@ public sealed class Transaction() : Operation(
         for (var i = 3; i < x.Count; i += 3)
         {
             x.Use((int)x.Integer(i + 2));
-            if ((x.Find(x[i])?.Version.Value ?? Absent) == x.Integer(i + 1)) continue;
+            if (ConditionAt(x.Arguments, i + 1).Holds(x, x[i])) continue;
             x.Reply.NullArray();
             return;
         }
@@ -101,6 +102,14 @@ public sealed class Transaction() : Operation(
         }
 
         x.MayWriteAnyKey = false;
-        if (!x.EndWhole(whole)) x.Reply.Error(TooMuch);
+        if (x.EndWhole(whole)) return;
+        x.Reply.Error(TooMuch);
+        x.IsPutOff = !x.IsInLog; // A quick attempt outside the log is repeated with the full budget.
+    }
+
+    private static WatchCondition ConditionAt(RequestArguments arguments, int index)
+    {
+        Invariant.Holds(WatchCondition.TryParse(arguments[index], out var condition));
+        return condition;
     }
 }

@@ -1,0 +1,27 @@
+using System.Text;
+using AkkaKv.Core.Access;
+
+namespace AkkaKv.Core.Operations.Scripts;
+
+/// <summary>Avoids parsing the same permissions again for each <see cref="ScriptInContext"/>. Results do not depend on it.</summary>
+internal sealed class ConfiguredUserCache
+{
+    private readonly Dictionary<string, UserList?> _parsed = new(StringComparer.Ordinal);
+    private int _bytes;
+
+    /// <summary>Returns a list that contains the encoded user, or null if the text is empty or invalid.</summary>
+    public UserList? Parse(ReadOnlySpan<byte> permissions)
+    {
+        if (permissions.IsEmpty) return null;
+        var text = Encoding.Latin1.GetString(permissions);
+        if (_parsed.TryGetValue(text, out var cached)) return cached;
+        if (_bytes > UserList.TextBytesMax)
+        {
+            _parsed.Clear();
+            _bytes = 0;
+        }
+
+        _bytes += text.Length;
+        return _parsed[text] = UserList.Read(text, out var users) is null ? users : null;
+    }
+}

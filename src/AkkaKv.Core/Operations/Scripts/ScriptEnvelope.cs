@@ -1,0 +1,48 @@
+using AkkaKv.Core.Access;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Operations.Scripts;
+
+/// <summary>A log command whose first argument is one encoded script command. The script may write to any key (rule R24).</summary>
+public abstract class ScriptEnvelope : Operation
+{
+    private protected const string Malformed = "ERR malformed script";
+
+    private protected ScriptEnvelope(int code, string line, string summary) : base(
+        code, "scripting", line, summary, CommandFlags.Write | CommandFlags.Script | CommandFlags.Varies | CommandFlags.Composed,
+        KeyPlaces.WholeStore)
+    {
+    }
+
+    /// <summary>Returns the script in an envelope that has passed its check.</summary>
+    public static OperationFrame ScriptIn(RequestArguments arguments)
+    {
+        var script = arguments[1];
+        Invariant.Holds(new OperationReader().TryRead(ref script, out var command));
+        return command;
+    }
+
+    public sealed override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments)
+    {
+        var script = arguments[1];
+        return new OperationReader().TryRead(ref script, out var command) && script.IsEmpty && command.Operation is ScriptOperation
+            ? command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level)
+            : Malformed;
+    }
+
+    /// <param name="x">The execution of the envelope.</param>
+    /// <param name="caller">The user whose permissions limit the script; null for no limit.</param>
+    private protected static void RunScript(ref Execution x, User? caller)
+    {
+        var command = ScriptIn(x.Arguments);
+        var isPart = x.MayWriteAnyKey;
+        x.MayWriteAnyKey = true;
+        x.Caller = caller;
+        x.Enter(command);
+        command.Operation.Apply(ref x);
+        x.Caller = null;
+        x.MayWriteAnyKey = isPart;
+    }
+}

@@ -1,0 +1,58 @@
+using System.Text;
+using AkkaKv.Core.Access;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Operations.Scripts;
+
+/// <summary>
+/// A script together with what only its client's server knows, so that every replica gives the same result (rule R24): the permissions of
+/// a user from that server's configuration, and the subscriber counts of the channels that the script names.
+/// </summary>
+public sealed class ScriptInContext() : ScriptEnvelope(
+    380, "SCRIPTINCONTEXT command user permissions subscribers", "Runs a script with what its client's server knows.")
+{
+    public override int Level => FeatureLevel.V3;
+
+    /// <summary>Writes a script command in this envelope.</summary>
+    /// <param name="writer">Receives the command.</param>
+    /// <param name="script">The script command.</param>
+    /// <param name="user">The user whose permissions limit the script; null for no limit.</param>
+    /// <param name="permissions">The result of <see cref="PermissionsOf"/>; empty if the replicated state has a user list.</param>
+    /// <param name="subscribers">The counts, as <see cref="SubscriberCounts.Write"/> encodes them.</param>
+    public static void Write(
+        OperationWriter writer, in OperationFrame script, string? user, ReadOnlySpan<byte> permissions, ReadOnlySpan<byte> subscribers)
+    {
+        var inner = new OperationWriter();
+        inner.Write(script.Operation, script.Arguments, script.ValueBytesMax, script.Database);
+        writer.Begin(OperationTable.Get<ScriptInContext>(), 4);
+        writer.Add(inner.Written);
+        writer.Add(Encoding.Latin1.GetBytes(user ?? ""));
+        writer.Add(permissions);
+        writer.Add(subscribers);
+    }
+
+    /// <summary>Encodes a user's permissions. Password hashes are left out.</summary>
+    public static byte[] PermissionsOf(User user)
+    {
+        Invariant.Holds(user.Change(["resetpass"], out var withoutPasswords) is null);
+        return Encoding.Latin1.GetBytes(withoutPasswords.ToString());
+    }
+
+    internal override string? CheckAt(int level, RequestArguments arguments) =>
+        base.CheckAt(level, arguments) ?? (SubscriberCounts.IsValid(arguments[4], ScriptIn(arguments).Arguments) ? null : Malformed);
+
+    internal override void Run(ref Execution x)
+    {
+        x.Spend(x[3].Length);
+        var caller = x[2].IsEmpty ? null : CallerOf(x, Encoding.Latin1.GetString(x[2]));
+        var counts = x[4].IsEmpty ? null : new SubscriberCounts(x[4], ScriptIn(x.Arguments).Arguments);
+        x.Visit(counts?.Count ?? 0);
+        x.Scripts.Subscribers = counts;
+        RunScript(ref x, caller);
+        x.Scripts.Subscribers = null;
+    }
+
+    /// <summary>An ACL change that precedes the script in the log overrides the configuration. An unknown user may do nothing.</summary>
+    private static User CallerOf(in Execution x, string name) =>
+        (x.Users ?? x.Scripts.ConfiguredUsers.Parse(x[3]))?.Find(name) ?? new User(name);
+}

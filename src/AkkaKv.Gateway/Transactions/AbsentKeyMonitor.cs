@@ -1,0 +1,101 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Gateway.PubSub;
+
+namespace AkkaKv.Gateway.Transactions;
+
+/// <summary>
+/// Detects the creation of keys that were absent at WATCH (rule R21). Such a key has no version, and may be absent again at EXEC. The
+/// monitor covers the entries that this server has applied, so the replicas' removal history only has to cover the time that EXEC is in
+/// flight. Sessions register keys on any thread; the listener methods run on the replica's thread.
+/// </summary>
+internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
+{
+    private readonly AudienceTable<WatchedKey> _keys = new();
+
+    /// <summary>Keys that a swap in the current entry has made present.</summary>
+    private readonly List<WatchedKey> _swappedIn = [];
+
+    /// <summary>True from an entry's first relevant change until <see cref="OnApplied"/> has recorded all of them.</summary>
+    private volatile bool _isChanging;
+
+    public bool IsListening => _keys.Names > 0;
+
+    /// <summary>Registers a key. The caller reads the key afterwards, so that no creation is missed.</summary>
+    public void Add(WatchedKey key)
+    {
+        key.Registration = _keys.Join(key.Key, key);
+        Interlocked.MemoryBarrier(); // Pairs with the barrier that precedes the replica's look at IsListening.
+    }
+
+    public void Remove(WatchedKey key)
+    {
+        if (key.Registration is { } registration)
+            _keys.Leave(registration, key);
+        key.Registration = null;
+    }
+
+    /// <summary>Returns the condition that remains to be checked for a registered key when its transaction is applied.</summary>
+    public WatchCondition ConditionOf(WatchedKey key)
+    {
+        var (state, watchedAt) = (view.State, key.Seen.UnchangedUpTo!.Value);
+
+        // An entry counts as applied before its listeners are notified, so the order of these three reads matters.
+        var applied = state.AppliedIndex;
+        var recorded = _isChanging ? new LogIndex(applied.Value - 1) : applied;
+        if (key.CreatedAt > watchedAt)
+            return WatchCondition.Violated;
+
+        // A snapshot has skipped entries: only the removal history knows about them.
+        return state.RestoredIndex > watchedAt ? key.Seen : key.Seen with { UnchangedUpTo = LogIndex.Max(watchedAt, recorded) };
+    }
+
+    public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) => what.Kind == KeyEvents.New && _keys.Find(key) is not null;
+
+    public void OnChanging() => _isChanging = true;
+
+    public void OnDatabaseReplacing(int database)
+    {
+        var state = view.State;
+        if (state.CountOf(database).Keys == 0)
+            return;
+        foreach (var registration in _keys.All)
+        {
+            if (state.Peek(registration.Name, database) is not null)
+                _swappedIn.AddRange(registration.Members.Where(key => key.Database == database));
+        }
+    }
+
+    public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes)
+    {
+        Span<bool> isReplaced = stackalloc bool[Limits.DatabasesMax];
+        foreach (ref readonly var change in changes)
+        {
+            if (change.Key is null)
+            {
+                isReplaced[change.Database] = true;
+                continue;
+            }
+
+            foreach (var key in _keys.Find(change.Key)?.Members ?? [])
+            {
+                if (key.Database == change.Database)
+                    key.CreatedAt = index;
+            }
+        }
+
+        foreach (var key in _swappedIn)
+        {
+            if (isReplaced[key.Database]) // Otherwise the swap was rolled back.
+                key.CreatedAt = index;
+        }
+
+        _swappedIn.Clear();
+        _isChanging = false;
+    }
+
+    /// <summary>Nothing to do: <see cref="ConditionOf"/> detects a snapshot by the state itself, which is published earlier.</summary>
+    public void OnReplaced()
+    {
+    }
+}

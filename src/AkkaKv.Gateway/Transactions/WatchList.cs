@@ -1,0 +1,84 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Gateway.Transactions;
+
+/// <summary>The keys that one client watches (rule R21).</summary>
+internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
+{
+    /// <summary>The bytes that a watched key counts for, in addition to its length.</summary>
+    public const int OverheadBytes = 64;
+
+    private readonly List<WatchedKey> _keys = [];
+
+    public int Count => _keys.Count;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>True if this server already knows that EXEC must abort.</summary>
+    public bool IsViolated => _keys.Exists(key => ConditionOf(key) == WatchCondition.Violated);
+
+    /// <summary>Watches a key as of some moment of this call.</summary>
+    /// <param name="name">The key; it is copied.</param>
+    /// <param name="database">The key's database.</param>
+    /// <param name="state">The state, when called on the replica's thread; null to read under the lease.</param>
+    /// <returns>False if the replica must be asked. The caller then truncates the list.</returns>
+    public bool TryAdd(ReadOnlySpan<byte> name, int database, KeyValueState? state)
+    {
+        var level = view.State.Level;
+        var key = new WatchedKey(name.ToArray(), database) { LastWrite = view.State.LastWriteTo(name) };
+        _keys.Add(key);
+        Bytes += name.Length + OverheadBytes;
+        if (!TryRead(key, level, state))
+            return false;
+        if (key.Seen.Version != Transaction.Absent || level < FeatureLevel.V3)
+            return true;
+
+        // The key may have been created before it was registered, so it is read again.
+        absentKeys.Add(key);
+        if (!TryRead(key, level, state))
+            return false;
+        if (key.Seen.Version != Transaction.Absent)
+            absentKeys.Remove(key);
+        return true;
+    }
+
+    /// <summary>Stops watching all keys but the first <paramref name="count"/>.</summary>
+    public void Truncate(int count)
+    {
+        for (var i = count; i < _keys.Count; i++)
+        {
+            absentKeys.Remove(_keys[i]);
+            Bytes -= _keys[i].Key.Length + OverheadBytes;
+        }
+
+        _keys.RemoveRange(count, _keys.Count - count);
+    }
+
+    /// <summary>Writes the keys and their conditions, after <see cref="Transaction.Begin"/>.</summary>
+    public void WriteTo(OperationWriter writer)
+    {
+        foreach (var key in _keys)
+            Transaction.Watch(writer, key.Key, ConditionOf(key), key.Database);
+    }
+
+    private bool TryRead(WatchedKey key, int level, KeyValueState? state)
+    {
+        if (state is null)
+            return view.Reads.TryGet(key.Key, item => key.Seen = WatchCondition.Of(item, view.State.AppliedIndex, level), key.Database);
+        key.Seen = WatchCondition.Of(state.Peek(key.Key, key.Database), state.AppliedIndex, level);
+        return true;
+    }
+
+    private WatchCondition ConditionOf(WatchedKey key)
+    {
+        if (key.Registration is not null)
+            return absentKeys.ConditionOf(key);
+
+        // Below level 3 the replicas compare versions only, so any entry that might have written an absent key counts as a change.
+        var mayHaveExisted = key.Seen.Version == Transaction.Absent && view.State.LastWriteTo(key.Key) != key.LastWrite;
+        return mayHaveExisted ? WatchCondition.Violated : key.Seen;
+    }
+}
