@@ -77,5 +77,5 @@ internal enum SnapshotBlock : byte
     Outcomes = 8,
     Users = 10,
     Checksum = 11,
-    Removals = 13,
+    Removals = 14,
 }
