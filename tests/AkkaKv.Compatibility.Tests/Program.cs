@@ -1,12 +1,16 @@
 using AkkaKv.Compatibility.Tests.Recording;
 using AkkaKv.Compatibility.Tests.Servers;
+using AkkaKv.Compatibility.Tests.Upgrade;
 
 switch (args)
 {
     case ["record", var build, var archive]:
         FixtureRecorder.Record(new ServerBuild(build), archive);
         return 0;
+    case ["upgrade", var build]:
+        RollingUpgrade.Run(new ServerBuild(build));
+        return 0;
     default:
-        Console.Error.WriteLine("Usage: record BUILD-DIRECTORY FIXTURE.zip");
+        Console.Error.WriteLine("Usage: record BUILD-DIRECTORY FIXTURE.zip | upgrade BUILD-DIRECTORY");
         return 2;
 }

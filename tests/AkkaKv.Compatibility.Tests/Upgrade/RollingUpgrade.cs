@@ -1,0 +1,146 @@
+using AkkaKv.Compatibility.Tests.Recording;
+using AkkaKv.Compatibility.Tests.Servers;
+using AkkaKv.Core;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Compatibility.Tests.Upgrade;
+
+/// <summary>Replaces three real servers of a release by the current build, one at a time and under load.</summary>
+internal sealed class RollingUpgrade : IDisposable
+{
+    private const int IncrementsPerStep = 100;
+
+    private readonly LocalCluster _cluster = new(3);
+    private readonly Dictionary<int, ServerBuild> _builds = [];
+    private readonly List<AuditedClient> _clients = [];
+
+    public static void Run(ServerBuild release)
+    {
+        using var upgrade = new RollingUpgrade();
+        upgrade.RunFrom(release);
+    }
+
+    public void Dispose()
+    {
+        foreach (var client in _clients) client.Dispose();
+        _cluster.Dispose();
+    }
+
+    private void RunFrom(ServerBuild release)
+    {
+        foreach (var id in _cluster.Ids) Start(id, release);
+        WaitUntilReady();
+        using (var client = _cluster.Connect(1)) Workload.Fill(client, "log");
+        _clients.AddRange(_cluster.Ids.Select(id => new AuditedClient(_cluster, id)));
+        var releasedLevel = Level();
+        Verify($"three old servers at level {releasedLevel}");
+
+        // The old leader goes last, so that it replicates to a new follower before a new leader replicates to an old one.
+        var leader = Leader();
+        var order = _cluster.Ids.OrderBy(id => id == leader).ToList();
+        Upgrade(order[0]);
+        RunCorpus(order[0]);
+        KillLeader();
+        Upgrade(order[1]);
+        do KillLeader();
+        while (_builds[Leader()] == release);
+        RunCorpus(order[2]);
+        Assert.Equal(releasedLevel, Level());
+
+        Upgrade(order[2]);
+        _cluster[1].WaitUntil(() => Level() == FeatureLevel.Current, $"level {FeatureLevel.Current} is committed");
+        Verify($"level {FeatureLevel.Current} is committed");
+
+        foreach (var id in _cluster.Ids) _cluster.Kill(id);
+        foreach (var id in _cluster.Ids) Start(id, ServerBuild.Current);
+        Verify("killed and restarted all servers");
+        Console.WriteLine("The rolling upgrade passed.");
+    }
+
+    private void Upgrade(int id)
+    {
+        _cluster.Stop(id);
+        Start(id, ServerBuild.Current);
+        Verify($"upgraded server {id}");
+    }
+
+    private void KillLeader()
+    {
+        var leader = Leader();
+        _cluster.Kill(leader);
+        foreach (var client in _clients) client.AwaitProgress(IncrementsPerStep);
+        Start(leader, _builds[leader]);
+        Verify($"killed the leader, {Describe(leader)}");
+    }
+
+    /// <summary>Has old and new servers apply every command and most errors.</summary>
+    private void RunCorpus(int id)
+    {
+        using (var client = _cluster.Connect(id))
+        {
+            Workload.ExhaustBudgets(client);
+            Corpus.RunCommands(client, stringsOnly: false);
+            Corpus.RunScripts(client);
+        }
+
+        Verify($"ran the corpus through {Describe(id)}, led by {Describe(Leader())}");
+    }
+
+    private void Verify(string step)
+    {
+        WaitUntilReady();
+        foreach (var client in _clients) client.AwaitProgress(IncrementsPerStep);
+        foreach (var client in _clients) client.Pause();
+        try
+        {
+            var contents = _cluster.Ids.Select(AuditAndDump).ToList();
+            foreach (var id in _cluster.Ids.Skip(1)) Lines.AssertEqual(contents[0], contents[id - 1], $"Servers 1 and {id} ({step})");
+            Console.WriteLine($"ok: {step} ({_clients.Sum(static client => client.Increments)} increments acknowledged so far)");
+        }
+        finally
+        {
+            foreach (var client in _clients) client.Resume();
+        }
+    }
+
+    private List<string> AuditAndDump(int id)
+    {
+        using var server = _cluster.Connect(id);
+        foreach (var client in _clients) client.Audit(server);
+        return [.. ContentDump.Keys(server), .. ContentDump.Users(server), .. ContentDump.Functions(server)];
+    }
+
+    private int Level()
+    {
+        var backup = _cluster.PathOf("backup");
+        File.Delete(backup);
+        ServerBuild.Current.Run("backup", backup, "--servers", _cluster.Address(1));
+        var reader = new SnapshotReader(keepsItems: false);
+        reader.Append(File.ReadAllBytes(backup));
+        return reader.Complete().Level;
+    }
+
+    private int Leader()
+    {
+        using var client = _cluster.Connect(1);
+        var leader = 0;
+        _cluster[1].WaitUntil(
+            () =>
+            {
+                var info = client.Require("INFO", "all").Text.Split("\r\n");
+                leader = _cluster.Ids.FirstOrDefault(id => info.Contains($"leader:{_cluster.Address(id)}"));
+                return leader > 0;
+            },
+            "a leader is known");
+        return leader;
+    }
+
+    private void Start(int id, ServerBuild build) => _cluster.Start(id, _builds[id] = build, "snapshot-after = 1MiB");
+
+    private void WaitUntilReady()
+    {
+        foreach (var id in _cluster.Ids) _cluster.WaitUntilReady(id);
+    }
+
+    private string Describe(int id) => $"{(_builds[id] == ServerBuild.Current ? "new" : "old")} server {id}";
+}
