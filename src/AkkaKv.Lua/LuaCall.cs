@@ -3,35 +3,35 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// A call of a host function: its arguments, and where its results go. Nothing is allocated for it, and it is good only until the function
-/// returns. Read the arguments first; the results come last. An error is a <see cref="LuaException"/>, or, where scripts make many and
-/// catch them, <see cref="Fail"/>.
+/// A call of a host function: its arguments and its results. It allocates nothing and is valid only until the function returns. Read the
+/// arguments before returning any result. To raise an error, throw a <see cref="LuaException"/>, or use the faster <see cref="Fail"/> for
+/// errors that scripts raise and catch often.
 /// </summary>
-[SuppressMessage("Performance", "CA1815", Justification = "Nobody compares calls.")]
+[SuppressMessage("Performance", "CA1815", Justification = "Calls are never compared.")]
 public struct LuaCall
 {
-    /// <summary>Values that may be returned at once, as in PUC's Lua.</summary>
+    /// <summary>The maximum number of results of one call, as in the reference implementation.</summary>
     internal const int ResultsMax = 8000;
 
     private readonly LuaMachine _machine;
-    private readonly int _first;
+    private readonly int _firstArgument;
 
-    internal LuaCall(LuaMachine machine, int first, int count)
+    internal LuaCall(LuaMachine machine, int firstArgument, int count)
     {
         _machine = machine;
-        _first = first;
+        _firstArgument = firstArgument;
         Count = count;
-        FirstResult = first + count;
+        FirstResult = firstArgument + count;
     }
 
-    /// <summary>How many arguments there are.</summary>
+    /// <summary>The number of arguments.</summary>
     public int Count { get; }
 
-    /// <summary>What <see cref="LuaMachine.Host"/> was set to.</summary>
+    /// <summary>The value of <see cref="LuaMachine.Host"/>.</summary>
     public readonly object? Host => _machine.Host;
 
-    /// <summary>What the run may still do, see <see cref="LuaLimits.Steps"/>.</summary>
-    public readonly long StepsLeft => Meter.Steps;
+    /// <summary>The remaining step budget of the run; see <see cref="LuaLimits.Steps"/>.</summary>
+    public readonly long StepsLeft => Meter.StepsLeft;
 
     internal readonly LuaMachine Machine => _machine;
 
@@ -53,60 +53,65 @@ public struct LuaCall
 
     internal LuaValue Failure { get; private set; }
 
-    /// <summary>An argument, from 0; nil when it is absent.</summary>
-    public readonly LuaValue this[int index] => index < Count ? _machine.Coroutine.Stack[_first + index] : default;
+    /// <summary>The argument at a zero-based index, or nil if it is absent.</summary>
+    public readonly LuaValue this[int index] => index < Count ? _machine.Coroutine.Stack[_firstArgument + index] : default;
 
-    /// <summary>Returns a value.</summary>
+    /// <summary>Returns a single value.</summary>
     public void Return(LuaValue value)
     {
-        _machine.Coroutine.Stack[_first - 1] = value; // Where the function itself was.
-        (FirstResult, ResultCount) = (_first - 1, 1);
+        _machine.Coroutine.Stack[_firstArgument - 1] = value; // The result overwrites the function's own slot.
+        (FirstResult, ResultCount) = (_firstArgument - 1, 1);
     }
 
-    /// <summary>Returns one value more, behind those that were pushed before.</summary>
-    /// <returns>Which of the results it is, from 0.</returns>
+    /// <summary>Appends a value to the results.</summary>
+    /// <returns>The zero-based index of the new result.</returns>
     public int Push(in LuaValue value)
     {
         var slot = FirstResult + ResultCount;
         if (ResultCount == ResultsMax) throw new LuaException("too many results");
-        _machine.Coroutine.Reserve(slot + 1);
+        _machine.Coroutine.EnsureStack(slot + 1);
         _machine.Coroutine.Stack[slot] = value;
         return ResultCount++;
     }
 
-    /// <summary>Puts another value in the place of one that was pushed.</summary>
+    /// <summary>Overwrites a result that was pushed earlier.</summary>
     internal readonly void Replace(int result, in LuaValue value) => _machine.Coroutine.Stack[FirstResult + result] = value;
 
-    /// <summary>Takes the last value back that was pushed.</summary>
+    /// <summary>Removes the last result that was pushed.</summary>
     internal bool TryPop(out LuaValue value)
     {
         value = ResultCount > 0 ? _machine.Coroutine.Stack[FirstResult + ResultCount - 1] : default;
         return ResultCount > 0 && ResultCount-- > 0;
     }
 
-    /// <summary>Returns the arguments from an index on.</summary>
-    internal void ReturnFrom(int index) => (FirstResult, ResultCount) = (_first + Math.Min(index, Count), Math.Max(0, Count - index));
+    /// <summary>Returns the arguments from <paramref name="index"/> onwards as the results.</summary>
+    internal void ReturnFrom(int index) =>
+        (FirstResult, ResultCount) = (_firstArgument + Math.Min(index, Count), Math.Max(0, Count - index));
 
-    /// <summary>Ends with an error that scripts may catch, as an exception would, and a hundred times as fast.</summary>
-    /// <param name="error">Any value.</param>
-    /// <param name="level">If it is a text: whose place in the script precedes it. 1 is the function that called, 0 nobody.</param>
+    /// <summary>
+    /// Raises an error that scripts can catch. The effect is that of an exception, but it is about a hundred times faster.
+    /// </summary>
+    /// <param name="error">The error value, of any type.</param>
+    /// <param name="level">
+    /// For a string error, the stack level whose source location is prepended: 1 for the calling function, 0 for no location.
+    /// </param>
     public void Fail(LuaValue error, int level = 0) => (Failure, FailureLevel, IsFailed) = (error, level, true);
 
-    /// <summary>Ends the run at once: no script can catch that.</summary>
+    /// <summary>Aborts the run immediately. Scripts cannot catch this.</summary>
     [SuppressMessage("Performance", "CA1822", Justification = "It ends the run that this call belongs to.")]
     [DoesNotReturn]
     public readonly void Stop() => throw new LuaLimitException(LuaStatus.Stopped);
 
-    /// <summary>Pays for work that the function does: a step for some 5 ns, before it does it.</summary>
-    public readonly void Work(long steps) => Meter.Work(steps);
+    /// <summary>Charges the run for work that the function is about to do, at one step per 5 ns or so.</summary>
+    public readonly void Work(long steps) => Meter.Charge(steps);
 
-    /// <summary>A new table of this run.</summary>
+    /// <summary>Creates a table that is charged to this run.</summary>
     public readonly LuaTable NewTable(int values = 0, int fields = 0) => _machine.NewTable(values, fields);
 
-    /// <summary>A new string of this run.</summary>
+    /// <summary>Creates a string that is charged to this run.</summary>
     public readonly LuaString NewString(ReadOnlySpan<byte> bytes) => _machine.NewString(bytes);
 
-    /// <summary>An argument that must be a string; the text of a number will do.</summary>
+    /// <summary>Returns an argument that must be a string. A number is converted to a string.</summary>
     public readonly LuaString String(int index)
     {
         var value = this[index];
@@ -114,53 +119,53 @@ public struct LuaCall
         return value.IsNumber ? Meter.NewString(value.Number) : throw Expected(index, "string");
     }
 
-    /// <summary>An argument that must be a number; a string that reads like one will do.</summary>
+    /// <summary>Returns an argument that must be a number. A numeric string is converted to a number.</summary>
     public readonly double Number(int index) =>
         _machine.TryToNumber(this[index], out var number) ? number : throw Expected(index, "number");
 
-    /// <summary>An argument that must be a number, without what is behind its point.</summary>
+    /// <summary>Returns an argument that must be a number, truncated to an integer.</summary>
     public readonly long Integer(int index) => (long)Number(index);
 
     public readonly LuaTable Table(int index) => this[index].Object as LuaTable ?? throw Expected(index, "table");
 
-    /// <summary>An argument that must be there, whatever it is.</summary>
+    /// <summary>Returns a required argument of any type.</summary>
     public readonly LuaValue Any(int index) => index < Count ? this[index] : throw Wrong(index, "value expected");
 
-    internal readonly long Integer(int index, long otherwise) => this[index].IsNil ? otherwise : Integer(index);
+    internal readonly long Integer(int index, long defaultValue) => this[index].IsNil ? defaultValue : Integer(index);
 
     internal readonly LuaValue Function(int index) =>
         this[index].Object is LuaFunction ? this[index] : throw Expected(index, "function");
 
-    /// <summary>The error for an argument that is of another type.</summary>
+    /// <summary>Creates the error for an argument of the wrong type.</summary>
     public readonly LuaException Expected(int index, string type) =>
         Wrong(index, $"{type} expected, got {(index < Count ? this[index].TypeName : "no value")}");
 
-    /// <summary>The error for an argument that will not do.</summary>
+    /// <summary>Creates the error for an invalid argument.</summary>
     [SuppressMessage("Performance", "CA1822", Justification = "It names an argument of this call.")]
-    public readonly LuaException Wrong(int index, string reason) => new(reason) { Argument = index + 1, HasPlace = false };
+    public readonly LuaException Wrong(int index, string reason) => new(reason) { Argument = index + 1, HasLocation = false };
 
-    /// <summary>Calls a function of the script, and gives its first result.</summary>
+    /// <summary>Calls a Lua function and returns its first result.</summary>
     internal readonly LuaValue Call(in LuaValue function, params ReadOnlySpan<LuaValue> arguments)
     {
         var coroutine = _machine.Coroutine;
         var slot = FirstResult + ResultCount;
-        coroutine.Reserve(slot + 1 + arguments.Length);
+        coroutine.EnsureStack(slot + 1 + arguments.Length);
         coroutine.Stack[slot] = function;
         arguments.CopyTo(coroutine.Stack.AsSpan(slot + 1));
-        return _machine.CallBack(slot, arguments.Length) > 0 ? coroutine.Stack[slot] : default;
+        return _machine.CallFromHost(slot, arguments.Length) > 0 ? coroutine.Stack[slot] : default;
     }
 
-    /// <summary>A field, with the metamethods that a script would see at work.</summary>
-    internal readonly LuaValue Field(LuaValue whole, in LuaValue key)
+    /// <summary>Indexes a table as a script would, honouring <c>__index</c> metamethods.</summary>
+    internal readonly LuaValue GetField(LuaValue target, in LuaValue key)
     {
-        for (var i = 0; i < LuaMachine.StandInsMax && whole.Object is LuaTable table; i++)
+        for (var i = 0; i < LuaMachine.IndexChainMax && target.Object is LuaTable table; i++)
         {
             Work(1);
             var value = table.Get(key);
-            var handler = value.IsNil ? _machine.Metamethod(whole, MetaNames.Index) : default;
+            var handler = value.IsNil ? _machine.Metamethod(target, MetamethodNames.Index) : default;
             if (handler.IsNil) return value;
-            if (handler.Object is LuaFunction) return Call(handler, whole, key);
-            whole = handler;
+            if (handler.Object is LuaFunction) return Call(handler, target, key);
+            target = handler;
         }
 
         throw new LuaException("loop in gettable");

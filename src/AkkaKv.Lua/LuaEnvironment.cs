@@ -1,28 +1,28 @@
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// What scripts find when they begin: the libraries, and what a host adds. Make it once, for all machines and threads: with the first run
-/// it is frozen, and each run gets a table of globals of its own that begins like this one.
+/// The initial globals of scripts: the libraries and the host's additions. Create one and share it among all machines and threads. It is
+/// frozen when the first machine is created, and each run gets its own copy of the globals table.
 /// </summary>
 public sealed class LuaEnvironment
 {
-    /// <summary>Tables that runs share are numbered from here, where no run comes.</summary>
-    private const int FirstTable = 0x20000000;
+    /// <summary>The first id of tables that runs share. The ids that a run assigns stay far below it.</summary>
+    private const int FirstSharedTableId = 0x20000000;
 
-    private readonly Lock _freezing = new();
+    private readonly Lock _freezeLock = new();
 
-    /// <summary>An environment with the libraries of Lua 5.1 and those that Redis has beside them.</summary>
+    /// <summary>Creates an environment with the Lua 5.1 standard libraries and the libraries that Redis adds.</summary>
     /// <param name="isLikeRedis">
-    /// Scripts cannot write globals, and to read one that is not there is an error. What <c>pcall</c> catches is the text of an error whose
-    /// value is a table with the field <c>err</c>.
+    /// Whether to behave as Redis does: globals are read-only, reading an undefined global is an error, and when <c>pcall</c> catches a
+    /// table with an <c>err</c> field, it returns the string in that field.
     /// </param>
     public LuaEnvironment(bool isLikeRedis = false)
     {
         IsLikeRedis = isLikeRedis;
-        var text = StringLibrary.Create();
-        StringMetatable["__index"] = text;
+        var strings = StringLibrary.Create();
+        StringMetatable["__index"] = strings;
         BaseLibrary.AddTo(Globals);
-        Globals["string"] = text;
+        Globals["string"] = strings;
         Globals["table"] = TableLibrary.Create();
         Globals["math"] = MathLibrary.Create();
         Globals["coroutine"] = CoroutineLibrary.Create();
@@ -33,7 +33,7 @@ public sealed class LuaEnvironment
         if (isLikeRedis) Globals.Metatable = BaseLibrary.MetatableOfProtectedGlobals();
     }
 
-    /// <summary>Add functions, tables and values before the first run.</summary>
+    /// <summary>The initial globals. Add functions, tables and values before creating the first machine.</summary>
     public LuaTable Globals { get; } = new();
 
     public bool IsLikeRedis { get; }
@@ -42,13 +42,13 @@ public sealed class LuaEnvironment
 
     internal void Freeze()
     {
-        lock (_freezing)
+        lock (_freezeLock)
         {
             if (Globals.IsReadOnly) return;
-            var shared = FirstTable;
-            Globals["_G"] = Globals; // Each run puts its own here.
-            StringMetatable.Freeze(ref shared);
-            Globals.Freeze(ref shared);
+            var lastId = FirstSharedTableId;
+            Globals["_G"] = Globals; // Each run replaces this with its own globals table.
+            StringMetatable.Freeze(ref lastId);
+            Globals.Freeze(ref lastId);
         }
     }
 }

@@ -2,35 +2,37 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace AkkaKv.Lua;
 
-/// <summary>An error of Lua on its way through C#: host functions may throw it, and scripts may catch it.</summary>
-[SuppressMessage("Design", "CA1032", Justification = "An error of Lua has a value.")]
+/// <summary>A Lua error propagating through C# code. Host functions can throw it, and scripts can catch it.</summary>
+[SuppressMessage("Design", "CA1032", Justification = "A Lua error always has a value.")]
 public sealed class LuaException : Exception
 {
-    /// <summary>An error with any value. Strings get no position here.</summary>
+    /// <summary>Creates an error with any value. No source location is prepended, even to a string.</summary>
     public LuaException(LuaValue value)
         : base(Describe(value)) => Value = value;
 
-    /// <summary>An error whose text is preceded by the place in the script where it happened.</summary>
+    /// <summary>Creates an error whose message will be prefixed with the source location at which it occurred.</summary>
     public LuaException(string message)
         : base(message)
     {
         Value = message;
-        HasPlace = false;
+        HasLocation = false;
     }
 
     public LuaValue Value { get; }
 
-    /// <summary>Which argument of a library function is wrong, from 1; 0 when it is something else.</summary>
+    /// <summary>The one-based index of the invalid argument of a library function, or 0 for any other error.</summary>
     internal int Argument { get; init; }
 
-    /// <summary>The interpreter has nothing to add.</summary>
-    internal bool HasPlace { get; init; } = true;
+    /// <summary>Whether the error value is final. If not, the interpreter prepends the source location.</summary>
+    internal bool HasLocation { get; init; } = true;
 
     internal static string Describe(in LuaValue value) =>
         value.Object is LuaString text ? text.ToString() : $"(error object is a {value.TypeName} value)";
 }
 
-/// <summary>A limit was reached, or the host has enough. Nothing between here and the host catches it.</summary>
+/// <summary>
+/// Aborts a run that has reached a limit or was stopped by the host. Only <see cref="LuaMachine"/> catches it, at the top of the run.
+/// </summary>
 [SuppressMessage("Design", "CA1032", Justification = "Thrown by the meter alone.")]
 internal sealed class LuaLimitException(LuaStatus status) : Exception
 {

@@ -1,6 +1,6 @@
 namespace AkkaKv.Lua;
 
-/// <summary>Anything that a script can call.</summary>
+/// <summary>A value that a script can call.</summary>
 public abstract class LuaFunction : LuaObject
 {
     private protected LuaFunction()
@@ -8,39 +8,39 @@ public abstract class LuaFunction : LuaObject
     }
 }
 
-/// <summary>What a host function does; see <see cref="LuaCall"/>.</summary>
+/// <summary>The implementation of a host function; see <see cref="LuaCall"/>.</summary>
 public delegate void LuaBody(ref LuaCall call);
 
-/// <summary>A function of the host or of a library. It has no state of its own, so runs on several threads may share it.</summary>
+/// <summary>A function implemented by the host or by a library. It is stateless, so runs on several threads can share it.</summary>
 public sealed class LuaHostFunction : LuaFunction
 {
     public LuaHostFunction(string name, LuaBody body)
-        : this(name, body, Control.None)
+        : this(name, body, ControlFunction.None)
     {
     }
 
-    internal LuaHostFunction(string name, Control control)
+    internal LuaHostFunction(string name, ControlFunction control)
         : this(name, static (ref _) => throw new System.Diagnostics.UnreachableException(), control)
     {
     }
 
-    private LuaHostFunction(string name, LuaBody body, Control control)
+    private LuaHostFunction(string name, LuaBody body, ControlFunction control)
     {
         Name = name;
         Body = body;
         Control = control;
-        IdentifyBy(name);
+        SetIdFromName(name);
     }
 
     public string Name { get; }
 
     internal LuaBody Body { get; }
 
-    internal Control Control { get; }
+    internal ControlFunction Control { get; }
 }
 
-/// <summary>What the interpreter does itself, because it changes which function runs next.</summary>
-internal enum Control
+/// <summary>Functions that the interpreter implements itself, because they change which function runs next.</summary>
+internal enum ControlFunction
 {
     None,
     ProtectedCall,
@@ -49,21 +49,21 @@ internal enum Control
     Yield,
 }
 
-/// <summary>A function of a script, with the variables around it that it uses.</summary>
-internal sealed class Closure(Prototype prototype, Cell[] cells, LuaTable globals) : LuaFunction
+/// <summary>A Lua function together with its upvalues.</summary>
+internal sealed class Closure(Prototype prototype, Cell[] upvalues, LuaTable globals) : LuaFunction
 {
     public readonly Prototype Prototype = prototype;
-    public readonly Cell[] Cells = cells;
+    public readonly Cell[] Upvalues = upvalues;
     public LuaTable Globals = globals;
 }
 
-/// <summary>The function that <c>coroutine.wrap</c> gives.</summary>
+/// <summary>The function that <c>coroutine.wrap</c> returns.</summary>
 internal sealed class WrappedCoroutine(LuaCoroutine coroutine) : LuaFunction
 {
     public readonly LuaCoroutine Coroutine = coroutine;
 }
 
-/// <summary>A local variable that functions within its scope use: it lives here and not in a register.</summary>
+/// <summary>Holds a local variable that nested functions capture as an upvalue. Its register holds the cell instead of the value.</summary>
 internal sealed class Cell
 {
     public LuaValue Value;

@@ -1,16 +1,16 @@
 namespace AkkaKv.Lua;
 
-/// <summary>What a run may cost. Who reaches a limit is ended there, and no script can catch that.</summary>
-/// <param name="Steps">Instructions, and their like for what library functions do: some 5 ns each.</param>
-/// <param name="Bytes">Memory that is taken, whether or not it is still used.</param>
+/// <summary>The budget of a run. A run that reaches a limit is aborted, and scripts cannot catch that.</summary>
+/// <param name="Steps">The budget for instructions and for the equivalent work of library functions. A step takes about 5 ns.</param>
+/// <param name="Bytes">The budget for allocated memory, whether or not it is still in use.</param>
 public sealed record LuaLimits(long Steps, long Bytes)
 {
-    /// <summary>How many steps an instruction is.</summary>
+    /// <summary>The cost of each instruction, in steps.</summary>
     public LuaPrices Prices { get; init; } = LuaPrices.Flat;
 
-    /// <summary>For what a host does before it has a script run.</summary>
+    /// <summary>No limits, for the host's preparations before it runs a script.</summary>
     public static LuaLimits None { get; } = new(long.MaxValue, long.MaxValue);
 
-    /// <summary>Some 50 ms on a machine of today, and 64 MiB.</summary>
+    /// <summary>About 50 ms on current hardware, and 64 MiB.</summary>
     public static LuaLimits Default { get; } = new(10_000_000, 64 << 20);
 }

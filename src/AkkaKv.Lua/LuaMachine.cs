@@ -1,8 +1,8 @@
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// Runs scripts, one after another. What a run gives, does and costs follows from the script, the environment and what
-/// <see cref="Begin"/> was told, never from the machine, from time, or from earlier runs. Use one of these on each coroutine.
+/// Runs scripts, one at a time. The result, effects and cost of a run depend only on the script, the environment and the arguments of
+/// <see cref="Begin"/>, never on the hardware, the time or earlier runs. Not thread-safe: use one machine per thread.
 /// </summary>
 /// <example><code>
 /// var script = LuaScript.Compile("return greeting .. ', world'");
@@ -13,89 +13,93 @@ namespace AkkaKv.Lua;
 /// </code></example>
 public sealed partial class LuaMachine
 {
-    /// <summary>Registers for a script of usual size.</summary>
-    private const int FirstSlots = 128;
+    /// <summary>The initial stack size of the main coroutine, enough for a typical script.</summary>
+    private const int InitialStackSlots = 128;
 
-    /// <summary>Where Redis begins to draw random numbers.</summary>
-    private const long FirstRandom = 0x1234ABCD330E;
+    /// <summary>The initial state of Redis's random number generator.</summary>
+    private const long InitialRandomState = 0x1234ABCD330E;
 
-    private static readonly LuaString EnvironmentName = new("_G"u8);
+    private static readonly LuaString GlobalsName = new("_G"u8);
 
-    private readonly LuaEnvironment _library;
+    private readonly LuaEnvironment _environment;
     private readonly Meter _meter = new();
     private readonly LuaCoroutine _main;
 
-    /// <summary>Every run has the same table, which is as new each time: what an earlier one kept of it is gone with it.</summary>
+    /// <summary>The globals table, which is reused and reset for each run so that nothing of an earlier run remains in it.</summary>
     private readonly LuaTable _globals;
     private LuaCoroutine _current;
 
-    /// <summary>Behind the last value when an instruction left as many as there were.</summary>
+    /// <summary>The slot after the last value, when an instruction has produced a variable number of values.</summary>
     private int _top;
 
     public LuaMachine(LuaEnvironment environment)
     {
         environment.Freeze();
-        _library = environment;
-        _meter.Begin(LuaLimits.Default);
-        _current = _main = new LuaCoroutine(_meter, FirstSlots);
+        _environment = environment;
+        _meter.Reset(LuaLimits.Default);
+        _current = _main = new LuaCoroutine(_meter, InitialStackSlots);
         _globals = new LuaTable(_meter);
         Globals = environment.Globals;
     }
 
-    /// <summary>The globals of the run that was begun. The host may set them until it runs.</summary>
+    /// <summary>The globals of the current run. The host can set them between <see cref="Begin"/> and running the script.</summary>
     public LuaTable Globals { get; private set; }
 
-    /// <summary>Whatever the functions of the host need to find, see <see cref="LuaCall.Host"/>.</summary>
+    /// <summary>Arbitrary state for host functions; see <see cref="LuaCall.Host"/>.</summary>
     public object? Host { get; set; }
 
     internal Meter Meter => _meter;
 
-    internal long Random { get; set; }
+    internal long RandomState { get; set; }
 
     internal LuaCoroutine Coroutine => _current;
 
     internal JsonSettings Json { get; set; } = JsonSettings.Default;
 
-    /// <summary>Begins a run: costs count from zero, and everything that the last one made is forgotten, its globals included.</summary>
-    /// <param name="limits">What it may cost.</param>
-    /// <param name="seed">What <c>math.random</c> begins with. With 0 it draws what Redis draws when it was just started.</param>
+    /// <summary>
+    /// Starts a new run: resets the costs to zero and discards everything that the previous run created, including its globals.
+    /// </summary>
+    /// <param name="limits">The budget of the run.</param>
+    /// <param name="seed">The seed of <c>math.random</c>. With 0, the sequence is that of a freshly started Redis server.</param>
     public void Begin(LuaLimits limits, long seed = 0)
     {
         _current = _main;
         _hostCalls = 0;
-        _meter.Begin(limits);
-        Random = (seed ^ FirstRandom) & MathLibrary.RandomMask;
+        _meter.Reset(limits);
+        RandomState = (seed ^ InitialRandomState) & MathLibrary.RandomMask;
         Json = JsonSettings.Default;
         Globals = _globals;
-        Globals.Become(_library.Globals);
-        Globals.Set(EnvironmentName, Globals);
+        Globals.ResetFrom(_environment.Globals);
+        Globals.Set(GlobalsName, Globals);
     }
 
     /// <summary>
-    /// Has costs count anew from here, up to other limits. So a host can begin without any, set what it wants to be there whatever that
-    /// takes, and have the script alone pay.
+    /// Resets the costs to zero and sets new limits. A host can thus begin without limits, prepare the globals at any cost, and charge only
+    /// the script.
     /// </summary>
-    public void Limit(LuaLimits limits) => _meter.Begin(limits);
+    public void Limit(LuaLimits limits) => _meter.Reset(limits);
 
-    /// <summary>Runs a script in what was begun. Every end is an outcome, none an exception.</summary>
+    /// <summary>Runs a script as part of the current run. Errors and exceeded limits are reported in the outcome, never thrown.</summary>
     public LuaOutcome Run(LuaScript script)
     {
-        if (_library.IsLikeRedis) Globals.Protect();
+        if (_environment.IsLikeRedis) Globals.MakeReadOnly();
         return Run(new Closure(script.Main, [], Globals));
     }
 
-    /// <summary>Goes on with a function that a script of this run gave to the host. Costs are those of the whole run.</summary>
+    /// <summary>
+    /// Calls a function that a script of the current run has passed to the host. The reported costs are those of the whole run.
+    /// </summary>
     public LuaOutcome Run(LuaValue function, params ReadOnlySpan<LuaValue> arguments)
     {
         var (status, value) = (LuaStatus.Returned, LuaValue.Nil);
-        _failedAt = 0;
+        _errorLine = 0;
         try
         {
             _main.Status = CoroutineStatus.Running;
-            _main.Reserve(1 + arguments.Length);
+            _main.EnsureStack(1 + arguments.Length);
             _main.Stack[0] = function;
             arguments.CopyTo(_main.Stack.AsSpan(1));
-            CallBack(0, arguments.Length);
+            CallFromHost(0, arguments.Length);
             if (_top > 0) value = _main.Stack[0];
         }
         catch (LuaException error)
@@ -108,13 +112,13 @@ public sealed partial class LuaMachine
         }
 
         _main.Clear();
-        Globals = _library.Globals;
-        return new LuaOutcome(status, value, _meter.StepsUsed, _meter.BytesUsed, _failedAt);
+        Globals = _environment.Globals;
+        return new LuaOutcome(status, value, _meter.StepsUsed, _meter.BytesUsed, _errorLine);
     }
 
-    /// <summary>A table of this run, for globals and answers.</summary>
-    /// <param name="values">How many values it will have at 1, 2, 3 and so on.</param>
-    /// <param name="fields">How many others.</param>
+    /// <summary>Creates a table that is charged to the current run, for use in globals and results.</summary>
+    /// <param name="values">The expected number of array elements (keys 1, 2, 3 and so on).</param>
+    /// <param name="fields">The expected number of other keys.</param>
     public LuaTable NewTable(int values = 0, int fields = 0) => new(_meter, values, fields);
 
     public LuaString NewString(ReadOnlySpan<byte> bytes) => _meter.NewString(bytes);

@@ -1,7 +1,8 @@
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// What Lua compares by identity. Identity shows in <c>tostring</c> and as a key, so it is a number that the run gives out.
+/// A value that Lua compares by identity. Identity is observable in <c>tostring</c> and in hashing, so it is an id that the run assigns
+/// deterministically, not an address.
 /// </summary>
 public abstract class LuaObject
 {
@@ -10,30 +11,30 @@ public abstract class LuaObject
     }
 
     /// <summary>
-    /// Counted from 1 in the order in which anybody asked; 0 until then. Those that runs share have theirs from the beginning.
+    /// The object's id, assigned from 1 in order of first use; 0 until then. Objects that runs share get their ids in advance.
     /// </summary>
-    internal int Number { get; private protected set; }
+    internal int Id { get; private protected set; }
 
-    internal int Identify(Meter? meter)
+    internal int EnsureId(Meter? meter)
     {
-        if (Number == 0 && meter is not null) Number = ++meter.Objects;
-        return Number;
+        if (Id == 0 && meter is not null) Id = ++meter.ObjectCount;
+        return Id;
     }
 
-    /// <summary>Shared objects have numbers from here on, far above those that a run gives out.</summary>
-    private protected const int FirstShared = 0x40000000;
+    /// <summary>The first id of shared functions and userdata, far above the ids that a run assigns.</summary>
+    private protected const int FirstSharedId = 0x40000000;
 
-    /// <summary>Those of functions and the like follow from their names.</summary>
-    private protected void IdentifyBy(string name) => Number = new LuaString(System.Text.Encoding.UTF8.GetBytes(name)).Hash | FirstShared;
+    /// <summary>Derives the id of a shared function or userdata from its name.</summary>
+    private protected void SetIdFromName(string name) => Id = new LuaString(System.Text.Encoding.UTF8.GetBytes(name)).Hash | FirstSharedId;
 }
 
-/// <summary>A value that Lua can only hand on, such as <c>cjson.null</c>.</summary>
+/// <summary>An opaque value that scripts can only pass around, such as <c>cjson.null</c>.</summary>
 public sealed class LuaUserdata : LuaObject
 {
     public LuaUserdata(string name)
     {
         Name = name;
-        IdentifyBy(name);
+        SetIdFromName(name);
     }
 
     public string Name { get; }

@@ -6,30 +6,30 @@ public enum LuaStatus
     /// <summary>The script returned.</summary>
     Returned,
 
-    /// <summary>It raised an error that nothing caught.</summary>
+    /// <summary>The script raised an error that was not caught.</summary>
     Failed,
 
-    /// <summary>It reached <see cref="LuaLimits.Steps"/>.</summary>
+    /// <summary>The run reached <see cref="LuaLimits.Steps"/>.</summary>
     OutOfSteps,
 
-    /// <summary>It reached <see cref="LuaLimits.Bytes"/>.</summary>
+    /// <summary>The run reached <see cref="LuaLimits.Bytes"/>.</summary>
     OutOfMemory,
 
-    /// <summary>The host ended it, see <see cref="LuaCall.Stop"/>.</summary>
+    /// <summary>The host stopped the run; see <see cref="LuaCall.Stop"/>.</summary>
     Stopped,
 }
 
-/// <summary>What became of a run. The same on every machine, the cost included.</summary>
-/// <param name="Status">How it ended.</param>
-/// <param name="Value">The first value that the script returned, or that of the error.</param>
-/// <param name="Steps">What it cost in steps.</param>
-/// <param name="Bytes">What it cost in memory.</param>
-/// <param name="Line">The line of the script where the last error was raised; 0 when there was none.</param>
+/// <summary>The result of a run. It is the same on every machine, including the cost.</summary>
+/// <param name="Status">How the run ended.</param>
+/// <param name="Value">The first value that the script returned, or the error value.</param>
+/// <param name="Steps">The number of steps used.</param>
+/// <param name="Bytes">The number of bytes allocated.</param>
+/// <param name="Line">The source line at which the last error was raised, or 0 if there was none.</param>
 public readonly record struct LuaOutcome(LuaStatus Status, LuaValue Value, long Steps, long Bytes, int Line = 0)
 {
     public bool IsReturned => Status == LuaStatus.Returned;
 
-    /// <summary>What to tell people about an error; null when there was none.</summary>
+    /// <summary>A human-readable error message, or null if the script returned.</summary>
     public string? Message => Status switch
     {
         LuaStatus.Returned => null,

@@ -1,18 +1,20 @@
 namespace AkkaKv.Lua;
 
-/// <summary>What instructions cost, in steps. Hosts rely on it that a run costs the same for ever: these never change.</summary>
+/// <summary>
+/// The cost of each instruction, in steps. Hosts rely on a run always costing the same, so these prices must never change.
+/// </summary>
 public sealed class LuaPrices
 {
-    private LuaPrices(Func<Opcode, byte> price, int ofDetour)
+    private LuaPrices(Func<Opcode, byte> price, int slowPathSteps)
     {
-        ByCode = Array.ConvertAll(Enum.GetValues<Opcode>(), code => price(code));
-        OfDetour = ofDetour;
+        ByOpcode = Array.ConvertAll(Enum.GetValues<Opcode>(), code => price(code));
+        SlowPathSteps = slowPathSteps;
     }
 
-    /// <summary>A step each: so one script may take six times as long for its steps as another.</summary>
-    public static LuaPrices Flat { get; } = new(static _ => 1, ofDetour: 0);
+    /// <summary>One step per instruction. With these prices, a step can take six times as long in one script as in another.</summary>
+    public static LuaPrices Flat { get; } = new(static _ => 1, slowPathSteps: 0);
 
-    /// <summary>By the time that they were measured to take, 2 to 16 steps.</summary>
+    /// <summary>Prices in proportion to measured execution time: 2 to 16 steps per instruction.</summary>
     public static LuaPrices ByTime { get; } = new(
         static code => code switch
         {
@@ -20,10 +22,12 @@ public sealed class LuaPrices
             Opcode.GetGlobal or Opcode.SetGlobal or Opcode.GetField or Opcode.GetTable or Opcode.SetTable => 6,
             _ => 2,
         },
-        ofDetour: 8);
+        slowPathSteps: 8);
 
-    internal byte[] ByCode { get; }
+    internal byte[] ByOpcode { get; }
 
-    /// <summary>More for one that the loop of the interpreter does not do by itself: metamethods, functions of the host.</summary>
-    internal int OfDetour { get; }
+    /// <summary>
+    /// The surcharge for an instruction that leaves the interpreter's fast path, such as a call of a metamethod or host function.
+    /// </summary>
+    internal int SlowPathSteps { get; }
 }

@@ -2,18 +2,20 @@ using System.Text;
 
 namespace AkkaKv.Lua;
 
-/// <summary>A compiled script. It never changes: compile it once, and run it as often as you like, on several threads at once.</summary>
+/// <summary>A compiled script. It is immutable: compile it once and run it any number of times, also on several threads at once.</summary>
 public sealed class LuaScript
 {
     private LuaScript(Prototype main) => Main = main;
 
     internal Prototype Main { get; }
 
-    /// <summary>Compiles a script. No bytes can do more harm than a <see cref="LuaException"/> that says what is wrong with them.</summary>
-    /// <param name="source">The text, in any encoding that leaves ASCII alone.</param>
-    /// <param name="name">What errors call the script.</param>
+    /// <summary>
+    /// Compiles a script. Any input is safe: an invalid source causes a <see cref="LuaException"/> that describes the problem.
+    /// </summary>
+    /// <param name="source">The source text, in any ASCII-compatible encoding.</param>
+    /// <param name="name">The script's name in error messages.</param>
     public static LuaScript Compile(ReadOnlySpan<byte> source, string name = "script") => new(Parser.Parse(source, name));
 
-    /// <summary>The same for a text that is written to UTF-8.</summary>
+    /// <summary>Compiles a script from a string, which is encoded as UTF-8.</summary>
     public static LuaScript Compile(string source, string name = "script") => Compile(Encoding.UTF8.GetBytes(source), name);
 }

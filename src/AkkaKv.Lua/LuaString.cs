@@ -5,21 +5,21 @@ using System.Text;
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// Bytes that never change. A string that was made by joining others may own the room behind its end: the next one that begins with it is
-/// written there, so that <c>s = s .. x</c> in a loop costs what is added and not what there is.
+/// An immutable byte string. The result of a concatenation may own spare capacity after its end. The next append writes into that capacity,
+/// so <c>s = s .. x</c> in a loop costs in proportion to the appended bytes, not to the whole string.
 /// </summary>
 public sealed class LuaString : IEquatable<LuaString>
 {
-    /// <summary>Shorter strings are copied when something is added.</summary>
-    private const int RoomyFrom = 128;
+    /// <summary>Strings shorter than this get no spare capacity: appending copies them.</summary>
+    private const int SpareCapacityThreshold = 128;
 
     internal static readonly LuaString Empty = new([]);
 
     private readonly byte[] _bytes;
-    private bool _ownsRoom;
+    private bool _ownsSpareCapacity;
     private int _hash;
 
-    /// <summary>Takes the array as it is: nobody may change it from now on.</summary>
+    /// <summary>Wraps an array without copying it. The caller must not modify the array afterwards.</summary>
     public LuaString(byte[] bytes)
         : this(bytes, bytes.Length)
     {
@@ -30,7 +30,7 @@ public sealed class LuaString : IEquatable<LuaString>
     {
     }
 
-    /// <summary>The first bytes of an array.</summary>
+    /// <summary>Wraps the first <paramref name="length"/> bytes of an array.</summary>
     internal LuaString(byte[] bytes, int length)
     {
         _bytes = bytes;
@@ -41,7 +41,7 @@ public sealed class LuaString : IEquatable<LuaString>
 
     public ReadOnlySpan<byte> Span => _bytes.AsSpan(0, Length);
 
-    /// <summary>The same in every process; 0 only for itself until it was asked for.</summary>
+    /// <summary>The hash, which is the same in every process. It is computed on first use and is never 0.</summary>
     internal int Hash => _hash != 0 ? _hash : _hash = HashOf(Span);
 
     public bool Equals(LuaString? other) =>
@@ -51,41 +51,43 @@ public sealed class LuaString : IEquatable<LuaString>
 
     public override int GetHashCode() => Hash;
 
-    /// <summary>For people: bytes that are no UTF-8 are replaced.</summary>
+    /// <summary>Decodes the string as UTF-8 for display. Invalid sequences are replaced.</summary>
     public override string ToString() => Encoding.UTF8.GetString(Span);
 
-    /// <summary>This and more behind it.</summary>
-    internal LuaString Append(ReadOnlySpan<byte> more, Meter meter)
+    /// <summary>Returns the concatenation of this string and <paramref name="suffix"/>.</summary>
+    internal LuaString Append(ReadOnlySpan<byte> suffix, Meter meter)
     {
-        var length = Length + (long)more.Length;
-        if (_ownsRoom && length <= _bytes.Length)
+        var length = Length + (long)suffix.Length;
+        if (_ownsSpareCapacity && length <= _bytes.Length)
         {
-            // Whoever has this string sees no further than its end, and only one string may write behind it.
-            _ownsRoom = false;
-            more.CopyTo(_bytes.AsSpan(Length));
-            meter.Take(Meter.StringBytes);
-            return new LuaString(_bytes, (int)length) { _ownsRoom = true };
+            // Holders of this string never read past its end. Ownership moves so that only one string can write there.
+            _ownsSpareCapacity = false;
+            suffix.CopyTo(_bytes.AsSpan(Length));
+            meter.ChargeMemory(Meter.StringBytes);
+            return new LuaString(_bytes, (int)length) { _ownsSpareCapacity = true };
         }
 
-        var isRoomy = Length >= RoomyFrom && Length > more.Length;
-        var bytes = meter.NewBytes(isRoomy ? Math.Min(2 * length, Array.MaxLength) : length);
+        var addsSpareCapacity = Length >= SpareCapacityThreshold && Length > suffix.Length;
+        var bytes = meter.NewBytes(addsSpareCapacity ? Math.Min(2 * length, Array.MaxLength) : length);
         Span.CopyTo(bytes);
-        more.CopyTo(bytes.AsSpan(Length));
-        return new LuaString(bytes, (int)length) { _ownsRoom = isRoomy };
+        suffix.CopyTo(bytes.AsSpan(Length));
+        return new LuaString(bytes, (int)length) { _ownsSpareCapacity = addsSpareCapacity };
     }
 
     internal int CompareTo(LuaString other) => Span.SequenceCompareTo(other.Span);
 
-    /// <summary>Eight bytes at a time. It need not withstand an attacker: long chains in tables are paid for by who walks them.</summary>
+    /// <summary>
+    /// Hashes eight bytes at a time. Resistance to deliberate collisions is unnecessary: a script is charged for long hash chains.
+    /// </summary>
     private static int HashOf(ReadOnlySpan<byte> bytes)
     {
         const ulong Factor = 0x9E3779B97F4A7C15;
         var hash = unchecked(((ulong)bytes.Length + 1) * Factor);
         for (; bytes.Length >= 8; bytes = bytes[8..])
             hash = BitOperations.RotateLeft(unchecked((hash ^ BinaryPrimitives.ReadUInt64LittleEndian(bytes)) * Factor), 29);
-        var rest = 0UL;
-        foreach (var one in bytes) rest = (rest << 8) | one;
-        hash = unchecked((hash ^ rest) * Factor);
+        var tail = 0UL;
+        foreach (var value in bytes) tail = (tail << 8) | value;
+        hash = unchecked((hash ^ tail) * Factor);
         hash = unchecked((hash ^ (hash >> 32)) * Factor);
         return (int)(hash >> 33) | 1;
     }

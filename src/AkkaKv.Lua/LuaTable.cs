@@ -4,67 +4,68 @@ using System.Text;
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// A table: values of the keys 1 to some n in an array, all others in the order in which they came. It is walked in that order everywhere.
-/// Where the manual lets <c>#</c> choose among several ends, it depends on how large the array is; so the array has the size that it
-/// has in PUC's Lua, and scripts see what they see in Redis.
+/// A Lua table. The array part holds the values of keys 1 to n, and the hash part holds all other keys in insertion order; traversal
+/// follows that order on every machine. When a table has several borders, the result of <c>#</c> depends on the size of the array part. The
+/// array part is therefore sized as in the reference implementation, so that scripts get the same results as in Redis.
 /// </summary>
 public sealed partial class LuaTable : LuaObject
 {
     internal const string ReadOnlyError = "Attempt to modify a readonly table";
 
-    /// <summary>What it costs to find the end of an array that is not full.</summary>
-    private const int StepsOfSearch = 5;
+    /// <summary>The cost in steps of searching for a border in an array part that is not full.</summary>
+    private const int BorderSearchSteps = 5;
 
     private readonly Meter? _meter;
     private LuaValue[] _array = [];
     private Node[] _nodes = NoNodes;
-    private int _used;
+    private int _nodeCount;
     private bool _isReadOnly;
 
     internal LuaTable(Meter? meter) => _meter = meter;
 
     /// <summary>
-    /// A table that is no run's own: for the globals that a host prepares. Frozen before the first run, it is shared by all.
+    /// Creates a table that belongs to no run, for the globals that a host prepares. It is frozen with its environment and shared by all
+    /// runs.
     /// </summary>
     public LuaTable()
     {
     }
 
-    /// <summary>A table of a run, with room for what is about to come.</summary>
+    /// <summary>Creates a table that is charged to a run, with the given initial capacities.</summary>
     internal LuaTable(Meter meter, int arraySize, int hashSize)
     {
         _meter = meter;
-        meter.Take(Meter.ObjectBytes);
+        meter.ChargeMemory(Meter.ObjectBytes);
         if (arraySize > 0) ResizeArray(arraySize);
         if (hashSize > 0) _nodes = NewNodes(hashSize);
     }
 
     public LuaTable? Metatable { get; internal set; }
 
-    /// <summary>What <c>#</c> gives: an n so that there is a value at n and none at n + 1.</summary>
+    /// <summary>The result of <c>#</c>: a border, which is an index n with a value at n and nil at n + 1.</summary>
     public int Length
     {
         get
         {
             if (_array.Length > 0 && _array[^1].IsNil)
             {
-                _meter?.Work(StepsOfSearch);
-                return SearchEnd(0, _array.Length);
+                _meter?.Charge(BorderSearchSteps);
+                return SearchBorder(0, _array.Length);
             }
 
-            if (_used == 0) return _array.Length;
+            if (_nodeCount == 0) return _array.Length;
 
-            // The sequence may go on among the other keys: find a place where it does not, then where it ends.
+            // The sequence may continue in the hash part: find an absent index by doubling, then search for the border.
             long present = _array.Length;
             var absent = present + 1;
             while (!Get(absent).IsNil)
             {
                 present = absent;
                 absent *= 2;
-                if (absent > int.MaxValue) return CountUp();
+                if (absent > int.MaxValue) return SearchBorderLinearly();
             }
 
-            return SearchEnd(present, absent);
+            return SearchBorder(present, absent);
         }
     }
 
@@ -74,60 +75,62 @@ public sealed partial class LuaTable : LuaObject
         set => Set(key, value);
     }
 
-    /// <summary>The field of a name, for hosts.</summary>
+    /// <summary>Gets or sets a field by name, for hosts.</summary>
     public LuaValue this[string name]
     {
         get => Get(new LuaString(Encoding.UTF8.GetBytes(name)));
         set => Set(name, value);
     }
 
-    /// <summary>Puts a value behind the last one of a sequence that is built from its beginning.</summary>
+    /// <summary>Appends a value to a sequence that starts at index 1.</summary>
     public void Add(in LuaValue value) => Set(new LuaValue(Length + 1.0), value);
 
-    /// <summary>From now on it does not change any more, nor does any table that it holds. So runs on any threads may share them.</summary>
-    /// <param name="shared">Numbers the objects that runs share, see <see cref="LuaObject"/>.</param>
-    internal LuaTable Freeze(ref int shared)
+    /// <summary>Makes this table and all tables that it contains read-only, so that runs on any thread can share them.</summary>
+    /// <param name="lastId">The last id assigned to a shared table; see <see cref="LuaObject"/>.</param>
+    internal LuaTable Freeze(ref int lastId)
     {
         if (_isReadOnly) return this;
-        Protect();
-        Number = ++shared;
-        for (var place = 0; TryWalk(ref place, out _, out var value);)
+        MakeReadOnly();
+        Id = ++lastId;
+        for (var cursor = 0; TryAdvance(ref cursor, out _, out var value);)
         {
-            if (value.Object is LuaTable inner) inner.Freeze(ref shared);
+            if (value.Object is LuaTable inner) inner.Freeze(ref lastId);
         }
 
-        Metatable?.Freeze(ref shared);
+        Metatable?.Freeze(ref lastId);
         return this;
     }
 
-    /// <summary>Nobody can write to it any more.</summary>
-    internal void Protect() => _isReadOnly = true;
+    /// <summary>Makes this table read-only, but not the tables that it contains.</summary>
+    internal void MakeReadOnly() => _isReadOnly = true;
 
     internal bool IsReadOnly => _isReadOnly;
 
     internal Meter? Owner => _meter;
 
-    /// <summary>Is from now on what another table is, and as new: nothing tells what it was before.</summary>
-    internal void Become(LuaTable other)
+    /// <summary>
+    /// Makes this table a fresh, writable copy of <paramref name="other"/>. Nothing of its earlier state remains observable.
+    /// </summary>
+    internal void ResetFrom(LuaTable other)
     {
-        (Metatable, _isReadOnly, Number) = (other.Metatable, false, 0);
+        (Metatable, _isReadOnly, Id) = (other.Metatable, false, 0);
         _array = [.. other._array];
-        _used = other._used;
+        _nodeCount = other._nodeCount;
         if (other._nodes.Length == Capacity) other._nodes.CopyTo(_nodes, 0);
-        else _nodes = other._used == 0 ? NoNodes : (Node[])other._nodes.Clone();
+        else _nodes = other._nodeCount == 0 ? NoNodes : (Node[])other._nodes.Clone();
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal LuaValue Get(long index)
     {
         var array = _array;
-        return (ulong)(index - 1) < (ulong)array.Length ? array[index - 1] : GetOther(index);
+        return (ulong)(index - 1) < (ulong)array.Length ? array[index - 1] : GetFromHashPart(index);
     }
 
     internal LuaValue Get(LuaString key)
     {
-        var place = Find(key);
-        return place == 0 ? default : _nodes[place - 1].Value;
+        var slot = Find(key);
+        return slot == 0 ? default : _nodes[slot - 1].Value;
     }
 
     internal LuaValue Get(in LuaValue key)
@@ -135,13 +138,13 @@ public sealed partial class LuaTable : LuaObject
         if (key.Object is LuaString text) return Get(text);
         if (key.IsNumber)
         {
-            // Conversion saturates on every machine, and then the comparison fails.
+            // The conversion saturates on every CPU, so the comparison fails for keys that are out of range.
             var index = (int)key.Number;
             if (index == key.Number) return Get(index);
         }
 
-        var place = Find(key);
-        return place == 0 ? default : _nodes[place - 1].Value;
+        var slot = Find(key);
+        return slot == 0 ? default : _nodes[slot - 1].Value;
     }
 
     internal void Set(in LuaValue key, in LuaValue value)
@@ -157,14 +160,14 @@ public sealed partial class LuaTable : LuaObject
             }
         }
 
-        var place = key.Object is LuaString text ? Find(text) : Find(key);
-        if (place != 0) _nodes[place - 1].Value = value;
+        var slot = key.Object is LuaString text ? Find(text) : Find(key);
+        if (slot != 0) _nodes[slot - 1].Value = value;
         else if (!value.IsNil) Insert(key, value);
     }
 
-    /// <summary>Puts a value at an index that the array already has; false if it has not.</summary>
+    /// <summary>Stores a value if its key is within the array part and the table is writable.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal bool TryPut(double key, in LuaValue value)
+    internal bool TrySetInArray(double key, in LuaValue value)
     {
         var index = (int)key;
         var array = _array;
@@ -173,74 +176,78 @@ public sealed partial class LuaTable : LuaObject
         return true;
     }
 
-    /// <summary>Makes room for values at 1 to <paramref name="count"/>.</summary>
+    /// <summary>Grows the array part to hold indexes 1 to <paramref name="count"/>.</summary>
     internal void EnsureArray(int count)
     {
         if (count > _array.Length) ResizeArray(count);
     }
 
-    /// <summary>What follows a key in the order of the table; nil begins. False at the end.</summary>
+    /// <summary>Gets the entry after a key in traversal order, or the first entry for nil. Returns false at the end.</summary>
     public bool TryNext(in LuaValue key, out LuaValue nextKey, out LuaValue value)
     {
-        var place = PlaceOf(key, -1);
-        return TryWalk(ref place, out nextKey, out value);
+        var cursor = CursorAfter(key, -1);
+        return TryAdvance(ref cursor, out nextKey, out value);
     }
 
-    /// <summary>Walks by places instead of keys, from 0: nobody may add keys meanwhile.</summary>
-    internal bool TryWalk(ref int place, out LuaValue key, out LuaValue value)
+    /// <summary>
+    /// Gets the next entry by cursor instead of by key. The cursor starts at 0. No keys may be added during the traversal.
+    /// </summary>
+    internal bool TryAdvance(ref int cursor, out LuaValue key, out LuaValue value)
     {
-        var begin = place;
-        for (; place < _array.Length; place++)
+        var begin = cursor;
+        for (; cursor < _array.Length; cursor++)
         {
-            if (_array[place].IsNil) continue;
-            Passed(place - begin);
-            value = _array[place++];
-            key = new LuaValue((double)place);
+            if (_array[cursor].IsNil) continue;
+            ChargeSkipped(cursor - begin);
+            value = _array[cursor++];
+            key = new LuaValue((double)cursor);
             return true;
         }
 
-        for (; place < _array.Length + _used; place++)
+        for (; cursor < _array.Length + _nodeCount; cursor++)
         {
-            ref var node = ref _nodes[place - _array.Length];
+            ref var node = ref _nodes[cursor - _array.Length];
             if (node.Value.IsNil) continue;
-            Passed(place - begin);
-            place++;
+            ChargeSkipped(cursor - begin);
+            cursor++;
             (key, value) = (node.Key, node.Value);
             return true;
         }
 
-        Passed(place - begin);
+        ChargeSkipped(cursor - begin);
         key = value = default;
         return false;
     }
 
-    /// <summary>The place behind a key, for <see cref="TryWalk"/>.</summary>
-    /// <param name="key">A key of the table, or nil for its beginning.</param>
-    /// <param name="guess">Where it was when the table was last walked. A table that has grown since may have it elsewhere.</param>
-    internal int PlaceOf(in LuaValue key, int guess)
+    /// <summary>Returns the cursor after a key, for <see cref="TryAdvance"/>.</summary>
+    /// <param name="key">A key of the table, or nil for the start.</param>
+    /// <param name="hint">The cursor from the previous step. It is verified, because the key may have moved if the table has grown.</param>
+    internal int CursorAfter(in LuaValue key, int hint)
     {
         if (key.IsNil) return 0;
         if (key.IsNumber && (int)key.Number is var index && index == key.Number && (uint)(index - 1) < (uint)_array.Length) return index;
-        var node = guess - _array.Length - 1;
-        if ((uint)node < (uint)_used && IsSame(_nodes[node].Key, key)) return guess;
-        var place = key.Object is LuaString text ? Find(text) : Find(key);
-        return place != 0 ? _array.Length + place : throw new LuaException("invalid key to 'next'");
+        var node = hint - _array.Length - 1;
+        if ((uint)node < (uint)_nodeCount && IsSame(_nodes[node].Key, key)) return hint;
+        var slot = key.Object is LuaString text ? Find(text) : Find(key);
+        return slot != 0 ? _array.Length + slot : throw new LuaException("invalid key to 'next'");
     }
 
-    /// <summary>Empty places cost, too: a table that was emptied from the front is walked past them again and again.</summary>
-    private void Passed(int places)
+    /// <summary>
+    /// Charges for skipped empty slots, since a table that is emptied from the front makes each traversal skip them again.
+    /// </summary>
+    private void ChargeSkipped(int count)
     {
-        if (places > 8) _meter?.Work(places / 8);
+        if (count > 8) _meter?.Charge(count / 8);
     }
 
-    private LuaValue GetOther(long index)
+    private LuaValue GetFromHashPart(long index)
     {
-        if (_used == 0) return default;
-        var place = Find(new LuaValue((double)index));
-        return place == 0 ? default : _nodes[place - 1].Value;
+        if (_nodeCount == 0) return default;
+        var slot = Find(new LuaValue((double)index));
+        return slot == 0 ? default : _nodes[slot - 1].Value;
     }
 
-    private int SearchEnd(long present, long absent)
+    private int SearchBorder(long present, long absent)
     {
         while (absent - present > 1)
         {
@@ -252,11 +259,13 @@ public sealed partial class LuaTable : LuaObject
         return (int)present;
     }
 
-    /// <summary>For tables that were made to mislead the search: one by one, and paid for.</summary>
-    private int CountUp()
+    /// <summary>
+    /// Finds a border by linear search, charging for each step. This is the fallback for tables built to defeat the doubling search.
+    /// </summary>
+    private int SearchBorderLinearly()
     {
         var count = 0;
-        for (; !Get(count + 1L).IsNil; count++) _meter?.Work(1);
+        for (; !Get(count + 1L).IsNil; count++) _meter?.Charge(1);
         return count;
     }
 }

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace AkkaKv.Lua;
 
-/// <summary>The types of Lua, in the order in which nobody compares them.</summary>
+/// <summary>The types of Lua values. Their order has no meaning.</summary>
 public enum LuaType
 {
     Nil,
@@ -18,15 +18,15 @@ public enum LuaType
 }
 
 /// <summary>
-/// Any value of Lua in 16 bytes: an object that is the value or says what it is, and a number. The default is nil. Numbers all have the
-/// same object, so one comparison of references tells them, and a register that stays a number is written without the collector's notice.
+/// A Lua value in 16 bytes: an object, which is either the value or a type tag, and a number. The default is nil. All numbers share one
+/// tag, so a single reference comparison identifies them, and a register that stays a number is written without a GC write barrier.
 /// </summary>
 [SuppressMessage("Performance", "CA1815", Justification = "Values are compared as Lua does, by RawEquals.")]
 public struct LuaValue
 {
-    internal static readonly object NumberMark = new();
-    internal static readonly object TrueMark = new();
-    internal static readonly object FalseMark = new();
+    internal static readonly object NumberTag = new();
+    internal static readonly object TrueTag = new();
+    internal static readonly object FalseTag = new();
 
     internal object? Object;
     internal double Number;
@@ -34,14 +34,14 @@ public struct LuaValue
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public LuaValue(double number)
     {
-        Object = NumberMark;
+        Object = NumberTag;
         Number = number;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public LuaValue(bool boolean)
     {
-        Object = boolean ? TrueMark : FalseMark;
+        Object = boolean ? TrueTag : FalseTag;
         Number = 0;
     }
 
@@ -56,10 +56,10 @@ public struct LuaValue
 
     public readonly bool IsNil => Object is null;
 
-    public readonly bool IsNumber => ReferenceEquals(Object, NumberMark);
+    public readonly bool IsNumber => ReferenceEquals(Object, NumberTag);
 
-    /// <summary>What a condition makes of it: all but nil and false are true.</summary>
-    public readonly bool IsTrue => Object is not null && !ReferenceEquals(Object, FalseMark);
+    /// <summary>Whether the value counts as true in a condition: everything but nil and false does.</summary>
+    public readonly bool IsTrue => Object is not null && !ReferenceEquals(Object, FalseTag);
 
     public readonly LuaType Type => Object switch
     {
@@ -69,7 +69,7 @@ public struct LuaValue
         LuaFunction => LuaType.Function,
         LuaCoroutine => LuaType.Coroutine,
         LuaUserdata => LuaType.Userdata,
-        _ => ReferenceEquals(Object, NumberMark) ? LuaType.Number : LuaType.Boolean,
+        _ => ReferenceEquals(Object, NumberTag) ? LuaType.Number : LuaType.Boolean,
     };
 
     public static implicit operator LuaValue(double number) => new(number);
@@ -80,29 +80,29 @@ public struct LuaValue
 
     public static implicit operator LuaValue(LuaObject? value) => new((object?)value);
 
-    /// <summary>The text as UTF-8.</summary>
+    /// <summary>Converts a string to a Lua string, encoded as UTF-8.</summary>
     public static implicit operator LuaValue(string text) => new((object)new LuaString(Encoding.UTF8.GetBytes(text)));
 
-    /// <summary>The number that it is, not one that a string could be read as.</summary>
+    /// <summary>Gets the value if it is a number. Strings are not converted.</summary>
     public readonly bool TryGetNumber(out double number)
     {
         number = Number;
         return IsNumber;
     }
 
-    /// <summary>The string that it is, not the text of a number.</summary>
+    /// <summary>Gets the value if it is a string. Numbers are not converted.</summary>
     public readonly bool TryGetString([NotNullWhen(true)] out LuaString? value) => (value = Object as LuaString) is not null;
 
     public readonly bool TryGetTable([NotNullWhen(true)] out LuaTable? table) => (table = Object as LuaTable) is not null;
 
-    /// <summary>Equal without metatables: numbers by value, strings by their bytes, all else if it is the same.</summary>
+    /// <summary>Compares without metamethods: numbers by value, strings by content, and everything else by identity.</summary>
     public readonly bool RawEquals(in LuaValue other)
     {
         if (ReferenceEquals(Object, other.Object)) return !IsNumber || Number == other.Number;
-        return Object is LuaString one && other.Object is LuaString two && one.Equals(two);
+        return Object is LuaString left && other.Object is LuaString right && left.Equals(right);
     }
 
-    /// <summary>For people who debug: nil, 7, "text", table.</summary>
+    /// <summary>Describes the value for debugging: nil, 7, "text", table.</summary>
     public override readonly string ToString() => Object switch
     {
         LuaString text => $"\"{text}\"",
@@ -126,11 +126,11 @@ public struct LuaValue
         _ => throw new ArgumentOutOfRangeException(nameof(type)),
     };
 
-    /// <summary>Makes it a number; costs the collector nothing if it was one before.</summary>
+    /// <summary>Sets the value to a number, avoiding the GC write barrier if it already was one.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void SetNumber(double number)
     {
-        if (!ReferenceEquals(Object, NumberMark)) Object = NumberMark;
+        if (!ReferenceEquals(Object, NumberTag)) Object = NumberTag;
         Number = number;
     }
 }

@@ -3,13 +3,13 @@ using System.Runtime.CompilerServices;
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// What a run may still do, and has done. All that it costs goes through here, and nothing of it depends on the machine: steps for each
-/// instruction, and steps by size for what one instruction or function may do at once. Memory counts when it is taken and is not given
-/// back, except where the interpreter itself replaces an array by a larger one: when the collector comes is nobody's business.
+/// Tracks the budget of a run. Every cost is charged here, and none depends on the hardware: steps for each instruction, plus steps in
+/// proportion to size for bulk work. Memory is charged when it is allocated. It is refunded only when the interpreter itself replaces an
+/// array with a larger one, because the timing of garbage collection must not be observable.
 /// </summary>
 internal sealed class Meter
 {
-    /// <summary>What an object costs beside its arrays.</summary>
+    /// <summary>The bytes charged for an object, excluding its arrays.</summary>
     public const int ObjectBytes = 64;
 
     public const int StringBytes = 32;
@@ -18,65 +18,67 @@ internal sealed class Meter
 
     public const int ValueBytes = 16;
 
-    /// <summary>A step pays for so many bytes that are copied or looked at, as a power of two.</summary>
-    private const int BytesPerStep = 4;
+    /// <summary>The base-2 logarithm of the number of bytes that one step pays for copying or reading.</summary>
+    private const int ScanShift = 4;
 
-    /// <summary>The same for bytes that are taken: the collector may have to move them twice.</summary>
-    private const int NewBytesPerStep = 2;
+    /// <summary>
+    /// The base-2 logarithm of the number of bytes that one step pays for allocating. The GC may have to move them twice.
+    /// </summary>
+    private const int AllocationShift = 2;
 
-    /// <summary>What each object or array costs in steps, however small it is.</summary>
-    private const int StepsOfObject = 4;
+    /// <summary>The fixed cost in steps of allocating an object or array.</summary>
+    private const int AllocationSteps = 4;
 
     private LuaLimits _limits = LuaLimits.Default;
 
-    /// <summary>Steps that are left. The loop of the interpreter takes its own without a call.</summary>
-    public long Steps;
+    /// <summary>The remaining steps.</summary>
+    public long StepsLeft;
 
-    public long Bytes;
+    public long BytesLeft;
 
-    /// <summary>How many objects have a number, see <see cref="LuaObject"/>.</summary>
-    public int Objects;
+    /// <summary>The number of object ids assigned so far; see <see cref="LuaObject"/>.</summary>
+    public int ObjectCount;
 
     public LuaPrices Prices => _limits.Prices;
 
-    public long StepsUsed => Math.Min(_limits.Steps, _limits.Steps - Steps);
+    public long StepsUsed => Math.Min(_limits.Steps, _limits.Steps - StepsLeft);
 
-    public long BytesUsed => _limits.Bytes - Bytes;
+    public long BytesUsed => _limits.Bytes - BytesLeft;
 
-    public void Begin(LuaLimits limits)
+    public void Reset(LuaLimits limits)
     {
         _limits = limits;
-        Steps = limits.Steps;
-        Bytes = limits.Bytes;
-        Objects = 0;
+        StepsLeft = limits.Steps;
+        BytesLeft = limits.Bytes;
+        ObjectCount = 0;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public void Work(long steps)
+    public void Charge(long steps)
     {
-        if ((Steps -= steps) < 0) OutOfSteps();
+        if ((StepsLeft -= steps) < 0) ThrowOutOfSteps();
     }
 
-    /// <summary>Pays for bytes that are read or copied.</summary>
+    /// <summary>Charges for bytes that are read or copied.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public void Touch(long bytes) => Work(bytes >> BytesPerStep);
+    public void ChargeScan(long bytes) => Charge(bytes >> ScanShift);
 
-    /// <summary>Pays for memory, before it is taken, and for the time that clearing and collecting it take.</summary>
-    public void Take(long bytes)
+    /// <summary>Charges for memory that is about to be allocated, and for the time needed to clear and collect it.</summary>
+    public void ChargeMemory(long bytes)
     {
-        if (bytes > Bytes)
+        if (bytes > BytesLeft)
         {
-            Bytes = 0;
+            BytesLeft = 0;
             throw new LuaLimitException(LuaStatus.OutOfMemory);
         }
 
-        Bytes -= bytes;
-        Work(StepsOfObject + (bytes >> NewBytesPerStep));
+        BytesLeft -= bytes;
+        Charge(AllocationSteps + (bytes >> AllocationShift));
     }
 
     public byte[] NewBytes(long length)
     {
-        Take(StringBytes + ArrayBytes + Math.Min(length, long.MaxValue / 2));
+        ChargeMemory(StringBytes + ArrayBytes + Math.Min(length, long.MaxValue / 2));
         return length == 0 ? [] : new byte[length];
     }
 
@@ -88,19 +90,19 @@ internal sealed class Meter
         return new LuaString(copy);
     }
 
-    /// <summary>The text of a number.</summary>
+    /// <summary>Converts a number to a string.</summary>
     public LuaString NewString(double number)
     {
         Span<byte> text = stackalloc byte[NumberText.LengthMax];
-        return NewString(text[..Write(number, text)]);
+        return NewString(text[..FormatNumber(number, text)]);
     }
 
-    /// <summary>Writes the text of a number, and pays for it.</summary>
-    public int Write(double number, Span<byte> text)
+    /// <summary>Formats a number into a buffer and charges for it. Returns the length.</summary>
+    public int FormatNumber(double number, Span<byte> text)
     {
-        Work(Math.Floor(number) == number ? 2 : NumberText.Steps);
+        Charge(Math.Floor(number) == number ? 2 : NumberText.Steps);
         return NumberText.Write(number, text);
     }
 
-    public static void OutOfSteps() => throw new LuaLimitException(LuaStatus.OutOfSteps);
+    public static void ThrowOutOfSteps() => throw new LuaLimitException(LuaStatus.OutOfSteps);
 }

@@ -2,20 +2,18 @@ using System.Text;
 
 namespace AkkaKv.Lua.Tests;
 
-/// <summary>
-/// Scripts that want to hold a server up, or to bring it down. Each must end, with an answer or a Lua error, on a small stack.
-/// </summary>
+/// <summary>Runs scripts that try to stall or crash a server. Each must end with a result or a Lua error, even on a small stack.</summary>
 public sealed class AttackTests
 {
-    /// <summary>A fifth of what a thread has by default on the smallest system that .NET runs on.</summary>
+    /// <summary>A thread stack that is well below .NET's default size.</summary>
     private const int StackBytes = 512 * 1024;
 
     private static readonly LuaLimits Limits = new(Steps: 1_000_000, Bytes: 16 << 20);
 
     public static TheoryData<string> Attacks => [.. Scripts.Lines("attacks.txt").Distinct()];
 
-    /// <summary>What is said again and again, and what is around it: opening, repeated, middle, repeated, end.</summary>
-    public static TheoryData<string, string, string, string> Nestings => new()
+    /// <summary>Deeply nested or very long sources, each given as: prefix, repeated opening, middle, repeated closing.</summary>
+    public static TheoryData<string, string, string, string> NestedSources => new()
     {
         { "return ", "(", "1", ")" },
         { "return ", "{", "1", "}" },
@@ -57,7 +55,7 @@ public sealed class AttackTests
 
     [Theory]
     [MemberData(nameof(Attacks))]
-    public void Scripts_end(string script)
+    public void Hostile_script_terminates_within_its_limits(string script)
     {
         var outcome = OnSmallStack(() =>
         {
@@ -72,8 +70,8 @@ public sealed class AttackTests
     }
 
     [Theory]
-    [MemberData(nameof(Nestings))]
-    public void Sources_are_compiled_or_refused(string opening, string repeated, string middle, string closing)
+    [MemberData(nameof(NestedSources))]
+    public void Deeply_nested_source_compiles_or_fails_with_a_Lua_error(string opening, string repeated, string middle, string closing)
     {
         const int Times = 100_000;
         var source = new StringBuilder(opening).Insert(opening.Length, repeated, Times).Append(middle);
@@ -88,22 +86,22 @@ public sealed class AttackTests
     [InlineData("while true do pcall(function() while true do end end) end")]
     [InlineData("xpcall(function() while true do end end, function() while true do end end)")]
     [InlineData("while true do xpcall(error, function() while true do end end) end")]
-    [InlineData("coroutine.resume(coroutine.create(function() while true do end end)) return 'went on'")]
-    [InlineData("pcall(string.gsub, 'x', 'x', function() while true do end end) return 'went on'")]
-    [InlineData("pcall(table.sort, {1, 2, 3}, function() while true do end end) return 'went on'")]
-    [InlineData("pcall(tostring, setmetatable({}, {__tostring = function() while true do end end})) return 'went on'")]
-    public void Nothing_catches_the_limit_of_steps(string script) =>
+    [InlineData("coroutine.resume(coroutine.create(function() while true do end end)) return 'continued'")]
+    [InlineData("pcall(string.gsub, 'x', 'x', function() while true do end end) return 'continued'")]
+    [InlineData("pcall(table.sort, {1, 2, 3}, function() while true do end end) return 'continued'")]
+    [InlineData("pcall(tostring, setmetatable({}, {__tostring = function() while true do end end})) return 'continued'")]
+    public void Step_limit_cannot_be_caught(string script) =>
         Assert.Equal(LuaStatus.OutOfSteps, Run(script, Limits).Status);
 
     [Theory]
     [InlineData("while true do pcall(string.rep, 'x', 1e9) end")]
-    [InlineData("pcall(function() local s = 'x' while true do s = s .. s end end) return 'went on'")]
-    [InlineData("coroutine.wrap(function() pcall(string.rep, 'x', 1e9) end)() return 'went on'")]
-    public void Nothing_catches_the_limit_of_memory(string script) =>
+    [InlineData("pcall(function() local s = 'x' while true do s = s .. s end end) return 'continued'")]
+    [InlineData("coroutine.wrap(function() pcall(string.rep, 'x', 1e9) end)() return 'continued'")]
+    public void Memory_limit_cannot_be_caught(string script) =>
         Assert.Equal(LuaStatus.OutOfMemory, Run(script, new LuaLimits(Steps: 1 << 30, Bytes: 1 << 20)).Status);
 
     [Fact]
-    public void A_machine_is_as_good_as_new_after_any_end()
+    public void Machine_is_reusable_after_any_outcome()
     {
         var machine = Scripts.NewMachine();
         var first = Scripts.Run("return 1", machine, LuaLimits.Default);

@@ -3,7 +3,9 @@ using System.Text;
 
 namespace AkkaKv.Lua.Tests;
 
-/// <summary>Replicas run the same scripts at different times, on different machines, after different histories.</summary>
+/// <summary>
+/// Replicas run the same scripts at different times, on different machines and after different histories, and must agree.
+/// </summary>
 public sealed class DeterminismTests
 {
     private const int Programs = 1000;
@@ -11,36 +13,36 @@ public sealed class DeterminismTests
     private static readonly LuaLimits Limits = new(Steps: 100_000, Bytes: 4 << 20);
 
     /// <summary>
-    /// What these programs give and what they cost was written down on one machine and must come out on every other. Costs are part of what
-    /// replicas agree on: whoever changes them on purpose writes the new sum here, and has to think of clusters that are being upgraded.
+    /// The hash of these programs' results and costs was recorded on one machine and must be the same on every other. Replicas must agree
+    /// on costs too, so a deliberate change needs a new hash here and has to allow for rolling upgrades.
     /// </summary>
     [Fact]
-    public void Answers_and_costs_are_the_same_in_every_process()
+    public void Results_and_costs_are_the_same_in_every_process()
     {
-        using var sum = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         for (var seed = 0UL; seed < Programs; seed++)
-            sum.AppendData(Encoding.UTF8.GetBytes(Describe(Scripts.Run(RandomProgram.Of(seed), Scripts.NewMachine(), Limits))));
+            hash.AppendData(Encoding.UTF8.GetBytes(Describe(Scripts.Run(RandomProgram.Of(seed), Scripts.NewMachine(), Limits))));
 
-        Assert.Equal("4f8ad2d61c69f53d", Convert.ToHexStringLower(sum.GetHashAndReset())[..16]);
+        Assert.Equal("4f8ad2d61c69f53d", Convert.ToHexStringLower(hash.GetHashAndReset())[..16]);
     }
 
     [Fact]
-    public void What_ran_before_makes_no_difference()
+    public void Earlier_runs_do_not_affect_results_or_costs()
     {
-        var old = Scripts.NewMachine();
-        foreach (var attack in Scripts.Lines("attacks.txt").Where((_, i) => i % 7 == 0)) Scripts.Run(attack, old, Limits);
+        var reused = Scripts.NewMachine();
+        foreach (var attack in Scripts.Lines("attacks.txt").Where((_, i) => i % 7 == 0)) Scripts.Run(attack, reused, Limits);
         for (var seed = 0UL; seed < Programs; seed += 3)
         {
             var program = RandomProgram.Of(seed);
 
             var expected = Describe(Scripts.Run(program, Scripts.NewMachine(), Limits));
 
-            Assert.Equal((seed, expected), (seed, Describe(Scripts.Run(program, old, Limits))));
+            Assert.Equal((seed, expected), (seed, Describe(Scripts.Run(program, reused, Limits))));
         }
     }
 
     [Fact]
-    public void Programs_are_worth_running()
+    public void Generated_programs_compile_and_mostly_succeed()
     {
         var results = Enumerable.Range(0, 300).Select(static seed => Scripts.Evaluate(RandomProgram.Of((ulong)seed))).ToList();
 

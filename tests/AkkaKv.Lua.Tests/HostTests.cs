@@ -2,15 +2,15 @@ using System.Text;
 
 namespace AkkaKv.Lua.Tests;
 
-/// <summary>What somebody relies on who embeds the interpreter.</summary>
+/// <summary>Tests the behaviour that an application relies on when it embeds the interpreter.</summary>
 public sealed class HostTests
 {
     [Fact]
-    public async Task The_first_machines_of_an_environment_may_be_made_at_the_same_time()
+    public async Task First_machines_of_an_environment_can_be_created_concurrently()
     {
         var environments = Enumerable.Range(0, 300).Select(_ => new LuaEnvironment()).ToList();
         var script = LuaScript.Compile("return tostring(cjson)");
-        using var together = new Barrier(2);
+        using var barrier = new Barrier(2);
 
         var names = await Task.WhenAll(Enumerable.Range(0, 2).Select(_ => Task.Run(NamesInAll)));
 
@@ -22,7 +22,7 @@ public sealed class HostTests
             {
                 return environments.ConvertAll(environment =>
                 {
-                    together.SignalAndWait();
+                    barrier.SignalAndWait();
                     var machine = new LuaMachine(environment);
                     machine.Begin(LuaLimits.Default);
                     return machine.Run(script).Value.ToString();
@@ -30,13 +30,13 @@ public sealed class HostTests
             }
             finally
             {
-                together.RemoveParticipant();
+                barrier.RemoveParticipant();
             }
         }
     }
 
     [Fact]
-    public void The_example_works()
+    public void Documented_example_works()
     {
         var script = LuaScript.Compile("return greeting .. ', world'");
         var machine = new LuaMachine(new LuaEnvironment());
@@ -50,7 +50,7 @@ public sealed class HostTests
     }
 
     [Fact]
-    public void Functions_of_the_host_get_arguments_and_return_any_number_of_values()
+    public void Host_functions_receive_arguments_and_return_any_number_of_values()
     {
         var environment = new LuaEnvironment();
         environment.Globals["double"] = new LuaHostFunction("double", static (ref call) => call.Return(2 * call.Number(0)));
@@ -65,7 +65,7 @@ public sealed class HostTests
     }
 
     [Fact]
-    public void Errors_of_the_host_can_be_caught_and_say_where_they_happened()
+    public void Host_errors_can_be_caught_and_include_the_source_location()
     {
         var environment = new LuaEnvironment();
         environment.Globals["throws"] = new LuaHostFunction("throws", static (ref call) => throw new LuaException("no luck"));
@@ -82,7 +82,7 @@ public sealed class HostTests
     }
 
     [Fact]
-    public void An_error_that_nobody_catches_is_the_outcome()
+    public void Uncaught_error_is_reported_in_the_outcome()
     {
         var machine = Scripts.NewMachine();
         machine.Begin(LuaLimits.Default);
@@ -94,7 +94,7 @@ public sealed class HostTests
     }
 
     [Fact]
-    public void Nothing_of_a_run_is_seen_by_the_next()
+    public void Globals_do_not_persist_between_runs()
     {
         var machine = new LuaMachine(new LuaEnvironment());
 
@@ -104,7 +104,7 @@ public sealed class HostTests
     }
 
     [Fact]
-    public void Libraries_cannot_be_changed_since_all_runs_share_them()
+    public void Shared_libraries_are_read_only()
     {
         var machine = new LuaMachine(new LuaEnvironment());
 
@@ -113,7 +113,7 @@ public sealed class HostTests
     }
 
     [Fact]
-    public async Task A_script_runs_on_several_threads_at_once()
+    public async Task Script_runs_on_several_threads_concurrently()
     {
         var script = LuaScript.Compile(
             "local t, s = {}, 0 for i = 1, 1000 do t['k' .. i] = i end for _, v in pairs(t) do s = s + v end return s");
@@ -152,7 +152,7 @@ public sealed class HostTests
     }
 
     [Fact]
-    public void Chance_follows_from_the_seed()
+    public void Random_numbers_are_determined_by_the_seed()
     {
         static string Draw(long seed)
         {

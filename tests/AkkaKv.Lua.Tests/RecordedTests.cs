@@ -3,12 +3,12 @@ using System.Globalization;
 namespace AkkaKv.Lua.Tests;
 
 /// <summary>
-/// Scripts and what Redis 7.0 answers to them, error texts included: a line with a script, and a line with what <see cref="Scripts"/> makes
-/// of its result there. Where we differ on purpose, the README of AkkaKv.Lua says so.
+/// Compares results, including error messages, with those recorded from Redis 7.0. The data files alternate between a script and its result
+/// as <see cref="Scripts"/> formats it. The README of AkkaKv.Lua lists the deliberate differences.
 /// </summary>
 public sealed class RecordedTests
 {
-    public static TheoryData<string, string> Scripts_and_results()
+    public static TheoryData<string, string> RecordedResults()
     {
         var data = new TheoryData<string, string>();
         foreach (var file in new[] { "language.txt", "libraries.txt" })
@@ -21,19 +21,19 @@ public sealed class RecordedTests
     }
 
     [Theory]
-    [MemberData(nameof(Scripts_and_results))]
-    public void It_answers_as_in_Redis(string script, string result) => Assert.Equal(result, Scripts.Evaluate(script));
+    [MemberData(nameof(RecordedResults))]
+    public void Result_matches_Redis(string script, string result) => Assert.Equal(result, Scripts.Evaluate(script));
 
-    /// <summary>The file has the doubles nearest to the true results, computed with a hundred digits.</summary>
+    /// <summary>The file holds correctly rounded results, computed with 100 digits of precision.</summary>
     [Fact]
-    public void Functions_of_numbers_are_right_to_the_last_bit()
+    public void Math_functions_are_correctly_rounded()
     {
-        var wrong = new List<string>();
+        var mismatches = new List<string>();
         foreach (var line in Scripts.Lines("math.txt"))
         {
-            var words = line.Split(' ');
-            var x = Array.ConvertAll(words[1..], static word => double.Parse(word, CultureInfo.InvariantCulture));
-            var result = words[0] switch
+            var fields = line.Split(' ');
+            var x = Array.ConvertAll(fields[1..], static field => double.Parse(field, CultureInfo.InvariantCulture));
+            var result = fields[0] switch
             {
                 "exp" => PreciseMath.Exp(x[0]),
                 "log" => PreciseMath.Log(x[0]),
@@ -50,9 +50,9 @@ public sealed class RecordedTests
                 "tanh" => PreciseMath.Tanh(x[0]),
                 _ => throw new InvalidDataException(line),
             };
-            if (result != x[^1]) wrong.Add($"{line}, not {result:R}");
+            if (result != x[^1]) mismatches.Add($"{line}, not {result:R}");
         }
 
-        Assert.Empty(wrong);
+        Assert.Empty(mismatches);
     }
 }

@@ -2,11 +2,11 @@ using System.Text;
 
 namespace AkkaKv.Lua.Tests;
 
-/// <summary>Runs scripts for tests, and shows what they give in one line.</summary>
+/// <summary>Runs scripts for tests and formats their results as one line.</summary>
 internal static class Scripts
 {
-    /// <summary>Runs a source that stands in ARGV[1], protected, and makes a text of whatever it returns or raises.</summary>
-    private static readonly LuaScript Show = LuaScript.Compile(
+    /// <summary>Runs the source in ARGV[1] in protected mode and formats its results or its error.</summary>
+    private static readonly LuaScript Runner = LuaScript.Compile(
         """
         local function show(v, d)
           local t = type(v)
@@ -31,16 +31,16 @@ internal static class Scripts
         return all(pcall(f))
         """);
 
-    /// <summary>An environment as Redis has it, shared by all tests as it is by all servers' threads.</summary>
+    /// <summary>A Redis-like environment. All tests share it, as the threads of a server do.</summary>
     public static LuaEnvironment Redis { get; } = new(isLikeRedis: true);
 
     public static LuaMachine NewMachine() => new(Redis);
 
-    /// <summary>What a source gives, as text: whether it succeeded, and its values.</summary>
+    /// <summary>Runs a source and returns its status and results as text.</summary>
     public static string Evaluate(string source, LuaMachine? machine = null) =>
         TextOf(Run(source, machine ?? NewMachine(), LuaLimits.Default));
 
-    /// <summary>The same with its cost.</summary>
+    /// <summary>Runs a source and returns the outcome, which includes the cost.</summary>
     public static LuaOutcome Run(string source, LuaMachine machine, LuaLimits limits)
     {
         machine.Begin(limits);
@@ -48,12 +48,12 @@ internal static class Scripts
         arguments.Add(machine.NewString(Encoding.UTF8.GetBytes(source)));
         machine.Globals["ARGV"] = arguments;
         machine.Globals["KEYS"] = machine.NewTable();
-        return machine.Run(Show);
+        return machine.Run(Runner);
     }
 
     public static string TextOf(in LuaOutcome outcome) =>
         outcome.Value.TryGetString(out var text) ? text.ToString() : outcome.Message ?? outcome.Value.ToString();
 
-    /// <summary>Lines of a file beside the tests.</summary>
+    /// <summary>Reads the lines of a file in the test data directory.</summary>
     public static string[] Lines(string name) => File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Data", name));
 }

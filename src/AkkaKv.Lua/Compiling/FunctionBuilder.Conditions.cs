@@ -1,20 +1,20 @@
 namespace AkkaKv.Lua;
 
-/// <summary>Conditions become jumps, not values.</summary>
+/// <summary>Compiles conditions to jumps instead of values.</summary>
 internal sealed partial class FunctionBuilder
 {
-    /// <summary>Jumps when a condition comes out as <paramref name="when"/>, and otherwise goes on to the next instruction.</summary>
+    /// <summary>Emits code that jumps if the condition evaluates to <paramref name="when"/>, and otherwise falls through.</summary>
     private void JumpIf(Expression condition, bool when, List<int> jumps)
     {
-        var free = _free;
+        var firstFree = _freeRegister;
         _line = condition.Line;
         switch (condition)
         {
-            case Expression.Single single:
-                JumpIf(single.Inner, when, jumps);
+            case Expression.Parenthesized parenthesized:
+                JumpIf(parenthesized.Inner, when, jumps);
                 break;
             case Expression.Constant constant:
-                if (constant.Value.IsTrue == when) Jump(jumps);
+                if (constant.Value.IsTrue == when) EmitJump(jumps);
                 break;
             case Expression.Unary { Code: Opcode.Not } not:
                 JumpIf(not.Operand, !when, jumps);
@@ -23,51 +23,51 @@ internal sealed partial class FunctionBuilder
                 foreach (var part in logical.Parts) JumpIf(part, when, jumps);
                 break;
             case Expression.Logical logical:
-                var pass = new List<int>();
-                for (var i = 0; i < logical.Parts.Count - 1; i++) JumpIf(logical.Parts[i], !when, pass);
+                var skip = new List<int>();
+                for (var i = 0; i < logical.Parts.Count - 1; i++) JumpIf(logical.Parts[i], !when, skip);
                 JumpIf(logical.Parts[^1], when, jumps);
-                Land(pass);
+                PatchJumps(skip);
                 break;
             case Expression.Chain { Links: [.., var last] } chain when last.Operator.IsComparison():
-                var left = Take();
-                if (chain.Links.Count == 1) left = Operand(chain.First, left);
-                else MakeChain(chain, chain.Links.Count - 1, left);
-                var right = Operand(last.Right);
+                var left = AllocateRegisters();
+                if (chain.Links.Count == 1) left = ToOperand(chain.First, left);
+                else CompileChain(chain, chain.Links.Count - 1, left);
+                var right = ToOperand(last.Right);
                 _line = last.Line;
-                Compare(last.Operator, left, right, when);
-                Jump(jumps);
+                EmitComparison(last.Operator, left, right, when);
+                EmitJump(jumps);
                 break;
             default:
-                Emit(Opcode.Test, when ? 1 : 0, InRegister(condition, Take()));
-                Jump(jumps);
+                Emit(Opcode.Test, when ? 1 : 0, ToAnyRegister(condition, AllocateRegisters()));
+                EmitJump(jumps);
                 break;
         }
 
-        _free = free;
+        _freeRegister = firstFree;
     }
 
-    /// <summary>The value of <c>and</c> and <c>or</c>: that of the part which decides.</summary>
-    private void MakeLogical(Expression.Logical logical, int target)
+    /// <summary>Compiles <c>and</c> and <c>or</c>, whose value is that of the deciding operand.</summary>
+    private void CompileLogical(Expression.Logical logical, int target)
     {
         var decided = new List<int>();
         for (var i = 0; i < logical.Parts.Count - 1; i++)
         {
-            var pass = new List<int>();
+            var skip = new List<int>();
             var part = logical.Parts[i];
             if (part is Expression.Logical { IsAnd: true } inner && !logical.IsAnd)
             {
-                // In "a and b or c" a false a leads to c, whatever it is.
-                for (var k = 0; k < inner.Parts.Count - 1; k++) JumpIf(inner.Parts[k], false, pass);
+                // In "a and b or c", a false a leads straight to c, so its value is not needed.
+                for (var k = 0; k < inner.Parts.Count - 1; k++) JumpIf(inner.Parts[k], false, skip);
                 part = inner.Parts[^1];
             }
 
-            Make(part, target);
+            CompileExpression(part, target);
             Emit(Opcode.Test, logical.IsAnd ? 0 : 1, target);
-            Jump(decided);
-            Land(pass);
+            EmitJump(decided);
+            PatchJumps(skip);
         }
 
-        Make(logical.Parts[^1], target);
-        Land(decided);
+        CompileExpression(logical.Parts[^1], target);
+        PatchJumps(decided);
     }
 }

@@ -4,72 +4,72 @@ namespace AkkaKv.Lua;
 
 internal sealed partial class FunctionBuilder
 {
-    private void Block(List<Statement> statements)
+    private void CompileBlock(List<Statement> statements)
     {
-        var free = _free;
-        foreach (var statement in statements) Carry(statement);
-        _free = free;
+        var firstFree = _freeRegister;
+        foreach (var statement in statements) CompileStatement(statement);
+        _freeRegister = firstFree;
     }
 
-    private void Loop(List<Statement> body, Action? end = null)
+    private void CompileLoopBody(List<Statement> body, Action? end = null)
     {
         var outer = _breaks;
         _breaks = [];
-        Block(body);
+        CompileBlock(body);
         end?.Invoke();
-        Land(_breaks);
+        PatchJumps(_breaks);
         _breaks = outer;
     }
 
-    private void Carry(Statement statement)
+    private void CompileStatement(Statement statement)
     {
         _line = statement.Line;
         switch (statement)
         {
             case Statement.Local local:
                 var first = PushExactly(local.Values, local.Variables.Count);
-                for (var i = 0; i < local.Variables.Count; i++) Begin(local.Variables[i], first + i);
+                for (var i = 0; i < local.Variables.Count; i++) BindVariable(local.Variables[i], first + i);
                 break;
             case Statement.LocalFunction local:
-                LocalFunction(local);
+                CompileLocalFunction(local);
                 break;
             case Statement.Assign { Targets: [var target], Values: [var value] }:
-                Assign(target, value);
+                CompileAssignment(target, value);
                 break;
             case Statement.Assign assign:
-                AssignSeveral(assign);
+                CompileMultipleAssignment(assign);
                 break;
             case Statement.Call call:
-                MakePath(call.Path, Take(), results: 0);
-                _free--;
+                CompileSuffixed(call.Expression, AllocateRegisters(), results: 0);
+                _freeRegister--;
                 break;
             case Statement.Do inner:
-                Block(inner.Body);
+                CompileBlock(inner.Body);
                 break;
             case Statement.While loop:
-                var begin = Here();
+                var begin = MarkJumpTarget();
                 var exits = new List<int>();
                 JumpIf(loop.Condition, false, exits);
-                Loop(loop.Body, () => JumpTo(begin));
-                Land(exits);
+                CompileLoopBody(loop.Body, () => EmitJumpTo(begin));
+                PatchJumps(exits);
                 break;
             case Statement.Repeat loop:
-                Repeat(loop);
+                CompileRepeat(loop);
                 break;
-            case Statement.If choice:
-                Choose(choice);
+            case Statement.If conditional:
+                CompileIf(conditional);
                 break;
             case Statement.NumericFor loop:
-                CountingLoop(loop);
+                CompileNumericFor(loop);
                 break;
             case Statement.GenericFor loop:
-                IteratingLoop(loop);
+                CompileGenericFor(loop);
                 break;
             case Statement.Return result:
-                Return(result.Values);
+                CompileReturn(result.Values);
                 break;
             case Statement.Break:
-                Jump(_breaks);
+                EmitJump(_breaks);
                 break;
             default:
                 throw new UnreachableException(statement.GetType().Name);
@@ -77,94 +77,96 @@ internal sealed partial class FunctionBuilder
     }
 
     /// <summary>
-    /// Makes a list of values fit a number of registers: what is too much is evaluated and forgotten, what is missing is nil.
+    /// Adjusts a list of expressions to <paramref name="count"/> registers: extra values are evaluated and discarded, and missing values
+    /// are nil.
     /// </summary>
     private int PushExactly(List<Expression> values, int count)
     {
-        var first = _free;
+        var first = _freeRegister;
         for (var i = 0; i < values.Count; i++)
         {
             var missing = count - i;
-            if (i == values.Count - 1 && missing > 1 && values[i].IsMultiple)
+            if (i == values.Count - 1 && missing > 1 && values[i].HasMultipleResults)
             {
-                var register = Take();
-                if (values[i] is Expression.Path path) MakePath(path, register, missing);
+                var register = AllocateRegisters();
+                if (values[i] is Expression.Suffixed suffixed) CompileSuffixed(suffixed, register, missing);
                 else Emit(Opcode.Vararg, register, missing + 1);
-                Take(missing - 1);
+                AllocateRegisters(missing - 1);
                 return first;
             }
 
             Push(values[i]);
-            if (missing <= 0) _free--;
+            if (missing <= 0) _freeRegister--;
         }
 
-        if (values.Count < count) Emit(Opcode.LoadNil, Take(count - values.Count), count - values.Count - 1);
+        if (values.Count < count) Emit(Opcode.LoadNil, AllocateRegisters(count - values.Count), count - values.Count - 1);
         return first;
     }
 
-    private void LocalFunction(Statement.LocalFunction local)
+    private void CompileLocalFunction(Statement.LocalFunction local)
     {
-        var register = Take();
+        var register = AllocateRegisters();
         if (local.Variable.IsCaptured) Emit(Opcode.LoadNil, register);
-        Begin(local.Variable, register);
+        BindVariable(local.Variable, register);
         var function = new Expression.Function(local.Line, local.Function);
         if (local.Variable.IsCaptured)
         {
             Emit(Opcode.SetCell, register, 0, Push(function));
-            _free--;
+            _freeRegister--;
         }
         else
         {
-            Make(function, register);
+            CompileExpression(function, register);
         }
     }
 
-    private void Assign(Expression target, Expression value)
+    private void CompileAssignment(Expression target, Expression value)
     {
-        var free = _free;
+        var firstFree = _freeRegister;
         if (target is Expression.Local { Variable: { IsCaptured: false } variable })
         {
-            var made = Push(value);
-            if (!TryRedirect(made, variable.Register)) Emit(Opcode.Move, variable.Register, made);
+            var register = Push(value);
+            if (!TryRetarget(register, variable.Register)) Emit(Opcode.Move, variable.Register, register);
         }
-        else if (target is Expression.Path path)
+        else if (target is Expression.Suffixed suffixed)
         {
-            var (whole, key) = Place(path, isSafe: false);
-            Store(path, whole, key, Operand(value));
+            var (table, key) = CompileIndexedTarget(suffixed, copyLocals: false);
+            Store(suffixed, table, key, ToOperand(value));
         }
         else
         {
-            Store(target, 0, 0, Operand(value));
+            Store(target, 0, 0, ToOperand(value));
         }
 
-        _free = free;
+        _freeRegister = firstFree;
     }
 
-    /// <summary>All places and values are found before the first of them is written.</summary>
-    private void AssignSeveral(Statement.Assign assign)
+    /// <summary>Compiles a multiple assignment. All targets and values are evaluated before the first target is written.</summary>
+    private void CompileMultipleAssignment(Statement.Assign assign)
     {
-        var free = _free;
-        var places = assign.Targets.ConvertAll(target => target is Expression.Path path ? Place(path, isSafe: true) : default);
+        var firstFree = _freeRegister;
+        var targets = assign.Targets.ConvertAll(
+            target => target is Expression.Suffixed suffixed ? CompileIndexedTarget(suffixed, copyLocals: true) : default);
         var values = PushExactly(assign.Values, assign.Targets.Count);
-        for (var i = places.Count - 1; i >= 0; i--) Store(assign.Targets[i], places[i].Whole, places[i].Key, values + i);
-        _free = free;
+        for (var i = targets.Count - 1; i >= 0; i--) Store(assign.Targets[i], targets[i].Table, targets[i].Key, values + i);
+        _freeRegister = firstFree;
     }
 
-    /// <summary>The table and the key of a field.</summary>
-    /// <param name="path">The field.</param>
-    /// <param name="isSafe">Not where a variable is that the same statement may write.</param>
-    private (int Whole, int Key) Place(Expression.Path path, bool isSafe)
+    /// <summary>Returns the table and key operands of an indexed assignment target.</summary>
+    /// <param name="suffixed">The target.</param>
+    /// <param name="copyLocals">Whether to copy local variables to temporaries, because the same statement may assign to them.</param>
+    private (int Table, int Key) CompileIndexedTarget(Expression.Suffixed suffixed, bool copyLocals)
     {
-        var whole = path.Steps.Count == 1 ? path.First : path with { Steps = path.Steps[..^1] };
-        var key = path.Steps[^1].Key!;
-        if (isSafe) return (Push(whole), key is Expression.Constant ? Operand(key) : Push(key));
-        var register = Take();
-        var place = InRegister(whole, register);
-        if (place != register) _free--;
-        return (place, Operand(key));
+        var table = suffixed.Suffixes.Count == 1 ? suffixed.Primary : suffixed with { Suffixes = suffixed.Suffixes[..^1] };
+        var key = suffixed.Suffixes[^1].Key!;
+        if (copyLocals) return (Push(table), key is Expression.Constant ? ToOperand(key) : Push(key));
+        var register = AllocateRegisters();
+        var tableRegister = ToAnyRegister(table, register);
+        if (tableRegister != register) _freeRegister--;
+        return (tableRegister, ToOperand(key));
     }
 
-    private void Store(Expression target, int whole, int key, int value)
+    private void Store(Expression target, int table, int key, int value)
     {
         _line = target.Line;
         switch (target)
@@ -179,106 +181,106 @@ internal sealed partial class FunctionBuilder
                 Emit(Opcode.SetUpvalue, 0, upvalue.Index, value);
                 break;
             case Expression.Global global:
-                Emit(Opcode.SetGlobal, 0, value, Constant(global.Name));
+                Emit(Opcode.SetGlobal, 0, value, AddConstant(global.Name));
                 break;
-            case Expression.Path path:
-                _line = path.Steps[^1].Line;
-                Emit(Opcode.SetTable, whole, key, value);
-                Name(whole, NameOf(path, path.Steps.Count - 1));
+            case Expression.Suffixed suffixed:
+                _line = suffixed.Suffixes[^1].Line;
+                Emit(Opcode.SetTable, table, key, value);
+                RecordName(table, NameOf(suffixed, suffixed.Suffixes.Count - 1));
                 break;
         }
     }
 
-    private void Choose(Statement.If choice)
+    private void CompileIf(Statement.If statement)
     {
         var ends = new List<int>();
-        for (var i = 0; i < choice.Clauses.Count; i++)
+        for (var i = 0; i < statement.Clauses.Count; i++)
         {
             var next = new List<int>();
-            JumpIf(choice.Clauses[i].Condition, false, next);
-            Block(choice.Clauses[i].Body);
-            if (i < choice.Clauses.Count - 1 || choice.Else is not null) Jump(ends);
-            Land(next);
+            JumpIf(statement.Clauses[i].Condition, false, next);
+            CompileBlock(statement.Clauses[i].Body);
+            if (i < statement.Clauses.Count - 1 || statement.Else is not null) EmitJump(ends);
+            PatchJumps(next);
         }
 
-        if (choice.Else is not null) Block(choice.Else);
-        Land(ends);
+        if (statement.Else is not null) CompileBlock(statement.Else);
+        PatchJumps(ends);
     }
 
-    /// <summary>The condition sees the variables of the body.</summary>
-    private void Repeat(Statement.Repeat loop)
+    /// <summary>Compiles <c>repeat</c>. The condition can see the local variables of the body.</summary>
+    private void CompileRepeat(Statement.Repeat loop)
     {
-        var free = _free;
-        var begin = Here();
+        var firstFree = _freeRegister;
+        var begin = MarkJumpTarget();
         var outer = _breaks;
         _breaks = [];
-        foreach (var statement in loop.Body) Carry(statement);
-        var again = new List<int>();
-        JumpIf(loop.Condition, false, again);
-        Land(again, begin);
-        Land(_breaks);
+        foreach (var statement in loop.Body) CompileStatement(statement);
+        var backJumps = new List<int>();
+        JumpIf(loop.Condition, false, backJumps);
+        PatchJumps(backJumps, begin);
+        PatchJumps(_breaks);
         _breaks = outer;
-        _free = free;
+        _freeRegister = firstFree;
     }
 
-    private void CountingLoop(Statement.NumericFor loop)
+    private void CompileNumericFor(Statement.NumericFor loop)
     {
-        var first = _free;
+        var first = _freeRegister;
         foreach (var bound in loop.Range) Push(bound);
         _line = loop.Line;
         var begin = Emit(Opcode.ForPrepare, first);
-        var variable = Take();
-        Here();
-        Begin(loop.Variable, variable);
-        Loop(loop.Body, () =>
+        var variable = AllocateRegisters();
+        MarkJumpTarget();
+        BindVariable(loop.Variable, variable);
+        CompileLoopBody(loop.Body, () =>
         {
-            Land([begin]);
+            PatchJumps([begin]);
             _line = loop.Line;
             Emit(Opcode.ForLoop, first, 0, begin - _code.Count);
         });
-        _free = first;
+        _freeRegister = first;
     }
 
-    private void IteratingLoop(Statement.GenericFor loop)
+    private void CompileGenericFor(Statement.GenericFor loop)
     {
         var first = PushExactly(loop.Values, 3);
-        Reserve(3); // The function is called above what the loop remembers.
+        EnsureRegisters(3); // The iterator is called in the registers above the loop's control variables.
         var begin = new List<int>();
-        Jump(begin);
-        var variables = Take(loop.Variables.Count);
-        var body = Here();
-        for (var i = 0; i < loop.Variables.Count; i++) Begin(loop.Variables[i], variables + i);
-        Loop(loop.Body, () =>
+        EmitJump(begin);
+        var variables = AllocateRegisters(loop.Variables.Count);
+        var body = MarkJumpTarget();
+        for (var i = 0; i < loop.Variables.Count; i++) BindVariable(loop.Variables[i], variables + i);
+        CompileLoopBody(loop.Body, () =>
         {
-            Land(begin);
+            PatchJumps(begin);
             _line = loop.Line;
             Emit(Opcode.ForCall, first, 0, loop.Variables.Count);
             Emit(Opcode.ForTest, first, 0, body - _code.Count - 1);
         });
-        _free = first;
+        _freeRegister = first;
     }
 
-    private void Return(List<Expression> values)
+    private void CompileReturn(List<Expression> values)
     {
-        var free = _free;
+        var firstFree = _freeRegister;
         if (values is [Expression.Local { Variable: { IsCaptured: false } variable }])
         {
             Emit(Opcode.Return, variable.Register, 2);
             return;
         }
 
-        if (values is [Expression.Path { IsCall: true } path])
+        if (values is [Expression.Suffixed { IsCall: true } suffixed])
         {
-            MakePath(path, Take(), results: -1);
+            CompileSuffixed(suffixed, AllocateRegisters(), results: -1);
             var call = _code[^1];
             _code[^1] = new Instruction(Opcode.TailCall, call.A, call.B, 0);
         }
         else
         {
-            var isOpen = Arguments(values);
-            Emit(Opcode.Return, free, isOpen ? 0 : _free - free + 1);
+            var isVariadic = PushList(values);
+            Emit(Opcode.Return, firstFree, isVariadic ? 0 : _freeRegister - firstFree + 1);
         }
 
-        _free = free;
+        _freeRegister = firstFree;
     }
 }

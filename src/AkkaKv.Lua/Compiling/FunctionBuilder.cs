@@ -1,9 +1,9 @@
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// Makes instructions of a function. Variables have the lowest registers, in the order of their coming; above them is a stack of
-/// intermediate values, which begins at <see cref="_free"/>. A value is always made in the topmost register that is taken, so that a call
-/// finds its function and arguments where it wants them.
+/// Generates the bytecode of one function. Local variables occupy the lowest registers in declaration order. Above them is a stack of
+/// temporaries, whose first free register is <see cref="_freeRegister"/>. A value is always computed in the topmost allocated register, so
+/// that a called function and its arguments are in consecutive registers.
 /// </summary>
 internal sealed partial class FunctionBuilder
 {
@@ -16,22 +16,22 @@ internal sealed partial class FunctionBuilder
     private readonly List<int> _lines = [];
     private readonly List<OperandName> _names = [];
     private readonly List<LuaValue> _constants = [];
-    private readonly LuaTable _constantPlaces;
+    private readonly LuaTable _constantIndexes;
     private readonly List<Prototype> _functions = [];
     private List<int> _breaks = [];
-    private int _free;
-    private int _registers = 2;
+    private int _freeRegister;
+    private int _registerCount = 2;
     private int _line;
 
-    /// <summary>The last place that something jumps to: the instruction before it is not the only one that leads there.</summary>
-    private int _label;
+    /// <summary>The pc of the last jump target. That instruction can be reached from elsewhere than the one before it.</summary>
+    private int _lastTarget;
 
     private FunctionBuilder(FunctionSyntax function, string source, Meter meter)
     {
         _function = function;
         _source = source;
         _meter = meter;
-        _constantPlaces = new LuaTable(meter, 0, 0);
+        _constantIndexes = new LuaTable(meter, 0, 0);
     }
 
     public static Prototype Build(FunctionSyntax function, string source, Meter meter) =>
@@ -40,16 +40,16 @@ internal sealed partial class FunctionBuilder
     private Prototype Build()
     {
         _line = _function.Line;
-        foreach (var parameter in _function.Parameters) Begin(parameter, Take());
+        foreach (var parameter in _function.Parameters) BindVariable(parameter, AllocateRegisters());
         var table = _function.ArgumentTable is { IsUsed: true } variable ? variable : null;
         if (table is not null)
         {
-            var register = Take();
-            if (_function.HasDots) Emit(Opcode.LoadNil, register);
-            Begin(table, register);
+            var register = AllocateRegisters();
+            if (_function.UsesVararg) Emit(Opcode.LoadNil, register);
+            BindVariable(table, register);
         }
 
-        Block(_function.Body);
+        CompileBlock(_function.Body);
         _line = _function.LastLine;
         Emit(Opcode.Return, 0, 1);
         return new Prototype
@@ -57,41 +57,41 @@ internal sealed partial class FunctionBuilder
             Code = [.. _code],
             Constants = [.. _constants],
             Functions = [.. _functions],
-            Cells = [.. _function.Cells.Select(CellOf)],
+            Upvalues = [.. _function.Upvalues.Select(DescribeUpvalue)],
             Lines = [.. _lines],
-            Names = [.. _names],
+            OperandNames = [.. _names],
             Source = _source,
-            Parameters = _function.Parameters.Count,
-            Registers = _registers,
+            ParameterCount = _function.Parameters.Count,
+            RegisterCount = _registerCount,
             IsVararg = _function.IsVararg,
-            HasArgumentTable = table is not null && !_function.HasDots,
+            HasArgumentTable = table is not null && !_function.UsesVararg,
         };
     }
 
-    private CellSource CellOf(Variable variable) => variable.Function == _function.Outer
-        ? new CellSource(true, variable.Register)
-        : new CellSource(false, _function.Outer!.CellOf[variable]);
+    private UpvalueDescriptor DescribeUpvalue(Variable variable) => variable.Function == _function.Outer
+        ? new UpvalueDescriptor(true, variable.Register)
+        : new UpvalueDescriptor(false, _function.Outer!.UpvalueIndexes[variable]);
 
-    /// <summary>From here on the variable is in a register, or in a cell in it.</summary>
-    private void Begin(Variable variable, int register)
+    /// <summary>Binds a variable to a register. A captured variable is moved into a cell in that register.</summary>
+    private void BindVariable(Variable variable, int register)
     {
         variable.Register = register;
         if (variable.IsCaptured) Emit(Opcode.NewCell, register);
     }
 
-    private int Take(int count = 1)
+    private int AllocateRegisters(int count = 1)
     {
-        var first = _free;
-        _free += count;
-        Reserve(0);
+        var first = _freeRegister;
+        _freeRegister += count;
+        EnsureRegisters(0);
         return first;
     }
 
-    /// <summary>Makes sure of registers above those that are taken.</summary>
-    private void Reserve(int count)
+    /// <summary>Ensures that the frame has <paramref name="count"/> registers above the allocated ones.</summary>
+    private void EnsureRegisters(int count)
     {
-        _registers = Math.Max(_registers, _free + count);
-        if (_registers > RegistersMax) throw new LuaException((LuaValue)$"{_source}:{_line}: function or expression too complex");
+        _registerCount = Math.Max(_registerCount, _freeRegister + count);
+        if (_registerCount > RegistersMax) throw new LuaException((LuaValue)$"{_source}:{_line}: function or expression too complex");
     }
 
     private int Emit(Opcode code, int a, int b = 0, int c = 0)
@@ -101,29 +101,29 @@ internal sealed partial class FunctionBuilder
         return _code.Count - 1;
     }
 
-    private void Jump(List<int> jumps) => jumps.Add(Emit(Opcode.Jump, 0));
+    private void EmitJump(List<int> jumps) => jumps.Add(Emit(Opcode.Jump, 0));
 
-    private void JumpTo(int target) => Emit(Opcode.Jump, 0, 0, target - _code.Count - 1);
+    private void EmitJumpTo(int target) => Emit(Opcode.Jump, 0, 0, target - _code.Count - 1);
 
-    private int Here() => _label = _code.Count;
+    private int MarkJumpTarget() => _lastTarget = _code.Count;
 
-    /// <summary>Leads jumps to the next instruction.</summary>
-    private void Land(List<int> jumps)
+    /// <summary>Patches jumps to target the next instruction.</summary>
+    private void PatchJumps(List<int> jumps)
     {
-        if (jumps.Count > 0) Land(jumps, Here());
+        if (jumps.Count > 0) PatchJumps(jumps, MarkJumpTarget());
     }
 
-    private void Land(List<int> jumps, int target)
+    private void PatchJumps(List<int> jumps, int target)
     {
         foreach (var jump in jumps) _code[jump] = _code[jump] with { C = target - jump - 1 };
     }
 
-    /// <summary>Lets the last instruction write to another register, if it is the only one that made the value.</summary>
-    private bool TryRedirect(int from, int to)
+    /// <summary>Changes the destination register of the last instruction, if that instruction alone produces the value.</summary>
+    private bool TryRetarget(int from, int to)
     {
-        if (_label == _code.Count) return false;
+        if (_lastTarget == _code.Count) return false;
         var last = _code[^1];
-        var makesOneValue = last.Code switch
+        var producesOneValue = last.Code switch
         {
             Opcode.LoadNil => last.B == 0,
             Opcode.LoadBoolean => last.C == 0,
@@ -132,25 +132,25 @@ internal sealed partial class FunctionBuilder
             >= Opcode.Add and <= Opcode.Concat => true,
             _ => false,
         };
-        if (!makesOneValue || last.A != from) return false;
+        if (!producesOneValue || last.A != from) return false;
         _code[^1] = last with { A = (byte)to };
         return true;
     }
 
-    private int Constant(in LuaValue value)
+    private int AddConstant(in LuaValue value)
     {
-        // Nil is no key, and a number that is none is no constant of any source.
-        var key = value.IsNil ? new LuaValue((object)_constantPlaces) : value;
-        if (_constantPlaces.Get(key) is { IsNil: false } known) return (int)known.Number;
+        // Nil cannot be a table key, so the table itself stands in for it. NaN never occurs as a constant.
+        var key = value.IsNil ? new LuaValue((object)_constantIndexes) : value;
+        if (_constantIndexes.Get(key) is { IsNil: false } known) return (int)known.Number;
         _constants.Add(value);
-        _constantPlaces.Set(key, new LuaValue(_constants.Count - 1.0));
+        _constantIndexes.Set(key, new LuaValue(_constants.Count - 1.0));
         return _constants.Count - 1;
     }
 
-    /// <summary>Remembers what an operand of the last instruction is called.</summary>
-    private void Name(int operand, Expression expression) => Name(operand, NameOf(expression));
+    /// <summary>Records the source name of an operand of the last instruction, for error messages.</summary>
+    private void RecordName(int operand, Expression expression) => RecordName(operand, NameOf(expression));
 
-    private void Name(int operand, (string Kind, LuaString Name)? name)
+    private void RecordName(int operand, (string Kind, LuaString Name)? name)
     {
         if (name is { } known) _names.Add(new OperandName(_code.Count - 1, operand, known.Kind, known.Name));
     }
@@ -160,16 +160,16 @@ internal sealed partial class FunctionBuilder
         Expression.Local local => ("local", local.Variable.Name),
         Expression.Upvalue upvalue => ("upvalue", upvalue.Name),
         Expression.Global global => ("global", global.Name),
-        Expression.Single single => NameOf(single.Inner),
-        Expression.Path path => NameOf(path, path.Steps.Count),
+        Expression.Parenthesized parenthesized => NameOf(parenthesized.Inner),
+        Expression.Suffixed suffixed => NameOf(suffixed, suffixed.Suffixes.Count),
         _ => null,
     };
 
-    /// <summary>What is called what the first steps of a path give.</summary>
-    private static (string Kind, LuaString Name)? NameOf(Expression.Path path, int steps)
+    /// <summary>Returns the source name of the value that the first <paramref name="count"/> suffixes of an expression produce.</summary>
+    private static (string Kind, LuaString Name)? NameOf(Expression.Suffixed suffixed, int count)
     {
-        if (steps == 0) return NameOf(path.First);
-        var last = path.Steps[steps - 1];
+        if (count == 0) return NameOf(suffixed.Primary);
+        var last = suffixed.Suffixes[count - 1];
         return last.Arguments is null && last.Key is Expression.Constant { Value.Object: LuaString name } ? ("field", name) : null;
     }
 }

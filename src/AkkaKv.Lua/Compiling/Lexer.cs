@@ -2,12 +2,12 @@ using System.Text;
 
 namespace AkkaKv.Lua;
 
-/// <summary>Cuts a source into tokens. Any bytes are either tokens or a syntax error.</summary>
+/// <summary>Splits a source into tokens. Any input yields either tokens or a syntax error.</summary>
 internal ref struct Lexer
 {
-    private static readonly LuaTable Words = ReservedWords();
+    private static readonly LuaTable Keywords = CreateKeywords();
 
-    /// <summary>Memory for what becomes of a token.</summary>
+    /// <summary>The bytes charged per token for the syntax tree and code made from it.</summary>
     private const int SyntaxBytes = 160;
 
     private readonly ReadOnlySpan<byte> _source;
@@ -22,29 +22,29 @@ internal ref struct Lexer
         Name = name;
     }
 
-    /// <summary>What errors call the source.</summary>
+    /// <summary>The chunk name in error messages.</summary>
     public string Name { get; }
 
-    private readonly int Current => At(0);
+    private readonly int Current => Peek(0);
 
     public Token Next()
     {
         var begin = _position;
-        SkipBlanks();
-        _meter.Take(SyntaxBytes + _position - begin);
+        SkipWhitespace();
+        _meter.ChargeMemory(SyntaxBytes + _position - begin);
         begin = _position;
         var kind = (TokenKind)Current;
         switch (Current)
         {
             case -1:
-                return Make(TokenKind.End, begin);
+                return CreateToken(TokenKind.EndOfSource, begin);
             case '"' or '\'':
-                return Make(TokenKind.String, begin, ReadString());
+                return CreateToken(TokenKind.String, begin, ReadString());
             case '[' when LongBracketLevel() is >= 0 and var level:
-                return Make(TokenKind.String, begin, ReadLong(level, "unfinished long string"));
-            case '[' when At(1) == '=':
+                return CreateToken(TokenKind.String, begin, ReadLongString(level, "unfinished long string"));
+            case '[' when Peek(1) == '=':
                 throw Error("invalid long string delimiter", Text(begin, begin + 2));
-            case '=' or '<' or '>' or '~' when At(1) == '=':
+            case '=' or '<' or '>' or '~' when Peek(1) == '=':
                 _position++;
                 kind = (char)kind switch
                 {
@@ -54,35 +54,35 @@ internal ref struct Lexer
                     _ => TokenKind.NotEqual,
                 };
                 break;
-            case '.' when At(1) == '.':
+            case '.' when Peek(1) == '.':
                 _position++;
-                if (At(1) != '.') kind = TokenKind.Concat;
+                if (Peek(1) != '.') kind = TokenKind.Concat;
                 else (_position, kind) = (_position + 1, TokenKind.Dots);
                 break;
-            case '.' when IsDigit(At(1)):
+            case '.' when IsDigit(Peek(1)):
             case >= '0' and <= '9':
-                return Make(TokenKind.Number, begin, ReadNumber());
-            case var letter when IsLetter(letter):
+                return CreateToken(TokenKind.Number, begin, ReadNumber());
+            case var character when IsLetter(character):
                 while (IsLetter(Current) || IsDigit(Current)) _position++;
-                var word = _meter.NewString(_source[begin.._position]);
-                var reserved = Words.Get(word);
-                return reserved.IsNil ? Make(TokenKind.Name, begin, word) : Make((TokenKind)reserved.Number, begin);
+                var name = _meter.NewString(_source[begin.._position]);
+                var keyword = Keywords.Get(name);
+                return keyword.IsNil ? CreateToken(TokenKind.Name, begin, name) : CreateToken((TokenKind)keyword.Number, begin);
         }
 
         _position++;
-        return Make(kind, begin);
+        return CreateToken(kind, begin);
     }
 
-    /// <summary>A syntax error at a token.</summary>
+    /// <summary>Creates a syntax error at a token.</summary>
     public readonly LuaException Error(string message, in Token token) => Error(message, Describe(token), token.Line);
 
-    /// <summary>What errors call a token.</summary>
+    /// <summary>Describes a token for an error message.</summary>
     public readonly string Describe(in Token token) =>
         token.Kind is TokenKind.Name or TokenKind.String or TokenKind.Number ? Text(token.Begin, token.End) : Describe(token.Kind);
 
     public static string Describe(TokenKind kind) => kind switch
     {
-        TokenKind.End => "<eof>",
+        TokenKind.EndOfSource => "<eof>",
         TokenKind.Name => "<name>",
         TokenKind.Equal => "==",
         TokenKind.NotEqual => "~=",
@@ -90,8 +90,8 @@ internal ref struct Lexer
         TokenKind.GreaterOrEqual => ">=",
         TokenKind.Concat => "..",
         TokenKind.Dots => "...",
-        TokenKind.EndWord => "end",
-        > TokenKind.End => kind.ToString().ToLowerInvariant(),
+        TokenKind.EndKeyword => "end",
+        > TokenKind.EndOfSource => kind.ToString().ToLowerInvariant(),
         _ => (int)kind is < 32 or 127 ? $"char({(int)kind})" : ((char)kind).ToString(),
     };
 
@@ -106,29 +106,29 @@ internal ref struct Lexer
         return Encoding.UTF8.GetString(_source[begin..Math.Min(end, Math.Min(begin + LengthMax, _source.Length))]);
     }
 
-    private readonly Token Make(TokenKind kind, int begin, LuaValue value = default) => new(kind, value, _line, begin, _position);
+    private readonly Token CreateToken(TokenKind kind, int begin, LuaValue value = default) => new(kind, value, _line, begin, _position);
 
-    private readonly int At(int ahead) => _position + ahead < _source.Length ? _source[_position + ahead] : -1;
+    private readonly int Peek(int ahead) => _position + ahead < _source.Length ? _source[_position + ahead] : -1;
 
-    private static bool IsDigit(int letter) => letter is >= '0' and <= '9';
+    private static bool IsDigit(int character) => character is >= '0' and <= '9';
 
-    private static bool IsLetter(int letter) => letter is (>= 'a' and <= 'z') or (>= 'A' and <= 'Z') or '_';
+    private static bool IsLetter(int character) => character is (>= 'a' and <= 'z') or (>= 'A' and <= 'Z') or '_';
 
-    private void SkipBlanks()
+    private void SkipWhitespace()
     {
         while (true)
         {
             switch (Current)
             {
                 case '\n' or '\r':
-                    SkipLineEnd();
+                    SkipNewline();
                     break;
                 case ' ' or '\t' or '\v' or '\f':
                     _position++;
                     break;
-                case '-' when At(1) == '-':
+                case '-' when Peek(1) == '-':
                     _position += 2;
-                    if (Current == '[' && LongBracketLevel() is >= 0 and var level) ReadLong(level, "unfinished long comment");
+                    if (Current == '[' && LongBracketLevel() is >= 0 and var level) ReadLongString(level, "unfinished long comment");
                     else while (Current is not (-1 or '\n' or '\r')) _position++;
                     break;
                 default:
@@ -137,8 +137,8 @@ internal ref struct Lexer
         }
     }
 
-    /// <summary>Any of the four ways to end a line counts once.</summary>
-    private void SkipLineEnd()
+    /// <summary>Skips a line break. LF, CR, CR LF and LF CR each count as one.</summary>
+    private void SkipNewline()
     {
         var first = Current;
         _position++;
@@ -146,30 +146,30 @@ internal ref struct Lexer
         _line++;
     }
 
-    /// <summary>How many = there are in a long bracket that begins here; -1 when none does.</summary>
+    /// <summary>Returns the number of equals signs in the long bracket that starts here, or -1 if none does.</summary>
     private readonly int LongBracketLevel()
     {
         var level = 0;
-        while (At(1 + level) == '=') level++;
-        return At(1 + level) == '[' ? level : -1;
+        while (Peek(1 + level) == '=') level++;
+        return Peek(1 + level) == '[' ? level : -1;
     }
 
-    private LuaValue ReadLong(int level, string unfinished)
+    private LuaValue ReadLongString(int level, string unfinishedMessage)
     {
         _position += level + 2;
-        if (Current is '\n' or '\r') SkipLineEnd();
+        if (Current is '\n' or '\r') SkipNewline();
         var text = new ByteBuilder(_meter);
         while (true)
         {
             switch (Current)
             {
                 case -1:
-                    throw Error(unfinished, "<eof>");
+                    throw Error(unfinishedMessage, "<eof>");
                 case '\n' or '\r':
-                    SkipLineEnd();
+                    SkipNewline();
                     text.Add((byte)'\n');
                     continue;
-                case ']' when IsLongEnd(level):
+                case ']' when IsClosingLongBracket(level):
                     _position += level + 2;
                     return text.ToLuaString();
             }
@@ -179,14 +179,14 @@ internal ref struct Lexer
         }
     }
 
-    private readonly bool IsLongEnd(int level)
+    private readonly bool IsClosingLongBracket(int level)
     {
         for (var i = 1; i <= level; i++)
         {
-            if (At(i) != '=') return false;
+            if (Peek(i) != '=') return false;
         }
 
-        return At(level + 1) == ']';
+        return Peek(level + 1) == ']';
     }
 
     private LuaValue ReadString()
@@ -207,7 +207,7 @@ internal ref struct Lexer
                     _position++;
                     if (Current is '\n' or '\r')
                     {
-                        SkipLineEnd();
+                        SkipNewline();
                         text.Add((byte)'\n');
                     }
                     else if (Current >= 0)
@@ -229,12 +229,12 @@ internal ref struct Lexer
 
     private byte ReadEscape(int begin)
     {
-        var (letter, escape) = (Current, _position - 1);
-        if (!IsDigit(letter))
+        var (character, escape) = (Current, _position - 1);
+        if (!IsDigit(character))
         {
             _position++;
-            var place = "abfnrtv".IndexOf((char)letter, StringComparison.Ordinal);
-            return place < 0 ? (byte)letter : "\a\b\f\n\r\t\v"u8[place];
+            var index = "abfnrtv".IndexOf((char)character, StringComparison.Ordinal);
+            return index < 0 ? (byte)character : "\a\b\f\n\r\t\v"u8[index];
         }
 
         var code = 0;
@@ -258,11 +258,11 @@ internal ref struct Lexer
             : throw Error("malformed number", Text(begin, _position));
     }
 
-    private static LuaTable ReservedWords()
+    private static LuaTable CreateKeywords()
     {
-        var words = new LuaTable();
-        for (var kind = TokenKind.And; kind <= TokenKind.While; kind++) words[Describe(kind)] = (double)(int)kind;
-        words.Protect();
-        return words;
+        var keywords = new LuaTable();
+        for (var kind = TokenKind.And; kind <= TokenKind.While; kind++) keywords[Describe(kind)] = (double)(int)kind;
+        keywords.MakeReadOnly();
+        return keywords;
     }
 }

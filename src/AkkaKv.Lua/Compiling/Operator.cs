@@ -21,8 +21,8 @@ internal enum Operator
 
 internal static class Operators
 {
-    /// <summary>How strongly not, # and the minus of one operand bind.</summary>
-    public const int UnaryStrength = 8;
+    /// <summary>The priority of the unary operators <c>not</c>, <c>#</c> and <c>-</c>.</summary>
+    public const int UnaryPriority = 8;
 
     public static bool TryGet(TokenKind kind, out Operator found)
     {
@@ -48,8 +48,8 @@ internal static class Operators
         return found >= 0;
     }
 
-    /// <summary>How strongly an operator binds its left operand, and its right one: more on the left goes from right to left.</summary>
-    public static (int Left, int Right) Strength(this Operator which) => which switch
+    /// <summary>Returns the left and right priority of a binary operator. A higher left priority makes it right-associative.</summary>
+    public static (int Left, int Right) Priority(this Operator op) => op switch
     {
         Operator.Or => (1, 1),
         Operator.And => (2, 2),
@@ -60,9 +60,9 @@ internal static class Operators
         _ => (7, 7),
     };
 
-    public static bool IsComparison(this Operator which) => which is >= Operator.Less and <= Operator.Equal;
+    public static bool IsComparison(this Operator op) => op is >= Operator.Less and <= Operator.Equal;
 
-    public static Opcode Arithmetic(this Operator which) => which switch
+    public static Opcode ToOpcode(this Operator op) => op switch
     {
         Operator.Add => Opcode.Add,
         Operator.Subtract => Opcode.Subtract,
@@ -70,6 +70,6 @@ internal static class Operators
         Operator.Divide => Opcode.Divide,
         Operator.Modulo => Opcode.Modulo,
         Operator.Power => Opcode.Power,
-        _ => throw new ArgumentOutOfRangeException(nameof(which)),
+        _ => throw new ArgumentOutOfRangeException(nameof(op)),
     };
 }

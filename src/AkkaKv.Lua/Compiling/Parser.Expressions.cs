@@ -2,58 +2,58 @@ namespace AkkaKv.Lua;
 
 internal ref partial struct Parser
 {
-    private List<Expression> NextExpressions()
+    private List<Expression> ParseExpressionList()
     {
-        var all = new List<Expression> { NextExpression() };
-        while (Accept((TokenKind)',')) all.Add(NextExpression());
-        return all;
+        var expressions = new List<Expression> { ParseExpression() };
+        while (Accept((TokenKind)',')) expressions.Add(ParseExpression());
+        return expressions;
     }
 
-    /// <summary>An expression of operators that bind their left side more strongly than <paramref name="strength"/>.</summary>
-    private Expression NextExpression(int strength = 0)
+    /// <summary>Parses a subexpression whose binary operators have a left priority above <paramref name="priority"/>.</summary>
+    private Expression ParseExpression(int priority = 0)
     {
-        Enter();
-        var left = Unary();
-        while (Operators.TryGet(_token.Kind, out var which) && which.Strength().Left > strength)
+        EnterLevel();
+        var left = ParseUnary();
+        while (Operators.TryGet(_token.Kind, out var op) && op.Priority().Left > priority)
         {
             var line = _token.Line;
-            left = which switch
+            left = op switch
             {
-                Operator.Concat => new Expression.Concat(line, Operands(left, TokenKind.Concat, which.Strength().Left)),
-                Operator.And => new Expression.Logical(line, true, Operands(left, TokenKind.And, which.Strength().Right)),
-                Operator.Or => new Expression.Logical(line, false, Operands(left, TokenKind.Or, which.Strength().Right)),
-                _ => new Expression.Chain(line, left, Links(which)),
+                Operator.Concat => new Expression.Concat(line, ParseOperands(left, TokenKind.Concat, op.Priority().Left)),
+                Operator.And => new Expression.Logical(line, true, ParseOperands(left, TokenKind.And, op.Priority().Right)),
+                Operator.Or => new Expression.Logical(line, false, ParseOperands(left, TokenKind.Or, op.Priority().Right)),
+                _ => new Expression.Chain(line, left, ParseLinks(op)),
             };
         }
 
-        Leave();
+        LeaveLevel();
         return left;
     }
 
-    /// <summary>All that the same operator joins.</summary>
-    private List<Expression> Operands(Expression first, TokenKind joint, int strength)
+    /// <summary>Parses all operands that are joined by the same operator.</summary>
+    private List<Expression> ParseOperands(Expression first, TokenKind separator, int priority)
     {
-        var all = new List<Expression> { first };
-        while (Accept(joint)) all.Add(NextExpression(strength));
-        return all;
+        var expressions = new List<Expression> { first };
+        while (Accept(separator)) expressions.Add(ParseExpression(priority));
+        return expressions;
     }
 
-    /// <summary>Operators of the same strength, from left to right.</summary>
-    private List<Link> Links(Operator which)
+    /// <summary>Parses left-associative operators of equal priority.</summary>
+    private List<Link> ParseLinks(Operator op)
     {
         var links = new List<Link>();
-        var strength = which.Strength();
+        var priority = op.Priority();
         do
         {
             var line = _token.Line;
             Advance();
-            links.Add(new Link(line, which, NextExpression(strength.Right)));
+            links.Add(new Link(line, op, ParseExpression(priority.Right)));
         }
-        while (Operators.TryGet(_token.Kind, out which) && which.Strength() == strength);
+        while (Operators.TryGet(_token.Kind, out op) && op.Priority() == priority);
         return links;
     }
 
-    private Expression Unary()
+    private Expression ParseUnary()
     {
         var line = _token.Line;
         Opcode? code = _token.Kind switch
@@ -63,51 +63,51 @@ internal ref partial struct Parser
             (TokenKind)'#' => Opcode.Length,
             _ => null,
         };
-        if (code is null) return Simple(line);
+        if (code is null) return ParseSimpleExpression(line);
         Advance();
-        var operand = NextExpression(Operators.UnaryStrength);
+        var operand = ParseExpression(Operators.UnaryPriority);
         return code == Opcode.Negate && operand is Expression.Constant { Value: { IsNumber: true, Number: not 0 } } number
             ? new Expression.Constant(line, -number.Value.Number)
             : new Expression.Unary(line, code.Value, operand);
     }
 
-    private Expression Simple(int line)
+    private Expression ParseSimpleExpression(int line)
     {
         switch (_token.Kind)
         {
             case TokenKind.Number:
-                return Constant(line, _token.Value);
+                return ConsumeConstant(line, _token.Value);
             case TokenKind.String:
-                return Constant(line, Intern(_token.Text));
+                return ConsumeConstant(line, Intern(_token.Text));
             case TokenKind.Nil:
-                return Constant(line, default);
+                return ConsumeConstant(line, default);
             case TokenKind.True:
-                return Constant(line, true);
+                return ConsumeConstant(line, true);
             case TokenKind.False:
-                return Constant(line, false);
+                return ConsumeConstant(line, false);
             case TokenKind.Dots:
                 if (!_function.IsVararg) throw Error("cannot use '...' outside a vararg function");
-                _function.HasDots = true;
+                _function.UsesVararg = true;
                 Advance();
-                return new Expression.Dots(line);
+                return new Expression.Vararg(line);
             case (TokenKind)'{':
-                return Table(line);
+                return ParseTableConstructor(line);
             case TokenKind.Function:
                 Advance();
-                return Function(line, isMethod: false);
+                return ParseFunctionBody(line, isMethod: false);
             default:
-                return Path();
+                return ParseSuffixedExpression();
         }
     }
 
-    private Expression.Constant Constant(int line, LuaValue value)
+    private Expression.Constant ConsumeConstant(int line, LuaValue value)
     {
         Advance();
         return new Expression.Constant(line, value);
     }
 
-    /// <summary>A variable or something in brackets, and the fields and calls behind it.</summary>
-    private Expression Path()
+    /// <summary>Parses a variable or a parenthesized expression, followed by any field accesses and calls.</summary>
+    private Expression ParseSuffixedExpression()
     {
         var line = _token.Line;
         Expression first;
@@ -118,28 +118,28 @@ internal ref partial struct Parser
         else
         {
             if (!Accept((TokenKind)'(')) throw Error("unexpected symbol");
-            first = new Expression.Single(line, NextExpression());
+            first = new Expression.Parenthesized(line, ParseExpression());
             ExpectClosing((TokenKind)')', (TokenKind)'(', line);
         }
 
-        var steps = new List<Step>();
-        while (TryStep(out var step)) steps.Add(step!);
-        return steps.Count == 0 ? first : new Expression.Path(line, first, steps);
+        var suffixes = new List<Suffix>();
+        while (TryParseSuffix(out var suffix)) suffixes.Add(suffix!);
+        return suffixes.Count == 0 ? first : new Expression.Suffixed(line, first, suffixes);
     }
 
-    private bool TryStep(out Step? step)
+    private bool TryParseSuffix(out Suffix? suffix)
     {
         var line = _token.Line;
         Expression? key = null;
-        step = null;
+        suffix = null;
         switch (_token.Kind)
         {
             case (TokenKind)'.':
                 Advance();
-                step = new Step(line, new Expression.Constant(line, ExpectName()), null);
+                suffix = new Suffix(line, new Expression.Constant(line, ExpectName()), null);
                 return true;
             case (TokenKind)'[':
-                step = new Step(line, BracketedKey(), null);
+                suffix = new Suffix(line, ParseBracketedKey(), null);
                 return true;
             case (TokenKind)':':
                 Advance();
@@ -151,31 +151,31 @@ internal ref partial struct Parser
                 return false;
         }
 
-        step = new Step(line, key, Arguments());
+        suffix = new Suffix(line, key, ParseArguments());
         return true;
     }
 
-    private Expression BracketedKey()
+    private Expression ParseBracketedKey()
     {
         Advance();
-        var key = NextExpression();
+        var key = ParseExpression();
         Expect((TokenKind)']');
         return key;
     }
 
-    private List<Expression> Arguments()
+    private List<Expression> ParseArguments()
     {
         var line = _token.Line;
         switch (_token.Kind)
         {
             case TokenKind.String:
-                return [Constant(line, Intern(_token.Text))];
+                return [ConsumeConstant(line, Intern(_token.Text))];
             case (TokenKind)'{':
-                return [Table(line)];
+                return [ParseTableConstructor(line)];
             case (TokenKind)'(':
                 if (line != _lastLine) throw Error("ambiguous syntax (function call x new statement)");
                 Advance();
-                var arguments = _token.Kind == (TokenKind)')' ? [] : NextExpressions();
+                var arguments = _token.Kind == (TokenKind)')' ? [] : ParseExpressionList();
                 ExpectClosing((TokenKind)')', (TokenKind)'(', line);
                 return arguments;
             default:
@@ -183,7 +183,7 @@ internal ref partial struct Parser
         }
     }
 
-    private Expression.Table Table(int line)
+    private Expression.Table ParseTableConstructor(int line)
     {
         var items = new List<(Expression?, Expression)>();
         Expect((TokenKind)'{');
@@ -192,16 +192,16 @@ internal ref partial struct Parser
             Expression? key = null;
             if (_token.Kind == (TokenKind)'[')
             {
-                key = BracketedKey();
+                key = ParseBracketedKey();
                 Expect((TokenKind)'=');
             }
-            else if (_token.Kind == TokenKind.Name && _ahead.Kind == (TokenKind)'=')
+            else if (_token.Kind == TokenKind.Name && _lookahead.Kind == (TokenKind)'=')
             {
                 key = new Expression.Constant(line, ExpectName());
                 Advance();
             }
 
-            items.Add((key, NextExpression()));
+            items.Add((key, ParseExpression()));
             if (!Accept((TokenKind)',') && !Accept((TokenKind)';')) break;
         }
 

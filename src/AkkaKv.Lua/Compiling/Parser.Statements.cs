@@ -3,134 +3,134 @@ namespace AkkaKv.Lua;
 internal ref partial struct Parser
 {
     private readonly bool IsAtEndOfBlock =>
-        _token.Kind is TokenKind.End or TokenKind.EndWord or TokenKind.Else or TokenKind.ElseIf or TokenKind.Until;
+        _token.Kind is TokenKind.EndOfSource or TokenKind.EndKeyword or TokenKind.Else or TokenKind.ElseIf or TokenKind.Until;
 
-    /// <summary>Statements and the scope of their variables.</summary>
-    private List<Statement> Block()
+    /// <summary>Parses a block in a new scope.</summary>
+    private List<Statement> ParseBlock()
     {
         var begin = _scope.Count;
-        var statements = OpenBlock();
+        var statements = ParseStatements();
         CloseScope(begin);
         return statements;
     }
 
-    /// <summary>Statements whose variables are still visible behind them.</summary>
-    private List<Statement> OpenBlock()
+    /// <summary>Parses statements and leaves their local variables in scope.</summary>
+    private List<Statement> ParseStatements()
     {
-        Enter();
+        EnterLevel();
         var statements = new List<Statement>();
         while (!IsAtEndOfBlock)
         {
-            var statement = NextStatement();
+            var statement = ParseStatement();
             statements.Add(statement);
             Accept((TokenKind)';');
             if (statement is Statement.Return or Statement.Break) break;
         }
 
-        Leave();
+        LeaveLevel();
         return statements;
     }
 
-    private List<Statement> Loop()
+    private List<Statement> ParseLoopBody()
     {
-        _loops++;
-        var body = Block();
-        _loops--;
+        _loopDepth++;
+        var body = ParseBlock();
+        _loopDepth--;
         return body;
     }
 
-    private Statement NextStatement()
+    private Statement ParseStatement()
     {
         var line = _token.Line;
         switch (_token.Kind)
         {
             case TokenKind.If:
-                return If(line);
+                return ParseIf(line);
             case TokenKind.While:
                 Advance();
-                var condition = NextExpression();
+                var condition = ParseExpression();
                 Expect(TokenKind.Do);
-                return new Statement.While(line, condition, ClosedBy(TokenKind.While, line, Loop()));
+                return new Statement.While(line, condition, ExpectEnd(TokenKind.While, line, ParseLoopBody()));
             case TokenKind.Do:
                 Advance();
-                return new Statement.Do(line, ClosedBy(TokenKind.Do, line, Block()));
+                return new Statement.Do(line, ExpectEnd(TokenKind.Do, line, ParseBlock()));
             case TokenKind.For:
-                return For(line);
+                return ParseFor(line);
             case TokenKind.Repeat:
-                return Repeat(line);
+                return ParseRepeat(line);
             case TokenKind.Function:
-                return NamedFunction(line);
+                return ParseFunctionStatement(line);
             case TokenKind.Local:
                 Advance();
-                return Accept(TokenKind.Function) ? LocalFunction(line) : Local(line);
+                return Accept(TokenKind.Function) ? ParseLocalFunction(line) : ParseLocal(line);
             case TokenKind.Return:
                 Advance();
-                return new Statement.Return(line, IsAtEndOfBlock || _token.Kind == (TokenKind)';' ? [] : NextExpressions());
+                return new Statement.Return(line, IsAtEndOfBlock || _token.Kind == (TokenKind)';' ? [] : ParseExpressionList());
             case TokenKind.Break:
                 Advance();
-                return _loops > 0 ? new Statement.Break(line) : throw Error("no loop to break");
+                return _loopDepth > 0 ? new Statement.Break(line) : throw Error("no loop to break");
             default:
-                return CallOrAssignment(line);
+                return ParseCallOrAssignment(line);
         }
     }
 
-    private List<Statement> ClosedBy(TokenKind opening, int line, List<Statement> body)
+    private List<Statement> ExpectEnd(TokenKind opening, int line, List<Statement> body)
     {
-        ExpectClosing(TokenKind.EndWord, opening, line);
+        ExpectClosing(TokenKind.EndKeyword, opening, line);
         return body;
     }
 
-    private Statement.If If(int line)
+    private Statement.If ParseIf(int line)
     {
         var clauses = new List<(Expression, List<Statement>)>();
         do
         {
             Advance();
-            var condition = NextExpression();
+            var condition = ParseExpression();
             Expect(TokenKind.Then);
-            clauses.Add((condition, Block()));
+            clauses.Add((condition, ParseBlock()));
         }
         while (_token.Kind == TokenKind.ElseIf);
 
-        var other = Accept(TokenKind.Else) ? Block() : null;
-        ExpectClosing(TokenKind.EndWord, TokenKind.If, line);
-        return new Statement.If(line, clauses, other);
+        var elseBody = Accept(TokenKind.Else) ? ParseBlock() : null;
+        ExpectClosing(TokenKind.EndKeyword, TokenKind.If, line);
+        return new Statement.If(line, clauses, elseBody);
     }
 
-    private Statement.Repeat Repeat(int line)
+    private Statement.Repeat ParseRepeat(int line)
     {
         Advance();
         var begin = _scope.Count;
-        _loops++;
-        var body = OpenBlock();
-        _loops--;
+        _loopDepth++;
+        var body = ParseStatements();
+        _loopDepth--;
         ExpectClosing(TokenKind.Until, TokenKind.Repeat, line);
-        var condition = NextExpression();
+        var condition = ParseExpression();
         CloseScope(begin);
         return new Statement.Repeat(line, body, condition);
     }
 
-    private Statement For(int line)
+    private Statement ParseFor(int line)
     {
         Advance();
         var variables = new List<Variable> { new(ExpectName(), _function) };
         var begin = _scope.Count;
         Statement loop;
-        _locals += 3; // What the loop itself remembers takes registers, too.
+        _localCount += 3; // The loop's hidden control variables also occupy registers.
         if (Accept((TokenKind)'='))
         {
-            var from = NextExpression();
+            var from = ParseExpression();
             Expect((TokenKind)',');
-            var to = NextExpression();
-            var step = Accept((TokenKind)',') ? NextExpression() : new Expression.Constant(line, 1);
-            loop = new Statement.NumericFor(line, variables[0], [from, to, step], ForBody(line, variables));
+            var to = ParseExpression();
+            var step = Accept((TokenKind)',') ? ParseExpression() : new Expression.Constant(line, 1);
+            loop = new Statement.NumericFor(line, variables[0], [from, to, step], ParseForBody(line, variables));
         }
         else if (_token.Kind is (TokenKind)',' or TokenKind.In)
         {
             while (Accept((TokenKind)',')) variables.Add(new Variable(ExpectName(), _function));
             Expect(TokenKind.In);
-            var values = NextExpressions();
-            loop = new Statement.GenericFor(line, variables, values, ForBody(line, variables));
+            var values = ParseExpressionList();
+            loop = new Statement.GenericFor(line, variables, values, ParseForBody(line, variables));
         }
         else
         {
@@ -138,65 +138,65 @@ internal ref partial struct Parser
         }
 
         CloseScope(begin);
-        _locals -= 3;
+        _localCount -= 3;
         return loop;
     }
 
-    private List<Statement> ForBody(int line, List<Variable> variables)
+    private List<Statement> ParseForBody(int line, List<Variable> variables)
     {
         Expect(TokenKind.Do);
         foreach (var variable in variables) Declare(variable);
-        return ClosedBy(TokenKind.For, line, Loop());
+        return ExpectEnd(TokenKind.For, line, ParseLoopBody());
     }
 
-    private Statement.Assign NamedFunction(int line)
+    private Statement.Assign ParseFunctionStatement(int line)
     {
         Advance();
         var first = Resolve(ExpectName(), line);
-        var steps = new List<Step>();
+        var suffixes = new List<Suffix>();
         var isMethod = false;
         while (!isMethod && _token.Kind is (TokenKind)'.' or (TokenKind)':')
         {
             isMethod = _token.Kind == (TokenKind)':';
             Advance();
-            steps.Add(new Step(line, new Expression.Constant(line, ExpectName()), null));
+            suffixes.Add(new Suffix(line, new Expression.Constant(line, ExpectName()), null));
         }
 
-        var target = steps.Count == 0 ? first : new Expression.Path(line, first, steps);
-        return new Statement.Assign(line, [target], [Function(line, isMethod)]);
+        var target = suffixes.Count == 0 ? first : new Expression.Suffixed(line, first, suffixes);
+        return new Statement.Assign(line, [target], [ParseFunctionBody(line, isMethod)]);
     }
 
-    private Statement.LocalFunction LocalFunction(int line)
+    private Statement.LocalFunction ParseLocalFunction(int line)
     {
         var variable = new Variable(ExpectName(), _function);
         Declare(variable);
-        return new Statement.LocalFunction(line, variable, Function(line, isMethod: false).Syntax);
+        return new Statement.LocalFunction(line, variable, ParseFunctionBody(line, isMethod: false).Syntax);
     }
 
-    private Statement.Local Local(int line)
+    private Statement.Local ParseLocal(int line)
     {
         var variables = new List<Variable>();
         do variables.Add(new Variable(ExpectName(), _function));
         while (Accept((TokenKind)','));
 
-        var values = Accept((TokenKind)'=') ? NextExpressions() : [];
+        var values = Accept((TokenKind)'=') ? ParseExpressionList() : [];
         foreach (var variable in variables) Declare(variable);
         return new Statement.Local(line, variables, values);
     }
 
-    private Statement CallOrAssignment(int line)
+    private Statement ParseCallOrAssignment(int line)
     {
-        var first = Path();
-        if (first.IsCall) return new Statement.Call(line, (Expression.Path)first);
+        var first = ParseSuffixedExpression();
+        if (first.IsCall) return new Statement.Call(line, (Expression.Suffixed)first);
         var targets = new List<Expression>();
-        for (var target = first; ; target = Path())
+        for (var target = first; ; target = ParseSuffixedExpression())
         {
-            if (target.IsCall || target is Expression.Single) throw Error("syntax error");
+            if (target.IsCall || target is Expression.Parenthesized) throw Error("syntax error");
             targets.Add(target);
             if (!Accept((TokenKind)',')) break;
         }
 
         Expect((TokenKind)'=');
-        return new Statement.Assign(line, targets, NextExpressions());
+        return new Statement.Assign(line, targets, ParseExpressionList());
     }
 }

@@ -1,12 +1,12 @@
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// Understands a source: this part what stands at the beginning, and statements. It also finds out which variable a name means.
+/// A recursive-descent parser, which also resolves names to variables. This part handles tokens, scopes and function bodies.
 /// </summary>
 internal ref partial struct Parser
 {
-    /// <summary>How deep anything may be nested: so deep may parser and generator call themselves.</summary>
-    public const int LevelsMax = 200;
+    /// <summary>The maximum nesting depth, which bounds the recursion of the parser and the code generator.</summary>
+    public const int DepthMax = 200;
 
     private const int LocalsMax = 200;
     private const int UpvaluesMax = 255;
@@ -14,33 +14,33 @@ internal ref partial struct Parser
     /// <summary>The innermost visible variable of each name.</summary>
     private readonly LuaTable _visible;
 
-    /// <summary>Each text once, so that keys are mostly found by reference.</summary>
-    private readonly LuaTable _texts;
+    /// <summary>Interned strings, so that table lookups mostly succeed by reference comparison.</summary>
+    private readonly LuaTable _strings;
 
     private readonly List<Variable> _scope = [];
     private Lexer _lexer;
     private Token _token;
-    private Token _ahead;
+    private Token _lookahead;
     private int _lastLine = 1;
-    private int _levels;
-    private int _loops;
-    private int _locals;
-    private FunctionSyntax _function = new(null, 0) { IsVararg = true, HasDots = true };
+    private int _depth;
+    private int _loopDepth;
+    private int _localCount;
+    private FunctionSyntax _function = new(null, 0) { IsVararg = true, UsesVararg = true };
 
     private Parser(ReadOnlySpan<byte> source, string name, Meter meter)
     {
         _lexer = new Lexer(source, name, meter);
         _visible = new LuaTable(meter, 0, 16);
-        _texts = new LuaTable(meter, 0, 64);
-        _ahead = _lexer.Next();
+        _strings = new LuaTable(meter, 0, 64);
+        _lookahead = _lexer.Next();
         Advance();
     }
 
-    /// <summary>Compiles for a host: what it may cost depends on the length alone.</summary>
+    /// <summary>Compiles a source for the host, with a budget that depends only on its length.</summary>
     public static Prototype Parse(ReadOnlySpan<byte> source, string name)
     {
         var meter = new Meter();
-        meter.Begin(new LuaLimits(10_000 + (100L * source.Length), (1 << 20) + (1000L * source.Length)));
+        meter.Reset(new LuaLimits(10_000 + (100L * source.Length), (1 << 20) + (1000L * source.Length)));
         try
         {
             return Parse(source, name, meter);
@@ -51,21 +51,21 @@ internal ref partial struct Parser
         }
     }
 
-    /// <summary>Compiles for a run that pays for it.</summary>
+    /// <summary>Compiles a source and charges the cost to a run.</summary>
     public static Prototype Parse(ReadOnlySpan<byte> source, string name, Meter meter)
     {
         var parser = new Parser(source, name, meter);
         var main = parser._function;
-        main.Body = parser.Block();
-        if (parser._token.Kind != TokenKind.End) throw parser.Expected(TokenKind.End);
+        main.Body = parser.ParseBlock();
+        if (parser._token.Kind != TokenKind.EndOfSource) throw parser.Expected(TokenKind.EndOfSource);
         return FunctionBuilder.Build(main, name, meter);
     }
 
     private void Advance()
     {
         _lastLine = _token.Line;
-        _token = _ahead;
-        if (_token.Kind != TokenKind.End) _ahead = _lexer.Next();
+        _token = _lookahead;
+        if (_token.Kind != TokenKind.EndOfSource) _lookahead = _lexer.Next();
     }
 
     private bool Accept(TokenKind kind)
@@ -80,7 +80,7 @@ internal ref partial struct Parser
         if (!Accept(kind)) throw Expected(kind);
     }
 
-    /// <summary>Expects what closes something that was opened in another line.</summary>
+    /// <summary>Consumes a closing token. If it is missing, the error names the opening token when that is on another line.</summary>
     private void ExpectClosing(TokenKind kind, TokenKind opening, int line)
     {
         if (Accept(kind)) return;
@@ -102,68 +102,68 @@ internal ref partial struct Parser
 
     private readonly LuaString Intern(LuaString text)
     {
-        if (_texts.Get(text).Object is LuaString known) return known;
-        _texts.Set(text, text);
+        if (_strings.Get(text).Object is LuaString known) return known;
+        _strings.Set(text, text);
         return text;
     }
 
-    private void Enter()
+    private void EnterLevel()
     {
-        if (++_levels > LevelsMax) throw Error("chunk has too many syntax levels");
+        if (++_depth > DepthMax) throw Error("chunk has too many syntax levels");
     }
 
-    private void Leave() => _levels--;
+    private void LeaveLevel() => _depth--;
 
     private void Declare(Variable variable)
     {
-        if (++_locals > LocalsMax) throw TooMany(_function, "local variables", LocalsMax);
-        variable.Hidden = _visible.Get(variable.Name).Object as Variable;
+        if (++_localCount > LocalsMax) throw LimitError(_function, "local variables", LocalsMax);
+        variable.Shadowed = _visible.Get(variable.Name).Object as Variable;
         _visible.Set(variable.Name, new LuaValue((object)variable));
         _scope.Add(variable);
     }
 
     private void CloseScope(int begin)
     {
-        for (; _scope.Count > begin; _locals--)
+        for (; _scope.Count > begin; _localCount--)
         {
             var variable = _scope[^1];
-            _visible.Set(variable.Name, new LuaValue((object?)variable.Hidden));
+            _visible.Set(variable.Name, new LuaValue((object?)variable.Shadowed));
             _scope.RemoveAt(_scope.Count - 1);
         }
     }
 
-    /// <summary>What a name means here.</summary>
+    /// <summary>Resolves a name to a local variable, an upvalue or a global.</summary>
     private readonly Expression Resolve(LuaString name, int line)
     {
         if (_visible.Get(name).Object is not Variable variable) return new Expression.Global(line, name);
         variable.IsUsed = true;
         if (variable.Function == _function) return new Expression.Local(line, variable);
         variable.IsCaptured = true;
-        return new Expression.Upvalue(line, CellOf(variable, _function), name);
+        return new Expression.Upvalue(line, UpvalueIndex(variable, _function), name);
     }
 
-    private readonly int CellOf(Variable variable, FunctionSyntax function)
+    private readonly int UpvalueIndex(Variable variable, FunctionSyntax function)
     {
-        if (function.CellOf.TryGetValue(variable, out var index)) return index;
-        if (function.Outer != variable.Function) CellOf(variable, function.Outer!);
-        if (function.Cells.Count == UpvaluesMax) throw TooMany(function, "upvalues", UpvaluesMax);
-        index = function.Cells.Count;
-        function.Cells.Add(variable);
-        function.CellOf.Add(variable, index);
+        if (function.UpvalueIndexes.TryGetValue(variable, out var index)) return index;
+        if (function.Outer != variable.Function) UpvalueIndex(variable, function.Outer!);
+        if (function.Upvalues.Count == UpvaluesMax) throw LimitError(function, "upvalues", UpvaluesMax);
+        index = function.Upvalues.Count;
+        function.Upvalues.Add(variable);
+        function.UpvalueIndexes.Add(variable, index);
         return index;
     }
 
-    private readonly LuaException TooMany(FunctionSyntax function, string what, int most)
+    private readonly LuaException LimitError(FunctionSyntax function, string what, int max)
     {
-        var who = function.Outer is null ? "main function" : $"function at line {function.Line}";
-        return Error($"{who} has more than {most} {what}");
+        var owner = function.Outer is null ? "main function" : $"function at line {function.Line}";
+        return Error($"{owner} has more than {max} {what}");
     }
 
-    private Expression.Function Function(int line, bool isMethod)
+    private Expression.Function ParseFunctionBody(int line, bool isMethod)
     {
         var function = new FunctionSyntax(_function, line);
-        var (outer, scope, locals, loops) = (_function, _scope.Count, _locals, _loops);
-        (_function, _locals, _loops) = (function, 0, 0);
+        var (outer, scope, locals, loops) = (_function, _scope.Count, _localCount, _loopDepth);
+        (_function, _localCount, _loopDepth) = (function, 0, 0);
         if (isMethod) AddParameter(Intern(new LuaString("self"u8)));
         Expect((TokenKind)'(');
         if (_token.Kind != (TokenKind)')')
@@ -184,11 +184,11 @@ internal ref partial struct Parser
             Declare(function.ArgumentTable);
         }
 
-        function.Body = Block();
+        function.Body = ParseBlock();
         function.LastLine = _token.Line;
-        ExpectClosing(TokenKind.EndWord, TokenKind.Function, line);
+        ExpectClosing(TokenKind.EndKeyword, TokenKind.Function, line);
         CloseScope(scope);
-        (_function, _locals, _loops) = (outer, locals, loops);
+        (_function, _localCount, _loopDepth) = (outer, locals, loops);
         return new Expression.Function(line, function);
     }
 

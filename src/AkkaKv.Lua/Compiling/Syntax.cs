@@ -1,55 +1,56 @@
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// What the parser understood. Whatever a source may repeat without brackets is a list here and not a nesting: chains of operators, of
-/// fields and calls, of <c>elseif</c>. So nothing is nested deeper than <see cref="Parser.LevelsMax"/>, and who walks it may call himself.
+/// An expression in the syntax tree. Constructs that can repeat without brackets (operator chains, field accesses, calls, <c>elseif</c>)
+/// are stored as lists instead of nested nodes. The depth of the tree is therefore bounded by <see cref="Parser.DepthMax"/>, and it is safe
+/// to traverse recursively.
 /// </summary>
 internal abstract record Expression(int Line)
 {
     /// <summary>nil, true, false, a number or a string.</summary>
     public sealed record Constant(int Line, LuaValue Value) : Expression(Line);
 
-    /// <summary>All further arguments.</summary>
-    public sealed record Dots(int Line) : Expression(Line);
+    /// <summary>The vararg expression <c>...</c>.</summary>
+    public sealed record Vararg(int Line) : Expression(Line);
 
     public sealed record Function(int Line, FunctionSyntax Syntax) : Expression(Line);
 
     /// <summary>A local variable of the same function.</summary>
     public sealed record Local(int Line, Variable Variable) : Expression(Line);
 
-    /// <summary>A local variable of a function around this one.</summary>
+    /// <summary>A local variable of an enclosing function.</summary>
     public sealed record Upvalue(int Line, int Index, LuaString Name) : Expression(Line);
 
     public sealed record Global(int Line, LuaString Name) : Expression(Line);
 
-    /// <summary>In brackets, so that it is one value.</summary>
-    public sealed record Single(int Line, Expression Inner) : Expression(Line);
+    /// <summary>A parenthesized expression, which yields exactly one value.</summary>
+    public sealed record Parenthesized(int Line, Expression Inner) : Expression(Line);
 
-    /// <summary>A value, then fields and calls, each of what the one before gave.</summary>
-    public sealed record Path(int Line, Expression First, List<Step> Steps) : Expression(Line);
+    /// <summary>A primary expression followed by field accesses and calls, each applied to the previous result.</summary>
+    public sealed record Suffixed(int Line, Expression Primary, List<Suffix> Suffixes) : Expression(Line);
 
     public sealed record Table(int Line, List<(Expression? Key, Expression Value)> Items) : Expression(Line);
 
-    /// <summary>Operators from left to right.</summary>
+    /// <summary>A sequence of left-associative binary operations.</summary>
     public sealed record Chain(int Line, Expression First, List<Link> Links) : Expression(Line);
 
     public sealed record Concat(int Line, List<Expression> Parts) : Expression(Line);
 
-    /// <summary>and, or.</summary>
+    /// <summary>A sequence of operands joined by <c>and</c> or by <c>or</c>.</summary>
     public sealed record Logical(int Line, bool IsAnd, List<Expression> Parts) : Expression(Line);
 
     public sealed record Unary(int Line, Opcode Code, Expression Operand) : Expression(Line);
 
-    public bool IsCall => this is Path { Steps: [.., { Arguments: not null }] };
+    public bool IsCall => this is Suffixed { Suffixes: [.., { Arguments: not null }] };
 
-    /// <summary>It may give any number of values.</summary>
-    public bool IsMultiple => this is Dots || IsCall;
+    /// <summary>Whether the expression can yield any number of values.</summary>
+    public bool HasMultipleResults => this is Vararg || IsCall;
 }
 
-/// <summary>A field, a call, or the call of a method, which has both.</summary>
-internal sealed record Step(int Line, Expression? Key, List<Expression>? Arguments);
+/// <summary>A field access (a key), a call (arguments) or a method call (both).</summary>
+internal sealed record Suffix(int Line, Expression? Key, List<Expression>? Arguments);
 
-/// <summary>An operator and what is right of it.</summary>
+/// <summary>A binary operator and its right operand.</summary>
 internal sealed record Link(int Line, Operator Operator, Expression Right);
 
 internal abstract record Statement(int Line)
@@ -60,7 +61,7 @@ internal abstract record Statement(int Line)
 
     public sealed record Assign(int Line, List<Expression> Targets, List<Expression> Values) : Statement(Line);
 
-    public sealed record Call(int Line, Expression.Path Path) : Statement(Line);
+    public sealed record Call(int Line, Expression.Suffixed Expression) : Statement(Line);
 
     public sealed record Do(int Line, List<Statement> Body) : Statement(Line);
 
@@ -86,18 +87,18 @@ internal sealed class Variable(LuaString name, FunctionSyntax function)
 
     public FunctionSyntax Function { get; } = function;
 
-    /// <summary>A function within its scope uses it, so it lives in a cell.</summary>
+    /// <summary>Whether a nested function uses the variable, which then lives in a cell.</summary>
     public bool IsCaptured { get; set; }
 
     public bool IsUsed { get; set; }
 
-    /// <summary>The variable of the same name that this one hides.</summary>
-    public Variable? Hidden { get; set; }
+    /// <summary>The variable of the same name that this one shadows.</summary>
+    public Variable? Shadowed { get; set; }
 
     public int Register { get; set; }
 }
 
-/// <summary>A function as it is written.</summary>
+/// <summary>The syntax tree of a function.</summary>
 internal sealed class FunctionSyntax(FunctionSyntax? outer, int line)
 {
     public FunctionSyntax? Outer { get; } = outer;
@@ -110,16 +111,18 @@ internal sealed class FunctionSyntax(FunctionSyntax? outer, int line)
 
     public bool IsVararg { get; set; }
 
-    /// <summary>The local variable <c>arg</c> of a function with further arguments that never says <c>...</c>.</summary>
+    /// <summary>
+    /// The implicit local variable <c>arg</c> of a vararg function. It holds the extra arguments if the function never uses <c>...</c>.
+    /// </summary>
     public Variable? ArgumentTable { get; set; }
 
-    public bool HasDots { get; set; }
+    public bool UsesVararg { get; set; }
 
     public List<Statement> Body { get; set; } = [];
 
-    /// <summary>The variables of functions around this one that it or functions in it use.</summary>
-    public List<Variable> Cells { get; } = [];
+    /// <summary>The variables of enclosing functions that this function or its nested functions use.</summary>
+    public List<Variable> Upvalues { get; } = [];
 
-    /// <summary>Of each such variable, its place in <see cref="Cells"/>.</summary>
-    public Dictionary<Variable, int> CellOf { get; } = [];
+    /// <summary>The index of each variable in <see cref="Upvalues"/>.</summary>
+    public Dictionary<Variable, int> UpvalueIndexes { get; } = [];
 }

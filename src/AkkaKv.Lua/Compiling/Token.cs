@@ -1,9 +1,11 @@
 namespace AkkaKv.Lua;
 
-/// <summary>What the text is made of. Single characters are their own kind.</summary>
+/// <summary>
+/// The kinds of tokens. A single-character token has its character code as its kind. Keywords are spelled from these names.
+/// </summary>
 internal enum TokenKind
 {
-    End = 256,
+    EndOfSource = 256,
     Name,
     String,
     Number,
@@ -18,7 +20,7 @@ internal enum TokenKind
     Do,
     Else,
     ElseIf,
-    EndWord,
+    EndKeyword,
     False,
     For,
     Function,
@@ -36,12 +38,12 @@ internal enum TokenKind
     While,
 }
 
-/// <summary>A token with its place in the source.</summary>
-/// <param name="Kind">What it is.</param>
-/// <param name="Value">Of a string, a name or a number.</param>
-/// <param name="Line">Where it ends, from 1.</param>
-/// <param name="Begin">The first of its bytes.</param>
-/// <param name="End">Behind the last of them.</param>
+/// <summary>A token and its position in the source.</summary>
+/// <param name="Kind">The kind of token.</param>
+/// <param name="Value">The value of a string, name or number.</param>
+/// <param name="Line">The one-based line on which the token ends.</param>
+/// <param name="Begin">The offset of its first byte.</param>
+/// <param name="End">The offset after its last byte.</param>
 internal readonly record struct Token(TokenKind Kind, LuaValue Value, int Line, int Begin, int End)
 {
     public LuaString Text => (LuaString)Value.Object!;

@@ -1,6 +1,6 @@
 namespace AkkaKv.Lua;
 
-/// <summary>The functions without a library's name. There is none that reads files, prints, or runs compiled code.</summary>
+/// <summary>The basic functions. Those that read files, print or load precompiled code are omitted.</summary>
 internal static class BaseLibrary
 {
     public static readonly LuaHostFunction NextFunction = new("next", Next);
@@ -14,26 +14,26 @@ internal static class BaseLibrary
     {
         globals["_VERSION"] = "Lua 5.1";
         globals["next"] = NextFunction;
-        globals["pcall"] = new LuaHostFunction("pcall", Control.ProtectedCall);
-        globals["xpcall"] = new LuaHostFunction("xpcall", Control.ProtectedCallWithHandler);
+        globals["pcall"] = new LuaHostFunction("pcall", ControlFunction.ProtectedCall);
+        globals["xpcall"] = new LuaHostFunction("xpcall", ControlFunction.ProtectedCallWithHandler);
         ReadOnlySpan<(string, LuaBody)> functions =
         [
             ("assert", Assert), ("collectgarbage", CollectGarbage), ("error", Error), ("gcinfo", GarbageInfo),
             ("getfenv", GetEnvironment), ("getmetatable", GetMetatable), ("ipairs", IndexPairs), ("load", Load), ("loadstring", LoadString),
             ("pairs", Pairs), ("rawequal", RawEqual), ("rawget", RawGet), ("rawset", RawSet), ("select", Select),
-            ("setfenv", SetEnvironment), ("setmetatable", SetMetatable), ("tonumber", ToNumber), ("tostring", ToText), ("type", Type),
+            ("setfenv", SetEnvironment), ("setmetatable", SetMetatable), ("tonumber", ToNumber), ("tostring", ToLuaString), ("type", Type),
             ("unpack", Unpack),
         ];
         foreach (var (name, body) in functions) globals[name] = new LuaHostFunction(name, body);
     }
 
-    /// <summary>What makes a mistyped name an error.</summary>
-    public static LuaTable MetatableOfProtectedGlobals() => Library.Of("globals", ("__index", Miss));
+    /// <summary>Creates the metatable that makes reading an undefined global an error.</summary>
+    public static LuaTable MetatableOfProtectedGlobals() => Library.Of("globals", ("__index", UndefinedGlobal));
 
-    /// <summary>What <c>tostring</c> gives, with the metamethod for it.</summary>
-    public static LuaValue TextOf(ref LuaCall call, in LuaValue value)
+    /// <summary>Converts a value as <c>tostring</c> does, honouring <c>__tostring</c>.</summary>
+    public static LuaValue ToStringValue(ref LuaCall call, in LuaValue value)
     {
-        var handler = call.Machine.Metamethod(value, MetaNames.Text);
+        var handler = call.Machine.Metamethod(value, MetamethodNames.ToStringEvent);
         if (!handler.IsNil) return call.Call(handler, value);
         if (value.IsNumber) return call.Meter.NewString(value.Number);
         return value.Object switch
@@ -41,13 +41,13 @@ internal static class BaseLibrary
             LuaString text => text,
             null => NilText,
             LuaUserdata data => $"userdata: {data.Name}",
-            LuaObject thing => $"{value.TypeName}: 0x{thing.Identify(call.Meter):x8}",
+            LuaObject instance => $"{value.TypeName}: 0x{instance.EnsureId(call.Meter):x8}",
             _ => value.IsTrue ? TrueText : FalseText,
         };
     }
 
-    /// <summary>In the words of Redis.</summary>
-    private static void Miss(ref LuaCall call) =>
+    /// <summary>Raises the same error as Redis.</summary>
+    private static void UndefinedGlobal(ref LuaCall call) =>
         throw new LuaException($"Script attempted to access nonexistent global variable '{call[1].Object as LuaString}'");
 
     private static void Assert(ref LuaCall call)
@@ -59,7 +59,8 @@ internal static class BaseLibrary
     private static void Error(ref LuaCall call) => call.Fail(call[0], (int)call.Integer(1, 1));
 
     /// <summary>
-    /// Scripts may ask for a collection; when there is one is not theirs to know. What they count is what they have taken.
+    /// Accepts the options of <c>collectgarbage</c> but does nothing, since collection must not be observable. <c>count</c> reports the
+    /// memory charged to the run.
     /// </summary>
     private static void CollectGarbage(ref LuaCall call)
     {
@@ -82,7 +83,9 @@ internal static class BaseLibrary
         call.Return(closure);
     }
 
-    /// <summary>The function that an argument is, or how many calls above this one it is; null if it is none of a script.</summary>
+    /// <summary>
+    /// Returns the function that the first argument denotes, directly or as a stack level, or null if it is not a Lua function.
+    /// </summary>
     private static Closure? ClosureAt(ref LuaCall call, bool optional)
     {
         if (call[0].Object is LuaFunction function) return function as Closure;
@@ -96,15 +99,19 @@ internal static class BaseLibrary
     private static void GetMetatable(ref LuaCall call)
     {
         var metatable = call.Machine.MetatableOf(call.Any(0));
-        var shown = metatable?.Get(MetaNames.Metatable) ?? default;
-        call.Return(shown.IsNil ? metatable : shown);
+        var protectedValue = metatable?.Get(MetamethodNames.Metatable) ?? default;
+        call.Return(protectedValue.IsNil ? metatable : protectedValue);
     }
 
     private static void SetMetatable(ref LuaCall call)
     {
         var table = call.Table(0);
         if (call.Count < 2 || (!call[1].IsNil && call[1].Object is not LuaTable)) throw call.Wrong(1, "nil or table expected");
-        if (table.Metatable?.Get(MetaNames.Metatable) is { IsNil: false }) throw new LuaException("cannot change a protected metatable");
+        if (table.Metatable?.Get(MetamethodNames.Metatable) is { IsNil: false })
+        {
+            throw new LuaException("cannot change a protected metatable");
+        }
+
         if (table.IsReadOnly) throw new LuaException(LuaTable.ReadOnlyError);
         table.Metatable = call[1].Object as LuaTable;
         call.Return(table);
@@ -153,14 +160,14 @@ internal static class BaseLibrary
     private static void LoadString(ref LuaCall call) =>
         Compile(ref call, call.String(0), call[1].IsNil ? call.String(0) : call.String(1));
 
-    /// <summary>The source comes in pieces, from a function.</summary>
+    /// <summary>Implements <c>load</c>, which gets the source in pieces from a reader function.</summary>
     private static void Load(ref LuaCall call)
     {
         var reader = call.Function(0);
         var source = new ByteBuilder(call.Meter);
-        while (call.Call(reader) is { IsNil: false } piece)
+        while (call.Call(reader) is { IsNil: false } fragment)
         {
-            var text = piece.IsNumber ? call.Meter.NewString(piece.Number) : piece.Object as LuaString;
+            var text = fragment.IsNumber ? call.Meter.NewString(fragment.Number) : fragment.Object as LuaString;
             if (text is null) throw new LuaException("reader function must return a string");
             if (text.Length == 0) break;
             source.Add(text.Span);
@@ -173,33 +180,34 @@ internal static class BaseLibrary
     {
         try
         {
-            var main = Parser.Parse(source.Span, NameOfChunk((LuaString)name.Object!), call.Meter);
+            var main = Parser.Parse(source.Span, FormatChunkName((LuaString)name.Object!), call.Meter);
             call.Return(new Closure(main, [], call.Machine.Globals));
         }
         catch (LuaException error)
         {
-            call.Work(LuaMachine.StepsOfException);
+            call.Work(LuaMachine.ExceptionSteps);
             call.Push(default);
             call.Push(error.Value);
         }
     }
 
     /// <summary>
-    /// A name that says what it is begins with = or @, and then its end counts. Otherwise the first line of the source has to do.
+    /// Formats a chunk name for error messages. A name that starts with = is shown as it is, and one that starts with @ is a path, of which
+    /// the end is shown. Any other name is the source itself, of which the first line is shown.
     /// </summary>
-    private static string NameOfChunk(LuaString name)
+    private static string FormatChunkName(LuaString name)
     {
         const int SourceMax = 43;
         const int PathMax = 52;
         const int NameMax = 59;
         var text = name.Span;
-        if (text.StartsWith("="u8)) return Show(text[1..Math.Min(text.Length, NameMax + 1)]);
-        if (text.StartsWith("@"u8)) return text.Length <= PathMax + 1 ? Show(text[1..]) : $"...{Show(text[^PathMax..])}";
+        if (text.StartsWith("="u8)) return Decode(text[1..Math.Min(text.Length, NameMax + 1)]);
+        if (text.StartsWith("@"u8)) return text.Length <= PathMax + 1 ? Decode(text[1..]) : $"...{Decode(text[^PathMax..])}";
         var end = text.IndexOfAny((byte)'\n', (byte)'\r');
         var length = Math.Min(end < 0 ? text.Length : end, SourceMax);
-        return $"[string \"{Show(text[..length])}{(length < text.Length ? "..." : "")}\"]";
+        return $"[string \"{Decode(text[..length])}{(length < text.Length ? "..." : "")}\"]";
 
-        static string Show(ReadOnlySpan<byte> part) => System.Text.Encoding.UTF8.GetString(part);
+        static string Decode(ReadOnlySpan<byte> part) => System.Text.Encoding.UTF8.GetString(part);
     }
 
     private static void RawEqual(ref LuaCall call) => call.Return(call.Machine.AreEqual(call.Any(0), call.Any(1)));
@@ -242,7 +250,7 @@ internal static class BaseLibrary
         call.Return(TryParse(call, text.Span, (int)numberBase, out var parsed) ? parsed : default(LuaValue));
     }
 
-    /// <summary>As strtoul does it: what is too large is the largest of 64 bits, and what is negative wraps.</summary>
+    /// <summary>Parses an integer as strtoul does: overflow saturates at 64 bits, and negative numbers wrap around.</summary>
     private static bool TryParse(in LuaCall call, ReadOnlySpan<byte> text, int numberBase, out double number)
     {
         call.Work(text.Length);
@@ -267,7 +275,7 @@ internal static class BaseLibrary
         return !text.IsEmpty;
     }
 
-    private static void ToText(ref LuaCall call) => call.Return(TextOf(ref call, call.Any(0)));
+    private static void ToLuaString(ref LuaCall call) => call.Return(ToStringValue(ref call, call.Any(0)));
 
     private static void Type(ref LuaCall call) => call.Return(TypeNames[(int)call.Any(0).Type]);
 

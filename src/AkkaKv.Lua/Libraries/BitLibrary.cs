@@ -3,15 +3,15 @@ using System.Numerics;
 
 namespace AkkaKv.Lua;
 
-/// <summary>Bits of whole numbers of 32 bits, as LuaJIT and Redis have them: results have a sign.</summary>
+/// <summary>Bitwise operations on 32-bit integers, as in LuaJIT and Redis. Results are signed.</summary>
 internal static class BitLibrary
 {
     public static LuaTable Create() => Library.Of(
         "bit", ("tobit", static (ref call) => call.Return((double)Bits(call, 0))),
         ("bnot", static (ref call) => call.Return((double)~Bits(call, 0))),
-        ("band", static (ref call) => Combine(ref call, static (one, two) => one & two)),
-        ("bor", static (ref call) => Combine(ref call, static (one, two) => one | two)),
-        ("bxor", static (ref call) => Combine(ref call, static (one, two) => one ^ two)),
+        ("band", static (ref call) => Combine(ref call, static (left, right) => left & right)),
+        ("bor", static (ref call) => Combine(ref call, static (left, right) => left | right)),
+        ("bxor", static (ref call) => Combine(ref call, static (left, right) => left ^ right)),
         ("lshift", static (ref call) => call.Return((double)(Bits(call, 0) << Bits(call, 1)))),
         ("rshift", static (ref call) => call.Return((double)(Bits(call, 0) >>> Bits(call, 1)))),
         ("arshift", static (ref call) => call.Return((double)(Bits(call, 0) >> Bits(call, 1)))),
@@ -20,7 +20,7 @@ internal static class BitLibrary
         ("bswap", static (ref call) => call.Return((double)BinaryPrimitives.ReverseEndianness(Bits(call, 0)))),
         ("tohex", ToHexadecimal));
 
-    /// <summary>The lowest 32 bits, also of numbers beyond them.</summary>
+    /// <summary>Returns the low 32 bits of a numeric argument of any size.</summary>
     private static int Bits(in LuaCall call, int index)
     {
         const double Range = 1L << 32;
@@ -36,7 +36,7 @@ internal static class BitLibrary
         call.Return((double)bits);
     }
 
-    /// <summary>As many digits as asked for, in capitals if that is negative.</summary>
+    /// <summary>Formats a number with the requested number of hexadecimal digits, in upper case if that count is negative.</summary>
     private static void ToHexadecimal(ref LuaCall call)
     {
         var digits = call[1].IsNil ? 8 : Bits(call, 1);

@@ -5,12 +5,12 @@ internal static class CoroutineLibrary
     public static LuaTable Create()
     {
         var library = Library.Of("coroutine", ("create", Create), ("running", Running), ("status", Status), ("wrap", Wrap));
-        library["resume"] = new LuaHostFunction("coroutine.resume", Control.Resume);
-        library["yield"] = new LuaHostFunction("coroutine.yield", Control.Yield);
+        library["resume"] = new LuaHostFunction("coroutine.resume", ControlFunction.Resume);
+        library["yield"] = new LuaHostFunction("coroutine.yield", ControlFunction.Yield);
         return library;
     }
 
-    private static LuaCoroutine Make(in LuaCall call)
+    private static LuaCoroutine NewCoroutine(in LuaCall call)
     {
         var function = call.Function(0);
         var coroutine = new LuaCoroutine(call.Meter);
@@ -18,9 +18,9 @@ internal static class CoroutineLibrary
         return coroutine;
     }
 
-    private static void Create(ref LuaCall call) => call.Return(Make(call));
+    private static void Create(ref LuaCall call) => call.Return(NewCoroutine(call));
 
-    private static void Wrap(ref LuaCall call) => call.Return(new WrappedCoroutine(Make(call)));
+    private static void Wrap(ref LuaCall call) => call.Return(new WrappedCoroutine(NewCoroutine(call)));
 
     private static void Running(ref LuaCall call) =>
         call.Return(call.Machine.Coroutine is { Resumer: not null } coroutine ? coroutine : default(LuaValue));

@@ -3,18 +3,18 @@ using System.Text;
 
 namespace AkkaKv.Lua;
 
-/// <summary>Reads JSON, with arrays and objects around the current value on a stack of its own.</summary>
+/// <summary>Decodes JSON. Enclosing arrays and objects are held on an explicit stack, so nesting does not use the thread's stack.</summary>
 internal ref struct JsonDecoder
 {
-    private const int LevelBytes = 48;
+    private const int ContainerBytes = 48;
 
     private readonly ReadOnlySpan<byte> _text;
     private readonly Meter _meter;
     private readonly JsonSettings _settings;
-    private readonly Stack<Level> _levels = new();
+    private readonly Stack<Container> _containers = new();
     private int _position;
 
-    /// <summary>Where the last token began.</summary>
+    /// <summary>The offset of the last token.</summary>
     private int _begin;
 
     private JsonDecoder(ReadOnlySpan<byte> text, Meter meter, JsonSettings settings)
@@ -39,11 +39,11 @@ internal ref struct JsonDecoder
         Null,
     }
 
-    /// <summary>An array or object that is being read.</summary>
-    /// <param name="Table">What it becomes.</param>
-    /// <param name="Key">Where the next value goes.</param>
-    /// <param name="IsArray">Its next key is one more.</param>
-    private readonly record struct Level(LuaTable Table, LuaValue Key, bool IsArray);
+    /// <summary>An array or object that is being decoded.</summary>
+    /// <param name="Table">The table that receives the elements.</param>
+    /// <param name="Key">The key of the next value.</param>
+    /// <param name="IsArray">Whether the keys are consecutive integers.</param>
+    private readonly record struct Container(LuaTable Table, LuaValue Key, bool IsArray);
 
     public static void Decode(ref LuaCall call)
     {
@@ -71,49 +71,51 @@ internal ref struct JsonDecoder
         }
     }
 
-    /// <summary>Begins an array or object; true if it is empty, and so at its end already.</summary>
+    /// <summary>Opens an array or object. Returns true if it is empty and therefore already complete.</summary>
     private bool TryBegin(Token token, out LuaValue value)
     {
-        if (_levels.Count >= _settings.DecodeDepth)
-            throw new LuaException($"Found too many nested data structures ({_levels.Count + 1}) at character {_begin + 1}");
-        _meter.Take(LevelBytes);
+        if (_containers.Count >= _settings.DecodeDepth)
+            throw new LuaException($"Found too many nested data structures ({_containers.Count + 1}) at character {_begin + 1}");
+        _meter.ChargeMemory(ContainerBytes);
         var table = new LuaTable(_meter, 0, 0);
         value = table;
         if (token == Token.ArrayBegin)
         {
-            SkipBlanks();
+            SkipWhitespace();
             if (_position < _text.Length && _text[_position] == ']')
             {
                 _position++;
                 return true;
             }
 
-            _levels.Push(new Level(table, 1, true));
+            _containers.Push(new Container(table, 1, true));
             return false;
         }
 
         var first = Next(out var key);
         if (first == Token.ObjectEnd) return true;
-        _levels.Push(new Level(table, ReadKey(first, key), false));
+        _containers.Push(new Container(table, ReadKey(first, key), false));
         return false;
     }
 
-    /// <summary>Puts a complete value where it belongs, and whatever that completes. True at the end of the text.</summary>
+    /// <summary>
+    /// Stores a complete value in its parent and closes any containers that end there. Returns true at the end of the input.
+    /// </summary>
     private bool TryFinish(ref LuaValue value)
     {
-        while (_levels.TryPop(out var level))
+        while (_containers.TryPop(out var container))
         {
-            level.Table.Set(level.Key, value);
+            container.Table.Set(container.Key, value);
             var token = Next(out _);
             if (token == Token.Comma)
             {
-                _levels.Push(level with { Key = level.IsArray ? level.Key.Number + 1 : ReadKey(Next(out var key), key) });
+                _containers.Push(container with { Key = container.IsArray ? container.Key.Number + 1 : ReadKey(Next(out var key), key) });
                 return false;
             }
 
-            if (token != (level.IsArray ? Token.ArrayEnd : Token.ObjectEnd))
-                throw Unexpected(level.IsArray ? "comma or array end" : "comma or object end", token);
-            value = level.Table;
+            if (token != (container.IsArray ? Token.ArrayEnd : Token.ObjectEnd))
+                throw Unexpected(container.IsArray ? "comma or array end" : "comma or object end", token);
+            value = container.Table;
         }
 
         var end = Next(out _);
@@ -143,7 +145,7 @@ internal ref struct JsonDecoder
     private static LuaException Invalid(string found, int position, string expected = "value") =>
         new($"Expected {expected} but found {found} at character {position + 1}");
 
-    private void SkipBlanks()
+    private void SkipWhitespace()
     {
         while (_position < _text.Length && _text[_position] is (byte)' ' or (byte)'\t' or (byte)'\n' or (byte)'\r') _position++;
     }
@@ -151,59 +153,59 @@ internal ref struct JsonDecoder
     private Token Next(out LuaValue value)
     {
         value = default;
-        SkipBlanks();
-        _meter.Work(1 + ((_position - _begin) / 8));
+        SkipWhitespace();
+        _meter.Charge(1 + ((_position - _begin) / 8));
         _begin = _position;
         if (_position == _text.Length) return Token.End;
-        var rest = _text[_position..];
-        var punctuation = "{}[]:,"u8.IndexOf(rest[0]);
+        var remaining = _text[_position..];
+        var punctuation = "{}[]:,"u8.IndexOf(remaining[0]);
         if (punctuation >= 0)
         {
             _position++;
             return (Token)punctuation;
         }
 
-        if (rest[0] == '"')
+        if (remaining[0] == '"')
         {
             value = ReadString();
             return Token.String;
         }
 
-        if (TryWord("true"u8) || TryWord("false"u8))
+        if (TryReadLiteral("true"u8) || TryReadLiteral("false"u8))
         {
-            value = rest[0] == 't';
+            value = remaining[0] == 't';
             return Token.Boolean;
         }
 
-        if (TryWord("null"u8))
+        if (TryReadLiteral("null"u8))
         {
             value = JsonLibrary.Null;
             return Token.Null;
         }
 
-        return ReadNumber(rest, out value);
+        return ReadNumber(remaining, out value);
     }
 
-    private bool TryWord(ReadOnlySpan<byte> word)
+    private bool TryReadLiteral(ReadOnlySpan<byte> literal)
     {
-        if (!_text[_position..].StartsWith(word)) return false;
-        _position += word.Length;
+        if (!_text[_position..].StartsWith(literal)) return false;
+        _position += literal.Length;
         return true;
     }
 
-    /// <summary>By default all is a number that strtod takes for one, also what JSON does not know.</summary>
-    private Token ReadNumber(ReadOnlySpan<byte> rest, out LuaValue value)
+    /// <summary>Reads a number. By default, anything that strtod accepts is a number, even if it is not valid JSON.</summary>
+    private Token ReadNumber(ReadOnlySpan<byte> remaining, out LuaValue value)
     {
-        var isUsual = rest[0] is (byte)'-' or (>= (byte)'0' and <= (byte)'9');
-        var length = NumberText.LengthOfNumber(rest);
-        var digits = rest.TrimStart((byte)'-');
-        var isStrict = isUsual && !digits.IsEmpty && char.IsAsciiDigit((char)digits[0])
+        var startsLikeNumber = remaining[0] is (byte)'-' or (>= (byte)'0' and <= (byte)'9');
+        var length = NumberText.LengthOfNumber(remaining);
+        var digits = remaining.TrimStart((byte)'-');
+        var isStrict = startsLikeNumber && !digits.IsEmpty && char.IsAsciiDigit((char)digits[0])
             && (digits[0] != '0' || digits.Length == 1 || !char.IsAsciiLetterOrDigit((char)digits[1]) || (digits[1] | 0x20) == 'e');
         if (length == 0 || (!isStrict && !_settings.DecodesInvalid))
-            throw Invalid(isUsual ? "invalid number" : "invalid token", _begin);
+            throw Invalid(startsLikeNumber ? "invalid number" : "invalid token", _begin);
         _position += length;
-        _meter.Work(NumberText.Steps + length);
-        value = NumberText.TryParse(rest[..length], out var number) ? number : double.NaN;
+        _meter.Charge(NumberText.Steps + length);
+        value = NumberText.TryParse(remaining[..length], out var number) ? number : double.NaN;
         return Token.Number;
     }
 
@@ -228,16 +230,16 @@ internal ref struct JsonDecoder
         throw Invalid("unexpected end of string", _text.Length);
     }
 
-    /// <summary>Ends at the last byte of the escape.</summary>
+    /// <summary>Reads an escape sequence and leaves the position at its last byte.</summary>
     private void ReadEscape(ref ByteBuilder text)
     {
         var begin = _position++;
-        var letter = _position < _text.Length ? _text[_position] : (byte)0;
-        if (letter != 'u')
+        var character = _position < _text.Length ? _text[_position] : (byte)0;
+        if (character != 'u')
         {
-            var place = "\"\\/bfnrt"u8.IndexOf(letter);
-            if (place < 0) throw Invalid("invalid escape code", begin);
-            text.Add("\"\\/\b\f\n\r\t"u8[place]);
+            var index = "\"\\/bfnrt"u8.IndexOf(character);
+            if (index < 0) throw Invalid("invalid escape code", begin);
+            text.Add("\"\\/\b\f\n\r\t"u8[index]);
             return;
         }
 
@@ -254,7 +256,7 @@ internal ref struct JsonDecoder
         text.Add(bytes[..rune.EncodeToUtf8(bytes)]);
     }
 
-    /// <summary>The four digits behind \u; -1 if there are none.</summary>
+    /// <summary>Reads the four hexadecimal digits after \u. Returns -1 if they are missing or invalid.</summary>
     private int ReadCode()
     {
         if (_position + 4 >= _text.Length) return -1;

@@ -1,18 +1,18 @@
 namespace AkkaKv.Lua;
 
-/// <summary>Writes JSON. Tables within tables are kept on a stack of its own, so that their depth is only a matter of memory.</summary>
+/// <summary>Encodes JSON. Enclosing tables are held on an explicit stack, so nesting does not use the thread's stack.</summary>
 internal ref struct JsonEncoder(Meter meter, JsonSettings settings)
 {
-    private const int LevelBytes = 40;
+    private const int ContainerBytes = 40;
 
-    private readonly Stack<Level> _levels = new();
+    private readonly Stack<Container> _containers = new();
     private ByteBuilder _text = new(meter);
 
-    /// <summary>A table that is being written.</summary>
+    /// <summary>A table that is being encoded.</summary>
     /// <param name="Table">The table.</param>
-    /// <param name="Length">How many elements it has as an array; -1 for an object.</param>
-    /// <param name="Place">Where in it the next element is looked for.</param>
-    private readonly record struct Level(LuaTable Table, int Length, int Place);
+    /// <param name="Length">Its length if it is encoded as an array, or -1 for an object.</param>
+    /// <param name="Cursor">The position of its next element.</param>
+    private readonly record struct Container(LuaTable Table, int Length, int Cursor);
 
     public static void Encode(ref LuaCall call)
     {
@@ -25,41 +25,45 @@ internal ref struct JsonEncoder(Meter meter, JsonSettings settings)
         do
         {
             if (value.Object is LuaTable table) Begin(table);
-            else WriteSimple(value);
+            else WriteScalar(value);
         }
-        while (TryGoOn(out value));
+        while (TryAdvance(out value));
         return _text.ToLuaString();
     }
 
     private void Begin(LuaTable table)
     {
-        if (_levels.Count >= settings.EncodeDepth) throw new LuaException($"Cannot serialise, excessive nesting ({_levels.Count + 1})");
-        meter.Take(LevelBytes);
-        var length = LengthOf(table);
-        _levels.Push(new Level(table, length, 0));
+        if (_containers.Count >= settings.EncodeDepth)
+        {
+            throw new LuaException($"Cannot serialise, excessive nesting ({_containers.Count + 1})");
+        }
+
+        meter.ChargeMemory(ContainerBytes);
+        var length = ArrayLength(table);
+        _containers.Push(new Container(table, length, 0));
         _text.Add(length < 0 ? (byte)'{' : (byte)'[');
     }
 
-    /// <summary>Closes what is complete, and finds the next value to write, behind its comma and key.</summary>
-    private bool TryGoOn(out LuaValue value)
+    /// <summary>Closes completed tables and finds the next value to encode, writing the comma and key that precede it.</summary>
+    private bool TryAdvance(out LuaValue value)
     {
-        while (_levels.TryPop(out var level))
+        while (_containers.TryPop(out var container))
         {
-            var (table, length, place) = level;
-            var isFirst = place == 0;
-            if (length >= 0 && place < length)
+            var (table, length, cursor) = container;
+            var isFirst = cursor == 0;
+            if (length >= 0 && cursor < length)
             {
-                value = table.Get(++place);
+                value = table.Get(++cursor);
                 if (!isFirst) _text.Add((byte)',');
-                _levels.Push(level with { Place = place });
+                _containers.Push(container with { Cursor = cursor });
                 return true;
             }
 
-            if (length < 0 && table.TryWalk(ref place, out var key, out value))
+            if (length < 0 && table.TryAdvance(ref cursor, out var key, out value))
             {
                 if (!isFirst) _text.Add((byte)',');
                 WriteKey(key);
-                _levels.Push(level with { Place = place });
+                _containers.Push(container with { Cursor = cursor });
                 return true;
             }
 
@@ -70,13 +74,16 @@ internal ref struct JsonEncoder(Meter meter, JsonSettings settings)
         return false;
     }
 
-    /// <summary>An array has nothing but positive whole numbers as keys, and not too many holes. An empty table is an object.</summary>
-    private readonly int LengthOf(LuaTable table)
+    /// <summary>
+    /// Returns the length of a table as a JSON array, or -1 if it is an object. An array has only positive integer keys and is not
+    /// excessively sparse. An empty table is an object.
+    /// </summary>
+    private readonly int ArrayLength(LuaTable table)
     {
         var (largest, count) = (0.0, 0);
-        for (var place = 0; table.TryWalk(ref place, out var key, out _); count++)
+        for (var cursor = 0; table.TryAdvance(ref cursor, out var key, out _); count++)
         {
-            meter.Work(1);
+            meter.Charge(1);
             if (!key.IsNumber || key.Number < 1 || Math.Floor(key.Number) != key.Number) return -1;
             largest = Math.Max(largest, key.Number);
         }
@@ -98,9 +105,9 @@ internal ref struct JsonEncoder(Meter meter, JsonSettings settings)
         _text.Add((byte)':');
     }
 
-    private void WriteSimple(in LuaValue value)
+    private void WriteScalar(in LuaValue value)
     {
-        meter.Work(1);
+        meter.Charge(1);
         if (value.Object is LuaString text) WriteString(text.Span);
         else if (value.IsNumber) WriteNumber(value.Number);
         else if (value.IsNil || ReferenceEquals(value.Object, JsonLibrary.Null)) _text.Add("null"u8);
@@ -120,37 +127,37 @@ internal ref struct JsonEncoder(Meter meter, JsonSettings settings)
 
         Span<byte> digits = stackalloc byte[NumberText.LengthMax];
         var length = settings.Precision == JsonSettings.Default.Precision
-            ? meter.Write(number, digits)
-            : NumberText.WriteGeneral(number, settings.Precision, keepsZeros: false, digits);
+            ? meter.FormatNumber(number, digits)
+            : NumberText.WriteGeneral(number, settings.Precision, keepTrailingZeros: false, digits);
         _text.Add(digits[..length]);
     }
 
     private void WriteString(ReadOnlySpan<byte> text)
     {
         _text.Add((byte)'"');
-        foreach (var one in text)
+        foreach (var character in text)
         {
-            if (one is >= 32 and not ((byte)'"' or (byte)'\\' or (byte)'/' or 127)) _text.Add(one);
-            else WriteEscaped(one);
+            if (character is >= 32 and not ((byte)'"' or (byte)'\\' or (byte)'/' or 127)) _text.Add(character);
+            else WriteEscaped(character);
         }
 
-        meter.Work(text.Length / 4);
+        meter.Charge(text.Length / 4);
         _text.Add((byte)'"');
     }
 
-    private void WriteEscaped(byte one)
+    private void WriteEscaped(byte character)
     {
         _text.Add((byte)'\\');
-        var place = "\"\\/\b\f\n\r\t"u8.IndexOf(one);
-        if (place >= 0)
+        var index = "\"\\/\b\f\n\r\t"u8.IndexOf(character);
+        if (index >= 0)
         {
-            _text.Add("\"\\/bfnrt"u8[place]);
+            _text.Add("\"\\/bfnrt"u8[index]);
             return;
         }
 
         _text.Add("u00"u8);
-        _text.Add("0123456789abcdef"u8[one >> 4]);
-        _text.Add("0123456789abcdef"u8[one & 15]);
+        _text.Add("0123456789abcdef"u8[character >> 4]);
+        _text.Add("0123456789abcdef"u8[character & 15]);
     }
 
     private static LuaException Unserialisable(LuaType type, string reason) => new($"Cannot serialise {LuaValue.NameOf(type)}: {reason}");

@@ -1,17 +1,19 @@
 namespace AkkaKv.Lua;
 
-/// <summary>What scripts may set about JSON. It lasts for a run, so that no script changes what another one gets.</summary>
+/// <summary>The cjson settings. They last for one run, so that a script cannot affect another script's results.</summary>
 internal sealed record JsonSettings
 {
     public static JsonSettings Default { get; } = new();
 
-    /// <summary>Whether arrays with too many holes become objects instead of errors.</summary>
+    /// <summary>Whether excessively sparse arrays are encoded as objects instead of causing an error.</summary>
     public bool ConvertsSparse { get; init; }
 
-    /// <summary>An array has too many holes when its last index is so many times the number of its elements; 0 for never.</summary>
+    /// <summary>
+    /// An array is excessively sparse if its largest index exceeds this multiple of its element count; 0 disables the check.
+    /// </summary>
     public int SparseRatio { get; init; } = 2;
 
-    /// <summary>And when that index is above this one.</summary>
+    /// <summary>An array whose largest index is at most this value is never excessively sparse.</summary>
     public int SparseSafe { get; init; } = 10;
 
     public int EncodeDepth { get; init; } = 1000;
@@ -22,13 +24,13 @@ internal sealed record JsonSettings
 
     public bool KeepsBuffer { get; init; } = true;
 
-    /// <summary>What becomes of numbers that JSON does not have: false for an error, true to write them all the same, or null.</summary>
+    /// <summary>How NaN and infinity are encoded: "false" raises an error, "true" writes them anyway, and "null" writes null.</summary>
     public string EncodeInvalid { get; init; } = "false";
 
     public bool DecodesInvalid { get; init; } = true;
 }
 
-/// <summary>cjson, as it comes with Redis.</summary>
+/// <summary>The cjson library that Redis provides.</summary>
 internal static class JsonLibrary
 {
     public static readonly LuaUserdata Null = new("(nil)");
@@ -37,19 +39,19 @@ internal static class JsonLibrary
     {
         var library = Library.Of(
             "cjson", ("encode", JsonEncoder.Encode), ("decode", JsonDecoder.Decode), ("encode_sparse_array", SparseArray),
-            ("encode_max_depth", static (ref call) => Number(
+            ("encode_max_depth", static (ref call) => IntegerSetting(
                 ref call, int.MaxValue, call.Json.EncodeDepth, static (json, number) => json with { EncodeDepth = number })),
-            ("decode_max_depth", static (ref call) => Number(
+            ("decode_max_depth", static (ref call) => IntegerSetting(
                 ref call, int.MaxValue, call.Json.DecodeDepth, static (json, number) => json with { DecodeDepth = number })),
-            ("encode_number_precision", static (ref call) => Number(
+            ("encode_number_precision", static (ref call) => IntegerSetting(
                 ref call, 14, call.Json.Precision, static (json, number) => json with { Precision = number })),
-            ("encode_keep_buffer", static (ref call) => Choice(
+            ("encode_keep_buffer", static (ref call) => ChoiceSetting(
                 ref call, ["false", "true"], call.Json.KeepsBuffer ? "true" : "false",
                 static (json, choice) => json with { KeepsBuffer = choice == "true" })),
-            ("encode_invalid_numbers", static (ref call) => Choice(
+            ("encode_invalid_numbers", static (ref call) => ChoiceSetting(
                 ref call, ["false", "true", "null"], call.Json.EncodeInvalid,
                 static (json, choice) => json with { EncodeInvalid = choice })),
-            ("decode_invalid_numbers", static (ref call) => Choice(
+            ("decode_invalid_numbers", static (ref call) => ChoiceSetting(
                 ref call, ["false", "true"], call.Json.DecodesInvalid ? "true" : "false",
                 static (json, choice) => json with { DecodesInvalid = choice == "true" })));
         library["new"] = new LuaHostFunction("cjson.new", (ref call) => call.Return(library));
@@ -62,25 +64,25 @@ internal static class JsonLibrary
     private static void SparseArray(ref LuaCall call)
     {
         if (!call[0].IsNil) call.Json = call.Json with { ConvertsSparse = call[0].IsTrue };
-        if (!call[1].IsNil) call.Json = call.Json with { SparseRatio = Between(call, 1, 0, int.MaxValue) };
-        if (!call[2].IsNil) call.Json = call.Json with { SparseSafe = Between(call, 2, 0, int.MaxValue) };
+        if (!call[1].IsNil) call.Json = call.Json with { SparseRatio = IntegerInRange(call, 1, 0, int.MaxValue) };
+        if (!call[2].IsNil) call.Json = call.Json with { SparseSafe = IntegerInRange(call, 2, 0, int.MaxValue) };
         call.Push(call.Json.ConvertsSparse);
         call.Push((double)call.Json.SparseRatio);
         call.Push((double)call.Json.SparseSafe);
     }
 
-    private static int Between(in LuaCall call, int index, int least, int most) =>
-        call.Integer(index) is var number && number >= least && number <= most
+    private static int IntegerInRange(in LuaCall call, int index, int min, int max) =>
+        call.Integer(index) is var number && number >= min && number <= max
             ? (int)number
-            : throw call.Wrong(index, $"expected integer between {least} and {most}");
+            : throw call.Wrong(index, $"expected integer between {min} and {max}");
 
-    private static void Number(ref LuaCall call, int most, int current, Func<JsonSettings, int, JsonSettings> change)
+    private static void IntegerSetting(ref LuaCall call, int max, int current, Func<JsonSettings, int, JsonSettings> change)
     {
-        if (!call[0].IsNil) call.Json = change(call.Json, current = Between(call, 0, 1, most));
+        if (!call[0].IsNil) call.Json = change(call.Json, current = IntegerInRange(call, 0, 1, max));
         call.Return((double)current);
     }
 
-    private static void Choice(
+    private static void ChoiceSetting(
         ref LuaCall call, ReadOnlySpan<string> choices, string current, Func<JsonSettings, string, JsonSettings> change)
     {
         if (!call[0].IsNil)

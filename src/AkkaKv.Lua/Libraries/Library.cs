@@ -1,6 +1,6 @@
 namespace AkkaKv.Lua;
 
-/// <summary>How libraries are made of functions.</summary>
+/// <summary>Builds a library table from a list of functions.</summary>
 internal static class Library
 {
     public static LuaTable Of(string name, params ReadOnlySpan<(string Name, LuaBody Body)> functions)

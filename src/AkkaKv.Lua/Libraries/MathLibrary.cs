@@ -1,17 +1,17 @@
 namespace AkkaKv.Lua;
 
-/// <summary>The same results on every machine, see <see cref="PreciseMath"/>.</summary>
+/// <summary>The math library. Its results are the same on every machine; see <see cref="PreciseMath"/>.</summary>
 internal static class MathLibrary
 {
-    /// <summary>Random numbers come from a sequence of 48 bits.</summary>
+    /// <summary>The mask for the 48-bit state of the random number generator.</summary>
     public const long RandomMask = (1L << 48) - 1;
 
     public static LuaTable Create()
     {
         var library = Library.Of(
-            "math", ("atan2", Atan2), ("fmod", Remainder), ("frexp", Split), ("ldexp", Scale), ("log", Log), ("max", Largest),
-            ("min", Smallest), ("modf", Parts), ("pow", Power), ("random", Random), ("randomseed", Seed));
-        ReadOnlySpan<(string, Func<double, double>, bool)> ofOneNumber =
+            "math", ("atan2", Atan2), ("fmod", Fmod), ("frexp", Frexp), ("ldexp", Ldexp), ("log", Log), ("max", Max),
+            ("min", Min), ("modf", Modf), ("pow", Power), ("random", Random), ("randomseed", Seed));
+        ReadOnlySpan<(string, Func<double, double>, bool)> unaryFunctions =
         [
             ("abs", Math.Abs, false), ("ceil", Math.Ceiling, false), ("floor", Math.Floor, false), ("sqrt", Math.Sqrt, false),
             ("deg", static x => x * (180 / Math.PI), false), ("rad", static x => x * (Math.PI / 180), false),
@@ -20,12 +20,12 @@ internal static class MathLibrary
             ("log10", PreciseMath.Log10, true), ("sin", PreciseMath.Sin, true), ("sinh", PreciseMath.Sinh, true),
             ("tan", PreciseMath.Tan, true), ("tanh", PreciseMath.Tanh, true),
         ];
-        foreach (var (name, function, isSlow) in ofOneNumber)
+        foreach (var (name, function, isSlow) in unaryFunctions)
         {
             library[name] = new LuaHostFunction($"math.{name}", (ref call) =>
             {
                 var x = call.Number(0);
-                if (isSlow) call.Work(Math.Abs(x) < PreciseMath.Large ? PreciseMath.Steps : PreciseMath.StepsOfLarge);
+                if (isSlow) call.Work(Math.Abs(x) < PreciseMath.Large ? PreciseMath.Steps : PreciseMath.LargeArgumentSteps);
                 call.Return(function(x));
             });
         }
@@ -54,9 +54,9 @@ internal static class MathLibrary
         call.Return(PreciseMath.Power(call.Number(0), call.Number(1)));
     }
 
-    private static void Remainder(ref LuaCall call) => call.Return(call.Number(0) % call.Number(1));
+    private static void Fmod(ref LuaCall call) => call.Return(call.Number(0) % call.Number(1));
 
-    private static void Split(ref LuaCall call)
+    private static void Frexp(ref LuaCall call)
     {
         var x = call.Number(0);
         var exponent = x == 0 || !double.IsFinite(x) ? 0 : Math.ILogB(x) + 1;
@@ -64,22 +64,22 @@ internal static class MathLibrary
         call.Push((double)exponent);
     }
 
-    private static void Scale(ref LuaCall call) =>
+    private static void Ldexp(ref LuaCall call) =>
         call.Return(Math.ScaleB(call.Number(0), (int)Math.Clamp(call.Integer(1), -5000, 5000)));
 
-    private static void Parts(ref LuaCall call)
+    private static void Modf(ref LuaCall call)
     {
         var x = call.Number(0);
-        var whole = Math.Truncate(x);
-        call.Push(whole);
-        call.Push(double.IsInfinity(x) ? 0 : x - whole);
+        var integral = Math.Truncate(x);
+        call.Push(integral);
+        call.Push(double.IsInfinity(x) ? 0 : x - integral);
     }
 
-    private static void Largest(ref LuaCall call) => call.Return(Choose(ref call, static (x, best) => x > best));
+    private static void Max(ref LuaCall call) => call.Return(FindExtreme(ref call, static (x, best) => x > best));
 
-    private static void Smallest(ref LuaCall call) => call.Return(Choose(ref call, static (x, best) => x < best));
+    private static void Min(ref LuaCall call) => call.Return(FindExtreme(ref call, static (x, best) => x < best));
 
-    private static double Choose(ref LuaCall call, Func<double, double, bool> isBetter)
+    private static double FindExtreme(ref LuaCall call, Func<double, double, bool> isBetter)
     {
         var best = call.Number(0);
         call.Work(call.Count / 4);
@@ -92,14 +92,14 @@ internal static class MathLibrary
         return best;
     }
 
-    /// <summary>The sequence of Redis, which is that of lrand48.</summary>
+    /// <summary>Generates the same sequence as Redis, which is that of lrand48.</summary>
     private static void Random(ref LuaCall call)
     {
-        call.Machine.Random = unchecked((call.Machine.Random * 0x5DEECE66D) + 0xB) & RandomMask;
-        var chance = (double)((call.Machine.Random >> 17) % int.MaxValue) / int.MaxValue;
+        call.Machine.RandomState = unchecked((call.Machine.RandomState * 0x5DEECE66D) + 0xB) & RandomMask;
+        var fraction = (double)((call.Machine.RandomState >> 17) % int.MaxValue) / int.MaxValue;
         if (call.Count == 0)
         {
-            call.Return(chance);
+            call.Return(fraction);
             return;
         }
 
@@ -107,9 +107,9 @@ internal static class MathLibrary
         var low = call.Count == 1 ? 1 : (int)call.Integer(0);
         var high = (int)call.Integer(call.Count - 1);
         if (low > high) throw call.Wrong(call.Count - 1, "interval is empty");
-        call.Return(Math.Floor(chance * ((double)high - low + 1)) + low);
+        call.Return(Math.Floor(fraction * ((double)high - low + 1)) + low);
     }
 
     private static void Seed(ref LuaCall call) =>
-        call.Machine.Random = (((call.Integer(0) & 0xFFFFFFFF) << 16) + 0x330E) & RandomMask;
+        call.Machine.RandomState = (((call.Integer(0) & 0xFFFFFFFF) << 16) + 0x330E) & RandomMask;
 }

@@ -1,12 +1,12 @@
 namespace AkkaKv.Lua;
 
-/// <summary>cmsgpack, as it comes with Redis.</summary>
+/// <summary>The cmsgpack library that Redis provides.</summary>
 internal static class MessagePackLibrary
 {
     public static LuaTable Create()
     {
         var library = Library.Of(
-            "cmsgpack", ("pack", MessagePackWriter.Pack), ("unpack", Unpack), ("unpack_one", UnpackOne), ("unpack_limit", UnpackSome));
+            "cmsgpack", ("pack", MessagePackWriter.Pack), ("unpack", Unpack), ("unpack_one", UnpackOne), ("unpack_limit", UnpackLimit));
         library["_NAME"] = "cmsgpack";
         library["_VERSION"] = "lua-cmsgpack 0.4.0";
         library["_COPYRIGHT"] = "Copyright (C) 2012, Salvatore Sanfilippo";
@@ -22,9 +22,9 @@ internal static class MessagePackLibrary
 
     private static void UnpackOne(ref LuaCall call) => UnpackFrom(ref call, 1, call.Integer(1, 0));
 
-    private static void UnpackSome(ref LuaCall call) => UnpackFrom(ref call, call.Integer(1), call.Integer(2, 0));
+    private static void UnpackLimit(ref LuaCall call) => UnpackFrom(ref call, call.Integer(1), call.Integer(2, 0));
 
-    /// <summary>Gives the offset of what follows, or -1 at the end, and then the values.</summary>
+    /// <summary>Returns the offset of the next value, or -1 at the end of the input, followed by the decoded values.</summary>
     private static void UnpackFrom(ref LuaCall call, long limit, long offset)
     {
         var text = call.String(0);
@@ -32,9 +32,9 @@ internal static class MessagePackLibrary
             throw new LuaException($"Invalid request to unpack with offset of {offset} and limit of {text.Length}.");
         if (offset > text.Length) throw new LuaException($"Start offset {offset} greater than input length {text.Length}.");
         if (limit == 0) limit = long.MaxValue;
-        var place = call.Push(default);
+        var offsetResult = call.Push(default);
         var reader = new MessagePackReader(text.Span[(int)offset..], call.Meter);
         for (; limit > 0 && !reader.IsAtEnd; limit--) call.Push(reader.Read());
-        call.Replace(place, reader.IsAtEnd ? -1.0 : offset + reader.Position);
+        call.Replace(offsetResult, reader.IsAtEnd ? -1.0 : offset + reader.Position);
     }
 }

@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Lua;
 
-/// <summary>Writes MessagePack. What is nested deeper than <see cref="LevelsMax"/> becomes nil, as in Redis.</summary>
+/// <summary>Encodes MessagePack. Tables nested deeper than <see cref="DepthMax"/> are written as nil, as in Redis.</summary>
 internal ref struct MessagePackWriter(Meter meter)
 {
-    private const int LevelsMax = 16;
+    private const int DepthMax = 16;
 
     private ByteBuilder _bytes = new(meter);
 
@@ -17,12 +17,12 @@ internal ref struct MessagePackWriter(Meter meter)
         call.Return(writer._bytes.ToLuaString());
     }
 
-    private void Write(in LuaValue value, int level)
+    private void Write(in LuaValue value, int depth)
     {
-        meter.Work(1);
+        meter.Charge(1);
         if (value.Object is LuaString text) WriteString(text.Span);
         else if (value.IsNumber) WriteNumber(value.Number);
-        else if (value.Object is LuaTable table && level < LevelsMax) WriteTable(table, level);
+        else if (value.Object is LuaTable table && depth < DepthMax) WriteTable(table, depth);
         else if (value.Type == LuaType.Boolean) _bytes.Add((byte)(value.IsTrue ? 0xC3 : 0xC2));
         else _bytes.Add(0xC0);
     }
@@ -30,9 +30,9 @@ internal ref struct MessagePackWriter(Meter meter)
     private void WriteString(ReadOnlySpan<byte> text)
     {
         if (text.Length < 32) _bytes.Add((byte)(0xA0 | text.Length));
-        else if (text.Length <= byte.MaxValue) WriteHead(0xD9, text.Length, 1);
-        else if (text.Length <= ushort.MaxValue) WriteHead(0xDA, text.Length, 2);
-        else WriteHead(0xDB, text.Length, 4);
+        else if (text.Length <= byte.MaxValue) WriteHeader(0xD9, text.Length, 1);
+        else if (text.Length <= ushort.MaxValue) WriteHeader(0xDA, text.Length, 2);
+        else WriteHeader(0xDB, text.Length, 4);
         _bytes.Add(text);
     }
 
@@ -40,8 +40,8 @@ internal ref struct MessagePackWriter(Meter meter)
     {
         if (number is >= long.MinValue and < long.MaxValue && (long)number == number) WriteInteger((long)number);
         else if ((float)number == number || double.IsNaN(number))
-            WriteHead(0xCA, BitConverter.SingleToInt32Bits(double.IsNaN(number) ? float.NaN : (float)number), 4);
-        else WriteHead(0xCB, BitConverter.DoubleToInt64Bits(number), 8);
+            WriteHeader(0xCA, BitConverter.SingleToInt32Bits(double.IsNaN(number) ? float.NaN : (float)number), 4);
+        else WriteHeader(0xCB, BitConverter.DoubleToInt64Bits(number), 8);
     }
 
     private void WriteInteger(long number)
@@ -53,21 +53,21 @@ internal ref struct MessagePackWriter(Meter meter)
                 break;
             case >= 0:
                 var size = number <= byte.MaxValue ? 0 : number <= ushort.MaxValue ? 1 : number <= uint.MaxValue ? 2 : 3;
-                WriteHead((byte)(0xCC + size), number, 1 << size);
+                WriteHeader((byte)(0xCC + size), number, 1 << size);
                 break;
             default:
                 size = number >= sbyte.MinValue ? 0 : number >= short.MinValue ? 1 : number >= int.MinValue ? 2 : 3;
-                WriteHead((byte)(0xD0 + size), number, 1 << size);
+                WriteHeader((byte)(0xD0 + size), number, 1 << size);
                 break;
         }
     }
 
-    private void WriteTable(LuaTable table, int level)
+    private void WriteTable(LuaTable table, int depth)
     {
         var (count, largest, isArray) = (0, 0.0, true);
-        for (var place = 0; table.TryWalk(ref place, out var key, out _); count++)
+        for (var offsetResult = 0; table.TryAdvance(ref offsetResult, out var key, out _); count++)
         {
-            meter.Work(1);
+            meter.Charge(1);
             isArray &= key.IsNumber && key.Number >= 1 && Math.Floor(key.Number) == key.Number;
             if (key.IsNumber) largest = Math.Max(largest, key.Number);
         }
@@ -75,31 +75,31 @@ internal ref struct MessagePackWriter(Meter meter)
         if (isArray && largest == count)
         {
             WriteCount(0x90, 0xDC, count);
-            for (var i = 1; i <= count; i++) Write(table.Get(i), level + 1);
+            for (var i = 1; i <= count; i++) Write(table.Get(i), depth + 1);
             return;
         }
 
         WriteCount(0x80, 0xDE, count);
-        for (var place = 0; table.TryWalk(ref place, out var key, out var value);)
+        for (var offsetResult = 0; table.TryAdvance(ref offsetResult, out var key, out var value);)
         {
-            Write(key, level + 1);
-            Write(value, level + 1);
+            Write(key, depth + 1);
+            Write(value, depth + 1);
         }
     }
 
     private void WriteCount(byte small, byte large, int count)
     {
         if (count < 16) _bytes.Add((byte)(small | count));
-        else if (count <= ushort.MaxValue) WriteHead(large, count, 2);
-        else WriteHead((byte)(large + 1), count, 4);
+        else if (count <= ushort.MaxValue) WriteHeader(large, count, 2);
+        else WriteHeader((byte)(large + 1), count, 4);
     }
 
-    /// <summary>A mark, and the lowest bytes of a number behind it.</summary>
-    private void WriteHead(byte mark, long number, int size)
+    /// <summary>Writes a type marker followed by the low <paramref name="size"/> bytes of a number, big-endian.</summary>
+    private void WriteHeader(byte marker, long number, int size)
     {
         Span<byte> bytes = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(bytes, number);
-        _bytes.Add(mark);
+        _bytes.Add(marker);
         _bytes.Add(bytes[^size..]);
     }
 }

@@ -1,45 +1,46 @@
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// Quicksort with the median of three. Where elements are equal the manual leaves their order open, but scripts see one: so the comparisons
-/// and exchanges are those of PUC's Lua, and the order is that of Redis. How long it takes is paid for, and a comparison may lie.
+/// Quicksort with a median-of-three pivot. The manual leaves the order of equal elements unspecified, but scripts can observe it, so the
+/// comparisons and swaps are those of the reference implementation, and the order is the same as in Redis. Every comparison is charged, and
+/// the comparison function may be inconsistent.
 /// </summary>
 internal static class Sorting
 {
-    private const string Lie = "invalid order function for sorting";
+    private const string InvalidOrderError = "invalid order function for sorting";
 
-    public static void Sort(ref LuaCall call, Span<LuaValue> values, in LuaValue function)
+    public static void Sort(ref LuaCall call, Span<LuaValue> values, in LuaValue comparer)
     {
         while (values.Length > 1)
         {
             var last = values.Length - 1;
-            OrderTwo(ref call, function, ref values[0], ref values[last]);
+            SwapIfOutOfOrder(ref call, comparer, ref values[0], ref values[last]);
             if (last == 1) return;
             var middle = last / 2;
-            if (!OrderTwo(ref call, function, ref values[0], ref values[middle]))
-                OrderTwo(ref call, function, ref values[middle], ref values[last]);
+            if (!SwapIfOutOfOrder(ref call, comparer, ref values[0], ref values[middle]))
+                SwapIfOutOfOrder(ref call, comparer, ref values[middle], ref values[last]);
             if (last == 2) return;
-            var pivot = Split(ref call, function, values, middle);
+            var pivot = Partition(ref call, comparer, values, middle);
 
-            // The smaller part first, so that no order needs more than 32 levels.
+            // Recurse into the smaller partition only, so that the depth never exceeds 32.
             var low = values[..pivot];
             var high = values[(pivot + 1)..];
-            Sort(ref call, low.Length < high.Length ? low : high, function);
+            Sort(ref call, low.Length < high.Length ? low : high, comparer);
             values = low.Length < high.Length ? high : low;
         }
     }
 
-    /// <summary>Exchanges two elements that are in the wrong order; true if they were.</summary>
-    private static bool OrderTwo(ref LuaCall call, in LuaValue function, ref LuaValue first, ref LuaValue second)
+    /// <summary>Swaps two elements if they are out of order. Returns true if it did.</summary>
+    private static bool SwapIfOutOfOrder(ref LuaCall call, in LuaValue comparer, ref LuaValue first, ref LuaValue second)
     {
-        if (!IsLess(ref call, function, second, first)) return false;
+        if (!IsLess(ref call, comparer, second, first)) return false;
         (first, second) = (second, first);
         return true;
     }
 
-    /// <summary>Puts what is less than the middle element before it, and the rest behind it. The outer two are where they belong.</summary>
-    /// <returns>Where that element is then.</returns>
-    private static int Split(ref LuaCall call, in LuaValue function, Span<LuaValue> values, int middle)
+    /// <summary>Partitions the elements around the middle one. The first and last elements must already be on the correct sides.</summary>
+    /// <returns>The final index of the pivot.</returns>
+    private static int Partition(ref LuaCall call, in LuaValue comparer, Span<LuaValue> values, int middle)
     {
         var last = values.Length - 1;
         var pivot = values[middle];
@@ -47,14 +48,14 @@ internal static class Sorting
         var (up, down) = (0, last - 1);
         while (true)
         {
-            while (IsLess(ref call, function, values[++up], pivot))
+            while (IsLess(ref call, comparer, values[++up], pivot))
             {
-                if (up == last) throw new LuaException(Lie);
+                if (up == last) throw new LuaException(InvalidOrderError);
             }
 
-            while (IsLess(ref call, function, pivot, values[--down]))
+            while (IsLess(ref call, comparer, pivot, values[--down]))
             {
-                if (down == 0) throw new LuaException(Lie);
+                if (down == 0) throw new LuaException(InvalidOrderError);
             }
 
             if (down < up) break;
@@ -65,18 +66,18 @@ internal static class Sorting
         return up;
     }
 
-    private static bool IsLess(ref LuaCall call, in LuaValue function, in LuaValue left, in LuaValue right)
+    private static bool IsLess(ref LuaCall call, in LuaValue comparer, in LuaValue left, in LuaValue right)
     {
         call.Work(1);
-        if (!function.IsNil) return call.Call(function, left, right).IsTrue;
+        if (!comparer.IsNil) return call.Call(comparer, left, right).IsTrue;
         if (left.IsNumber && right.IsNumber) return left.Number < right.Number;
-        if (left.Object is LuaString one && right.Object is LuaString two)
+        if (left.Object is LuaString leftText && right.Object is LuaString rightText)
         {
-            call.Meter.Touch(Math.Min(one.Length, two.Length));
-            return one.CompareTo(two) < 0;
+            call.Meter.ChargeScan(Math.Min(leftText.Length, rightText.Length));
+            return leftText.CompareTo(rightText) < 0;
         }
 
-        var handler = left.Type == right.Type ? call.Machine.HandlerOfOrder(left, right, MetaNames.Less) : default;
-        return handler.IsNil ? throw LuaMachine.Incomparable(left, right) : call.Call(handler, left, right).IsTrue;
+        var handler = left.Type == right.Type ? call.Machine.OrderMetamethod(left, right, MetamethodNames.Less) : default;
+        return handler.IsNil ? throw LuaMachine.OrderError(left, right) : call.Call(handler, left, right).IsTrue;
     }
 }

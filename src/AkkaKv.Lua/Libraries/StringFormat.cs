@@ -2,20 +2,20 @@ using System.Globalization;
 
 namespace AkkaKv.Lua;
 
-/// <summary>string.format: the conversions of C's printf, with widths and precisions of at most two digits.</summary>
+/// <summary>Implements <c>string.format</c>: the conversions of C's printf, with widths and precisions of at most two digits.</summary>
 internal static class StringFormat
 {
-    /// <summary>Room for the longest number with the longest precision.</summary>
+    /// <summary>The buffer size for the longest number at the highest precision.</summary>
     private const int NumberLengthMax = 512;
 
-    /// <summary>What stands between % and the letter.</summary>
+    /// <summary>The flags, width and precision between % and the conversion character.</summary>
     private ref struct Specification
     {
-        public bool IsLeft;
+        public bool IsLeftAligned;
         public bool HasSign;
-        public bool HasBlank;
+        public bool HasSpace;
         public bool IsAlternate;
-        public bool HasZeros;
+        public bool IsZeroPadded;
         public int Width;
         public int? Precision;
     }
@@ -25,10 +25,10 @@ internal static class StringFormat
         var format = call.String(0).Span;
         var text = new ByteBuilder(call.Meter);
         var argument = 0;
-        while (format.IndexOf((byte)'%') is >= 0 and var mark)
+        while (format.IndexOf((byte)'%') is >= 0 and var percent)
         {
-            text.Add(format[..mark]);
-            format = format[(mark + 1)..];
+            text.Add(format[..percent]);
+            format = format[(percent + 1)..];
             if (!format.IsEmpty && format[0] == '%')
             {
                 text.Add((byte)'%');
@@ -37,9 +37,9 @@ internal static class StringFormat
             }
 
             var specification = Read(ref format);
-            var letter = format.IsEmpty ? '\0' : (char)format[0];
+            var conversion = format.IsEmpty ? '\0' : (char)format[0];
             format = format.IsEmpty ? format : format[1..];
-            Convert(ref call, ref text, letter, specification, ++argument);
+            Convert(ref call, ref text, conversion, specification, ++argument);
         }
 
         text.Add(format);
@@ -53,11 +53,11 @@ internal static class StringFormat
         if (flags > 5) throw new LuaException("invalid format (repeated flags)");
         foreach (var flag in format[..flags])
         {
-            specification.IsLeft |= flag == '-';
+            specification.IsLeftAligned |= flag == '-';
             specification.HasSign |= flag == '+';
-            specification.HasBlank |= flag == ' ';
+            specification.HasSpace |= flag == ' ';
             specification.IsAlternate |= flag == '#';
-            specification.HasZeros |= flag == '0';
+            specification.IsZeroPadded |= flag == '0';
         }
 
         format = format[flags..];
@@ -79,61 +79,65 @@ internal static class StringFormat
         return digits <= 2 ? number : throw new LuaException("invalid format (width or precision too long)");
     }
 
-    private static void Convert(ref LuaCall call, ref ByteBuilder text, char letter, in Specification specification, int argument)
+    private static void Convert(ref LuaCall call, ref ByteBuilder text, char conversion, in Specification specification, int argument)
     {
         Span<byte> digits = stackalloc byte[NumberLengthMax];
-        switch (letter)
+        switch (conversion)
         {
             case 'c':
                 Pad(ref text, [(byte)call.Integer(argument)], specification);
                 break;
             case 'd' or 'i':
-                AddInteger(ref text, ToWhole(call.Number(argument)), specification);
+                AddInteger(ref text, ToInteger(call.Number(argument)), specification);
                 break;
             case 'u' or 'o' or 'x' or 'X':
-                AddUnsigned(ref text, (ulong)ToWhole(call.Number(argument)), letter, specification);
+                AddUnsigned(ref text, (ulong)ToInteger(call.Number(argument)), conversion, specification);
                 break;
             case 'e' or 'E' or 'f' or 'g' or 'G':
-                call.Work(StepsOf(call.Number(argument), specification.Precision ?? 0));
-                AddReal(ref text, call.Number(argument), letter, specification, digits);
+                call.Work(FormattingSteps(call.Number(argument), specification.Precision ?? 0));
+                AddFloat(ref text, call.Number(argument), conversion, specification, digits);
                 break;
             case 'q':
                 AddQuoted(ref text, call.String(argument).Span);
                 break;
             case 's':
                 var part = call.String(argument).Span;
-                if (specification.Precision is { } most && most < part.Length) part = part[..most];
+                if (specification.Precision is { } max && max < part.Length) part = part[..max];
                 Pad(ref text, part, specification);
                 break;
             default:
-                throw new LuaException($"invalid option '%{letter}' to 'format'");
+                throw new LuaException($"invalid option '%{conversion}' to 'format'");
         }
     }
 
-    /// <summary>Digits beyond those that a number really has are made one by one, and so are those of very large and small ones.</summary>
-    private static int StepsOf(double number, int precision) =>
+    /// <summary>
+    /// Returns the cost of formatting a number. High precision and very large or small numbers need slow, digit-by-digit arithmetic.
+    /// </summary>
+    private static int FormattingSteps(double number, int precision) =>
         NumberText.Steps + (20 * precision) + (5 * Math.Abs(double.IsNormal(number) ? Math.ILogB(number) : 0));
 
-    /// <summary>What C makes of numbers beyond 64 bits differs between processors; here it is what Intel's make of it.</summary>
-    private static long ToWhole(double number) => Math.Abs(number) < 9223372036854775808.0 ? (long)number : long.MinValue;
+    /// <summary>
+    /// Converts a number to an integer. In C, the result beyond 64 bits depends on the CPU; this always gives the x86 result.
+    /// </summary>
+    private static long ToInteger(double number) => Math.Abs(number) < 9223372036854775808.0 ? (long)number : long.MinValue;
 
     private static void AddInteger(ref ByteBuilder text, long number, in Specification specification)
     {
         var digits = UInt128.CreateChecked(Int128.Abs(number)).ToString(CultureInfo.InvariantCulture);
-        var sign = number < 0 ? "-" : specification.HasSign ? "+" : specification.HasBlank ? " " : "";
+        var sign = number < 0 ? "-" : specification.HasSign ? "+" : specification.HasSpace ? " " : "";
         AddNumber(ref text, sign, digits, specification);
     }
 
-    private static void AddUnsigned(ref ByteBuilder text, ulong number, char letter, in Specification specification)
+    private static void AddUnsigned(ref ByteBuilder text, ulong number, char conversion, in Specification specification)
     {
-        var digits = letter switch
+        var digits = conversion switch
         {
             'x' => number.ToString("x", CultureInfo.InvariantCulture),
             'X' => number.ToString("X", CultureInfo.InvariantCulture),
             'o' => ToOctal(number),
             _ => number.ToString(CultureInfo.InvariantCulture),
         };
-        var prefix = !specification.IsAlternate || number == 0 ? "" : letter switch { 'x' => "0x", 'X' => "0X", 'o' => "0", _ => "" };
+        var prefix = !specification.IsAlternate || number == 0 ? "" : conversion switch { 'x' => "0x", 'X' => "0X", 'o' => "0", _ => "" };
         AddNumber(ref text, prefix, digits, specification);
     }
 
@@ -145,21 +149,28 @@ internal static class StringFormat
         return digits;
     }
 
-    /// <summary>A whole number: a precision is the least number of digits, and switches leading zeros for the width off.</summary>
+    /// <summary>Appends the digits of an integer. A precision is the minimum number of digits and disables zero padding.</summary>
     private static void AddNumber(ref ByteBuilder text, string prefix, string digits, in Specification specification)
     {
-        if (specification.Precision is { } least) digits = least == 0 && digits == "0" ? "" : digits.PadLeft(least, '0');
-        else if (specification is { HasZeros: true, IsLeft: false }) digits = digits.PadLeft(specification.Width - prefix.Length, '0');
+        if (specification.Precision is { } min)
+        {
+            digits = min == 0 && digits == "0" ? "" : digits.PadLeft(min, '0');
+        }
+        else if (specification is { IsZeroPadded: true, IsLeftAligned: false })
+        {
+            digits = digits.PadLeft(specification.Width - prefix.Length, '0');
+        }
+
         Pad(ref text, System.Text.Encoding.ASCII.GetBytes(prefix + digits), specification);
     }
 
-    private static void AddReal(ref ByteBuilder text, double number, char letter, in Specification specification, Span<byte> digits)
+    private static void AddFloat(ref ByteBuilder text, double number, char conversion, in Specification specification, Span<byte> digits)
     {
-        var ofPositive = specification.HasSign ? "+"u8 : specification.HasBlank ? " "u8 : ""u8;
-        var sign = double.IsNegative(number) || double.IsNaN(number) ? "-"u8 : ofPositive;
+        var positiveSign = specification.HasSign ? "+"u8 : specification.HasSpace ? " "u8 : ""u8;
+        var sign = double.IsNegative(number) || double.IsNaN(number) ? "-"u8 : positiveSign;
         sign.CopyTo(digits);
         var body = digits[sign.Length..];
-        var size = Math.Abs(number);
+        var magnitude = Math.Abs(number);
         var precision = specification.Precision ?? 6;
         int length;
         if (!double.IsFinite(number))
@@ -170,13 +181,13 @@ internal static class StringFormat
         }
         else
         {
-            length = (letter | 0x20) switch
+            length = (conversion | 0x20) switch
             {
-                'e' => NumberText.WriteExponential(size, precision, body),
-                'f' => NumberText.WriteFixed(size, precision, body),
-                _ => NumberText.WriteGeneral(size, precision, specification.IsAlternate, body),
+                'e' => NumberText.WriteExponential(magnitude, precision, body),
+                'f' => NumberText.WriteFixed(magnitude, precision, body),
+                _ => NumberText.WriteGeneral(magnitude, precision, specification.IsAlternate, body),
             };
-            var missing = specification is { HasZeros: true, IsLeft: false } ? specification.Width - sign.Length - length : 0;
+            var missing = specification is { IsZeroPadded: true, IsLeftAligned: false } ? specification.Width - sign.Length - length : 0;
             if (missing > 0)
             {
                 body[..length].CopyTo(body[missing..]);
@@ -186,28 +197,28 @@ internal static class StringFormat
         }
 
         digits = digits[..(sign.Length + length)];
-        if (char.IsAsciiLetterUpper(letter)) System.Text.Ascii.ToUpperInPlace(digits, out _);
+        if (char.IsAsciiLetterUpper(conversion)) System.Text.Ascii.ToUpperInPlace(digits, out _);
         Pad(ref text, digits, specification);
     }
 
     private static void Pad(ref ByteBuilder text, ReadOnlySpan<byte> part, in Specification specification)
     {
         var missing = Math.Max(0, specification.Width - part.Length);
-        if (!specification.IsLeft) text.Take(missing).Fill((byte)' ');
+        if (!specification.IsLeftAligned) text.Extend(missing).Fill((byte)' ');
         text.Add(part);
-        if (specification.IsLeft) text.Take(missing).Fill((byte)' ');
+        if (specification.IsLeftAligned) text.Extend(missing).Fill((byte)' ');
     }
 
-    /// <summary>So that Lua reads the same string again.</summary>
+    /// <summary>Appends a quoted string that Lua reads back as the same string.</summary>
     private static void AddQuoted(ref ByteBuilder text, ReadOnlySpan<byte> part)
     {
         text.Add((byte)'"');
-        foreach (var one in part)
+        foreach (var value in part)
         {
-            if (one is (byte)'"' or (byte)'\\' or (byte)'\n') text.Add((byte)'\\');
-            if (one == '\r') text.Add("\\r"u8);
-            else if (one == 0) text.Add("\\000"u8);
-            else text.Add(one);
+            if (value is (byte)'"' or (byte)'\\' or (byte)'\n') text.Add((byte)'\\');
+            if (value == '\r') text.Add("\\r"u8);
+            else if (value == 0) text.Add("\\000"u8);
+            else text.Add(value);
         }
 
         text.Add((byte)'"');

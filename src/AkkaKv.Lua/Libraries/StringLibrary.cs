@@ -1,22 +1,22 @@
 namespace AkkaKv.Lua;
 
-/// <summary>Strings are bytes; letters are those of ASCII, whatever the machine's language.</summary>
+/// <summary>The string library. Strings are bytes, and letters are ASCII letters regardless of the locale.</summary>
 internal static class StringLibrary
 {
     public static LuaTable Create() => Library.Of(
         "string", ("byte", Byte), ("char", Char), ("dump", Dump), ("find", StringSearch.Find), ("format", StringFormat.Format),
         ("gfind", StringSearch.MatchAll), ("gmatch", StringSearch.MatchAll), ("gsub", StringSearch.Replace),
         ("len", static (ref call) => call.Return((double)call.String(0).Length)), ("lower", Lower), ("match", StringSearch.Match),
-        ("rep", Repeat), ("reverse", Reverse), ("sub", Part), ("upper", Upper));
+        ("rep", Repeat), ("reverse", Reverse), ("sub", Substring), ("upper", Upper));
 
-    /// <summary>Where a position is that counts from the end if it is negative.</summary>
-    public static long Place(long position, int length) => position >= 0 ? position : Math.Max(0, position + length + 1);
+    /// <summary>Converts a position that may be negative, counting from the end, to an absolute position.</summary>
+    public static long AbsolutePosition(long position, int length) => position >= 0 ? position : Math.Max(0, position + length + 1);
 
     private static void Byte(ref LuaCall call)
     {
         var text = call.String(0);
-        var first = Place(call.Integer(1, 1), text.Length);
-        var last = Math.Min(text.Length, Place(call.Integer(2, first), text.Length));
+        var first = AbsolutePosition(call.Integer(1, 1), text.Length);
+        var last = Math.Min(text.Length, AbsolutePosition(call.Integer(2, first), text.Length));
         first = Math.Max(1, first);
         if (last - first >= LuaCall.ResultsMax) throw new LuaException("string slice too long");
         call.Work(Math.Max(0, last - first) / 4);
@@ -27,7 +27,7 @@ internal static class StringLibrary
     {
         var bytes = call.Meter.NewBytes(call.Count);
         for (var i = 0; i < bytes.Length; i++)
-            bytes[i] = call.Integer(i) is >= 0 and <= byte.MaxValue and var one ? (byte)one : throw call.Wrong(i, "invalid value");
+            bytes[i] = call.Integer(i) is >= 0 and <= byte.MaxValue and var value ? (byte)value : throw call.Wrong(i, "invalid value");
         call.Return(new LuaString(bytes));
     }
 
@@ -38,17 +38,17 @@ internal static class StringLibrary
     }
 
     private static void Lower(ref LuaCall call) =>
-        Change(ref call, static one => one is >= (byte)'A' and <= (byte)'Z' ? (byte)(one | 0x20) : one);
+        MapBytes(ref call, static value => value is >= (byte)'A' and <= (byte)'Z' ? (byte)(value | 0x20) : value);
 
     private static void Upper(ref LuaCall call) =>
-        Change(ref call, static one => one is >= (byte)'a' and <= (byte)'z' ? (byte)(one & ~0x20) : one);
+        MapBytes(ref call, static value => value is >= (byte)'a' and <= (byte)'z' ? (byte)(value & ~0x20) : value);
 
-    private static void Change(ref LuaCall call, Func<byte, byte> change)
+    private static void MapBytes(ref LuaCall call, Func<byte, byte> map)
     {
         var text = call.String(0).Span;
         var bytes = call.Meter.NewBytes(text.Length);
         call.Work(text.Length / 4);
-        for (var i = 0; i < bytes.Length; i++) bytes[i] = change(text[i]);
+        for (var i = 0; i < bytes.Length; i++) bytes[i] = map(text[i]);
         call.Return(new LuaString(bytes));
     }
 
@@ -78,11 +78,11 @@ internal static class StringLibrary
         call.Return(new LuaString(bytes));
     }
 
-    private static void Part(ref LuaCall call)
+    private static void Substring(ref LuaCall call)
     {
         var text = call.String(0);
-        var first = Math.Max(1, Place(call.Integer(1), text.Length));
-        var last = Math.Min(text.Length, Place(call.Integer(2, -1), text.Length));
+        var first = Math.Max(1, AbsolutePosition(call.Integer(1), text.Length));
+        var last = Math.Min(text.Length, AbsolutePosition(call.Integer(2, -1), text.Length));
         call.Return(first > last ? LuaString.Empty : call.NewString(text.Span[((int)first - 1)..(int)last]));
     }
 }

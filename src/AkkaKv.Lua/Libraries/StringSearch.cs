@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace AkkaKv.Lua;
 
-/// <summary>find, match, gmatch and gsub.</summary>
+/// <summary>Implements <c>find</c>, <c>match</c>, <c>gmatch</c> and <c>gsub</c>.</summary>
 internal static class StringSearch
 {
     private static readonly SearchValues<byte> Special = SearchValues.Create("^$*+?.([%-"u8);
@@ -15,17 +15,18 @@ internal static class StringSearch
     {
         var text = call.String(0);
         var pattern = call.String(1);
-        var at = 0;
-        call.Meter.Take(3 * Meter.ObjectBytes);
+        var offset = 0;
+        call.Meter.ChargeMemory(3 * Meter.ObjectBytes);
         call.Return(new LuaHostFunction("gmatch.next", (ref call) =>
         {
-            var matcher = new Pattern(text.Span, pattern.Span, stackalloc Pattern.Capture[Pattern.CapturesMax], call.Meter);
-            for (; at <= text.Length; at++)
+            var matcher = new PatternMatcher(
+                text.Span, pattern.Span, stackalloc PatternMatcher.Capture[PatternMatcher.CapturesMax], call.Meter);
+            for (; offset <= text.Length; offset++)
             {
-                var end = matcher.MatchAt(at);
+                var end = matcher.MatchAt(offset);
                 if (end < 0) continue;
-                var begin = at;
-                at = end > begin ? end : end + 1; // An empty match must not be found again.
+                var begin = offset;
+                offset = end > begin ? end : end + 1; // Advance after an empty match, so that it is not found again.
                 PushCaptures(ref call, matcher, begin, end);
                 return;
             }
@@ -41,28 +42,28 @@ internal static class StringSearch
         var replacement = call[2];
         if (replacement.IsNumber) replacement = call.String(2);
         if (replacement.Object is not (LuaString or LuaTable or LuaFunction)) throw call.Wrong(2, "string/function/table expected");
-        var most = call.Integer(3, text.Length + 1L);
+        var max = call.Integer(3, text.Length + 1L);
         var isAnchored = !pattern.IsEmpty && pattern[0] == '^';
-        var matcher = new Pattern(
-            text.Span, isAnchored ? pattern[1..] : pattern, stackalloc Pattern.Capture[Pattern.CapturesMax], call.Meter);
+        var matcher = new PatternMatcher(
+            text.Span, isAnchored ? pattern[1..] : pattern, stackalloc PatternMatcher.Capture[PatternMatcher.CapturesMax], call.Meter);
         var result = new ByteBuilder(call.Meter);
-        var (at, count) = (0, 0);
-        while (count < most)
+        var (offset, count) = (0, 0);
+        while (count < max)
         {
-            var end = matcher.MatchAt(at);
+            var end = matcher.MatchAt(offset);
             if (end >= 0)
             {
                 count++;
-                AddReplacement(ref call, ref result, matcher, replacement, text.Span, at, end);
+                AddReplacement(ref call, ref result, matcher, replacement, text.Span, offset, end);
             }
 
-            if (end > at) at = end;
-            else if (at < text.Length) result.Add(text.Span[at++]);
+            if (end > offset) offset = end;
+            else if (offset < text.Length) result.Add(text.Span[offset++]);
             else break;
             if (isAnchored) break;
         }
 
-        result.Add(text.Span[at..]);
+        result.Add(text.Span[offset..]);
         call.Push(result.ToLuaString());
         call.Push((double)count);
     }
@@ -71,7 +72,7 @@ internal static class StringSearch
     {
         var text = call.String(0);
         var pattern = call.String(1).Span;
-        var begin = (int)Math.Min(text.Length, Math.Max(0, StringLibrary.Place(call.Integer(2, 1), text.Length) - 1));
+        var begin = (int)Math.Min(text.Length, Math.Max(0, StringLibrary.AbsolutePosition(call.Integer(2, 1), text.Length) - 1));
         if (isFind && (call[3].IsTrue || !pattern.ContainsAny(Special)))
         {
             FindPlain(ref call, text.Span, pattern, begin);
@@ -79,20 +80,20 @@ internal static class StringSearch
         }
 
         var isAnchored = !pattern.IsEmpty && pattern[0] == '^';
-        var matcher = new Pattern(
-            text.Span, isAnchored ? pattern[1..] : pattern, stackalloc Pattern.Capture[Pattern.CapturesMax], call.Meter);
-        for (var at = begin; at <= text.Length; at++)
+        var matcher = new PatternMatcher(
+            text.Span, isAnchored ? pattern[1..] : pattern, stackalloc PatternMatcher.Capture[PatternMatcher.CapturesMax], call.Meter);
+        for (var offset = begin; offset <= text.Length; offset++)
         {
-            var end = matcher.MatchAt(at);
+            var end = matcher.MatchAt(offset);
             if (end >= 0)
             {
                 if (isFind)
                 {
-                    call.Push(at + 1.0);
+                    call.Push(offset + 1.0);
                     call.Push((double)end);
                 }
 
-                if (!isFind || matcher.CaptureCount > 0) PushCaptures(ref call, matcher, at, end);
+                if (!isFind || matcher.CaptureCount > 0) PushCaptures(ref call, matcher, offset, end);
                 return;
             }
 
@@ -102,34 +103,37 @@ internal static class StringSearch
         call.Return(default);
     }
 
-    /// <summary>Looks for bytes. A text may nearly match everywhere, so the time that this may take is paid for as it passes.</summary>
-    private static void FindPlain(ref LuaCall call, ReadOnlySpan<byte> text, ReadOnlySpan<byte> wanted, int begin)
+    /// <summary>
+    /// Searches for a plain substring. The subject may almost match at every offset, so the search is charged as it proceeds.
+    /// </summary>
+    private static void FindPlain(ref LuaCall call, ReadOnlySpan<byte> text, ReadOnlySpan<byte> needle, int begin)
     {
-        const int Head = 16;
-        var head = wanted[..Math.Min(Head, wanted.Length)];
-        for (var at = begin; at + wanted.Length <= text.Length; at++)
+        const int PrefixLength = 16;
+        var prefix = needle[..Math.Min(PrefixLength, needle.Length)];
+        for (var offset = begin; offset + needle.Length <= text.Length; offset++)
         {
-            var next = text[at..].IndexOf(head);
-            call.Work(1 + ((next < 0 ? text.Length - at : next) / 8));
-            if (next < 0 || at + next + wanted.Length > text.Length) break;
-            at += next;
-            call.Meter.Touch(wanted.Length);
-            if (!text[at..].StartsWith(wanted)) continue;
-            call.Push(at + 1.0);
-            call.Push((double)(at + wanted.Length));
+            var next = text[offset..].IndexOf(prefix);
+            call.Work(1 + ((next < 0 ? text.Length - offset : next) / 8));
+            if (next < 0 || offset + next + needle.Length > text.Length) break;
+            offset += next;
+            call.Meter.ChargeScan(needle.Length);
+            if (!text[offset..].StartsWith(needle)) continue;
+            call.Push(offset + 1.0);
+            call.Push((double)(offset + needle.Length));
             return;
         }
 
         call.Return(default);
     }
 
-    private static void PushCaptures(ref LuaCall call, scoped in Pattern matcher, int begin, int end)
+    private static void PushCaptures(ref LuaCall call, scoped in PatternMatcher matcher, int begin, int end)
     {
-        for (var i = 0; i < Math.Max(1, matcher.CaptureCount); i++) call.Push(matcher.Captured(i, begin, end));
+        for (var i = 0; i < Math.Max(1, matcher.CaptureCount); i++) call.Push(matcher.GetCapture(i, begin, end));
     }
 
     private static void AddReplacement(
-        ref LuaCall call, ref ByteBuilder result, scoped in Pattern matcher, in LuaValue replacement, ReadOnlySpan<byte> text, int begin,
+        ref LuaCall call, ref ByteBuilder result, scoped in PatternMatcher matcher, in LuaValue replacement, ReadOnlySpan<byte> text,
+        int begin,
         int end)
     {
         if (replacement.Object is LuaString template)
@@ -141,12 +145,12 @@ internal static class StringSearch
         LuaValue value;
         if (replacement.Object is LuaTable)
         {
-            value = call.Field(replacement, matcher.Captured(0, begin, end));
+            value = call.GetField(replacement, matcher.GetCapture(0, begin, end));
         }
         else
         {
             var captures = new LuaValue[Math.Max(1, matcher.CaptureCount)];
-            for (var i = 0; i < captures.Length; i++) captures[i] = matcher.Captured(i, begin, end);
+            for (var i = 0; i < captures.Length; i++) captures[i] = matcher.GetCapture(i, begin, end);
             value = call.Call(replacement, captures);
         }
 
@@ -159,17 +163,17 @@ internal static class StringSearch
         value.IsNumber ? call.Meter.NewString(value.Number).Span : ((LuaString)value.Object!).Span;
 
     private static void AddTemplate(
-        ref LuaCall call, ref ByteBuilder result, scoped in Pattern matcher, ReadOnlySpan<byte> template, ReadOnlySpan<byte> text,
+        ref LuaCall call, ref ByteBuilder result, scoped in PatternMatcher matcher, ReadOnlySpan<byte> template, ReadOnlySpan<byte> text,
         int begin, int end)
     {
-        while (template.IndexOf((byte)'%') is >= 0 and var mark && mark + 1 < template.Length)
+        while (template.IndexOf((byte)'%') is >= 0 and var percent && percent + 1 < template.Length)
         {
-            result.Add(template[..mark]);
-            var name = template[mark + 1];
-            template = template[(mark + 2)..];
+            result.Add(template[..percent]);
+            var name = template[percent + 1];
+            template = template[(percent + 2)..];
             if (name == '0') result.Add(text[begin..end]);
             else if (name is < (byte)'0' or > (byte)'9') result.Add(name);
-            else result.Add(TextOf(call, matcher.Captured(name - '1', begin, end)));
+            else result.Add(TextOf(call, matcher.GetCapture(name - '1', begin, end)));
         }
 
         result.Add(template);

@@ -3,7 +3,7 @@ using System.Numerics;
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// struct, as it comes with Redis: values as a C program has them in memory. The native order of bytes is that of Intel, everywhere.
+/// The struct library that Redis provides, which packs values as C structures. The native byte order is always little-endian.
 /// </summary>
 internal static class StructLibrary
 {
@@ -11,27 +11,27 @@ internal static class StructLibrary
 
     public static LuaTable Create() => Library.Of("struct", ("pack", Pack), ("unpack", Unpack), ("size", Size));
 
-    /// <summary>Reads a format option by option, and keeps what it says about order and alignment.</summary>
-    private ref struct Layout(ReadOnlySpan<byte> format)
+    /// <summary>Reads a format string option by option, tracking the byte order and alignment.</summary>
+    private ref struct FormatReader(ReadOnlySpan<byte> format)
     {
-        private ReadOnlySpan<byte> _rest = format;
+        private ReadOnlySpan<byte> _remaining = format;
         private int _alignment = 1;
 
         public bool IsBigEndian { get; private set; }
 
-        /// <summary>The next option that stands for bytes.</summary>
-        /// <param name="call">For errors.</param>
-        /// <param name="at">Where its bytes begin, before they are aligned.</param>
-        /// <param name="option">Its letter.</param>
-        /// <param name="size">Its bytes; 0 for those that depend on the value.</param>
-        /// <param name="padding">Bytes to leave out before it.</param>
-        public bool TryNext(in LuaCall call, int at, out char option, out int size, out int padding)
+        /// <summary>Reads the next option that describes data.</summary>
+        /// <param name="call">The call, for error messages.</param>
+        /// <param name="offset">The offset of the data before alignment.</param>
+        /// <param name="option">The option character.</param>
+        /// <param name="size">The size in bytes, or 0 if it depends on the value.</param>
+        /// <param name="padding">The number of alignment bytes before the data.</param>
+        public bool TryNext(in LuaCall call, int offset, out char option, out int size, out int padding)
         {
             (option, size, padding) = ('\0', 0, 0);
-            while (!_rest.IsEmpty)
+            while (!_remaining.IsEmpty)
             {
-                option = (char)_rest[0];
-                _rest = _rest[1..];
+                option = (char)_remaining[0];
+                _remaining = _remaining[1..];
                 if (TrySet(option)) continue;
                 size = option switch
                 {
@@ -47,7 +47,7 @@ internal static class StructLibrary
                 if (option is 'i' or 'I' && size > IntegerBytesMax)
                     throw new LuaException($"integral size {size} is larger than limit of {IntegerBytesMax}");
                 var unit = Math.Min(size, _alignment);
-                if (unit > 0 && option != 'c') padding = (unit - (at & (unit - 1))) & (unit - 1);
+                if (unit > 0 && option != 'c') padding = (unit - (offset & (unit - 1))) & (unit - 1);
                 return true;
             }
 
@@ -74,13 +74,13 @@ internal static class StructLibrary
             }
         }
 
-        private int ReadNumber(int otherwise)
+        private int ReadNumber(int defaultValue)
         {
-            if (_rest.IsEmpty || !char.IsAsciiDigit((char)_rest[0])) return otherwise;
+            if (_remaining.IsEmpty || !char.IsAsciiDigit((char)_remaining[0])) return defaultValue;
             var number = 0L;
-            for (; !_rest.IsEmpty && char.IsAsciiDigit((char)_rest[0]); _rest = _rest[1..])
+            for (; !_remaining.IsEmpty && char.IsAsciiDigit((char)_remaining[0]); _remaining = _remaining[1..])
             {
-                number = (number * 10) + _rest[0] - '0';
+                number = (number * 10) + _remaining[0] - '0';
                 if (number > int.MaxValue) throw new LuaException("integral size overflow");
             }
 
@@ -90,24 +90,25 @@ internal static class StructLibrary
 
     private static void Pack(ref LuaCall call)
     {
-        var layout = new Layout(call.String(0).Span);
+        var reader = new FormatReader(call.String(0).Span);
         var bytes = new ByteBuilder(call.Meter);
         var argument = 0;
-        while (layout.TryNext(call, bytes.Length, out var option, out var size, out var padding))
+        while (reader.TryNext(call, bytes.Length, out var option, out var size, out var padding))
         {
             call.Work(1);
-            bytes.Take(padding).Clear();
+            bytes.Extend(padding).Clear();
             switch (option)
             {
                 case 'x':
                     bytes.Add(0);
                     break;
                 case 'f':
-                    var single = BitConverter.SingleToUInt32Bits((float)Definite(call.Number(++argument)));
-                    WriteInteger(bytes.Take(4), single, layout.IsBigEndian);
+                    var single = BitConverter.SingleToUInt32Bits((float)CanonicalizeNaN(call.Number(++argument)));
+                    WriteInteger(bytes.Extend(4), single, reader.IsBigEndian);
                     break;
                 case 'd':
-                    WriteInteger(bytes.Take(8), BitConverter.DoubleToUInt64Bits(Definite(call.Number(++argument))), layout.IsBigEndian);
+                    WriteInteger(
+                        bytes.Extend(8), BitConverter.DoubleToUInt64Bits(CanonicalizeNaN(call.Number(++argument))), reader.IsBigEndian);
                     break;
                 case 's' or 'c':
                     var text = call.String(++argument).Span;
@@ -117,7 +118,7 @@ internal static class StructLibrary
                     break;
                 default:
                     var number = call.Number(++argument);
-                    WriteInteger(bytes.Take(size), number < 0 ? (ulong)(long)number : (ulong)number, layout.IsBigEndian);
+                    WriteInteger(bytes.Extend(size), number < 0 ? (ulong)(long)number : (ulong)number, reader.IsBigEndian);
                     break;
             }
         }
@@ -125,56 +126,56 @@ internal static class StructLibrary
         call.Return(bytes.ToLuaString());
     }
 
-    /// <summary>The bits of what is no number differ between processors.</summary>
-    private static double Definite(double number) => double.IsNaN(number) ? double.NaN : number;
+    /// <summary>Replaces any NaN with one fixed NaN, because their bit patterns differ between CPUs.</summary>
+    private static double CanonicalizeNaN(double number) => double.IsNaN(number) ? double.NaN : number;
 
     private static void Unpack(ref LuaCall call)
     {
-        var layout = new Layout(call.String(0).Span);
+        var reader = new FormatReader(call.String(0).Span);
         var bytes = call.String(1).Span;
         var begin = call.Integer(2, 1);
         if (begin < 1) throw call.Wrong(2, "offset must be 1 or greater");
-        var at = (int)Math.Min(begin - 1, int.MaxValue);
-        while (layout.TryNext(call, at, out var option, out var size, out var padding))
+        var offset = (int)Math.Min(begin - 1, int.MaxValue);
+        while (reader.TryNext(call, offset, out var option, out var size, out var padding))
         {
             call.Work(1);
-            if ((long)at + padding + size > bytes.Length) throw call.Wrong(1, "data string too short");
-            at += padding;
-            if (option == 'c' && size == 0) size = TakeLength(ref call, bytes.Length - at);
-            var part = bytes.Slice(at, size);
-            at += size;
+            if ((long)offset + padding + size > bytes.Length) throw call.Wrong(1, "data string too short");
+            offset += padding;
+            if (option == 'c' && size == 0) size = PopLength(ref call, bytes.Length - offset);
+            var part = bytes.Slice(offset, size);
+            offset += size;
             switch (option)
             {
                 case 'x':
                     break;
                 case 'f':
-                    call.Push((double)BitConverter.UInt32BitsToSingle((uint)ReadInteger(part, layout.IsBigEndian)));
+                    call.Push((double)BitConverter.UInt32BitsToSingle((uint)ReadInteger(part, reader.IsBigEndian)));
                     break;
                 case 'd':
-                    call.Push(BitConverter.UInt64BitsToDouble(ReadInteger(part, layout.IsBigEndian)));
+                    call.Push(BitConverter.UInt64BitsToDouble(ReadInteger(part, reader.IsBigEndian)));
                     break;
                 case 'c':
                     call.Push(call.NewString(part));
                     break;
                 case 's':
-                    var length = bytes[at..].IndexOf((byte)0);
+                    var length = bytes[offset..].IndexOf((byte)0);
                     if (length < 0) throw new LuaException("unfinished string in data");
-                    call.Push(call.NewString(bytes.Slice(at, length)));
-                    at += length + 1;
+                    call.Push(call.NewString(bytes.Slice(offset, length)));
+                    offset += length + 1;
                     break;
                 default:
-                    var number = ReadInteger(part, layout.IsBigEndian);
+                    var number = ReadInteger(part, reader.IsBigEndian);
                     var unused = Math.Max(0, 64 - (8 * size));
                     call.Push(char.IsAsciiLetterLower(option) && size > 0 ? (long)(number << unused) >> unused : (double)number);
                     break;
             }
         }
 
-        call.Push(at + 1.0);
+        call.Push(offset + 1.0);
     }
 
-    /// <summary>c0: the value before it was the length, and gives way to the string.</summary>
-    private static int TakeLength(ref LuaCall call, int available)
+    /// <summary>Implements the option c0: pops the previous result, which is the length of the string that replaces it.</summary>
+    private static int PopLength(ref LuaCall call, int available)
     {
         if (!call.TryPop(out var length) || !length.IsNumber) throw new LuaException("format 'c0' needs a previous size");
         return length.Number >= 0 && length.Number <= available ? (int)length.Number : throw call.Wrong(1, "data string too short");
@@ -182,9 +183,9 @@ internal static class StructLibrary
 
     private static void Size(ref LuaCall call)
     {
-        var layout = new Layout(call.String(0).Span);
+        var reader = new FormatReader(call.String(0).Span);
         var total = 0L;
-        while (layout.TryNext(call, (int)total, out var option, out var size, out var padding))
+        while (reader.TryNext(call, (int)total, out var option, out var size, out var padding))
         {
             call.Work(1);
             if (option == 's') throw call.Wrong(0, "option 's' has no fixed size");
@@ -196,7 +197,7 @@ internal static class StructLibrary
         call.Return((double)total);
     }
 
-    /// <summary>Only the lowest eight bytes hold a number; what is above them is zero.</summary>
+    /// <summary>Writes an integer. Bytes beyond the lowest eight are zero.</summary>
     private static void WriteInteger(Span<byte> bytes, ulong number, bool isBigEndian)
     {
         for (var i = 0; i < bytes.Length; i++, number >>= 8) bytes[isBigEndian ? bytes.Length - 1 - i : i] = (byte)number;

@@ -19,9 +19,9 @@ internal static class TableLibrary
             call.Work(1);
             var value = table.Get(i);
             if (value.Object is LuaString part) text.Add(part.Span);
-            else if (value.IsNumber) text.Add(digits[..call.Meter.Write(value.Number, digits)]);
+            else if (value.IsNumber) text.Add(digits[..call.Meter.FormatNumber(value.Number, digits)]);
             else throw new LuaException($"invalid value ({value.TypeName}) at index {i} in table for 'concat'");
-            if (i == last) break; // The last of all numbers has none behind it.
+            if (i == last) break; // Stopping here also prevents i from overflowing.
             text.Add(separator.Span);
         }
 
@@ -62,7 +62,7 @@ internal static class TableLibrary
     {
         var table = call.Table(0);
         var largest = 0.0;
-        for (var place = 0; table.TryWalk(ref place, out var key, out _);)
+        for (var cursor = 0; table.TryAdvance(ref cursor, out var key, out _);)
         {
             call.Work(1);
             if (key.IsNumber && key.Number > largest) largest = key.Number;
@@ -108,7 +108,7 @@ internal static class TableLibrary
         var table = call.Table(0);
         var function = call[1].IsNil ? default : call.Function(1);
         var count = table.Length;
-        call.Meter.Take((long)count * Meter.ValueBytes);
+        call.Meter.ChargeMemory((long)count * Meter.ValueBytes);
         var values = new LuaValue[count];
         for (var i = 0; i < count; i++) values[i] = table.Get(i + 1);
         Sorting.Sort(ref call, values, function);

@@ -5,30 +5,30 @@ using System.Text;
 namespace AkkaKv.Lua;
 
 /// <summary>
-/// Numbers as text and back, as C's printf and strtod have them. .NET's digits are exact and rounded half to even, everywhere.
+/// Formats and parses numbers as C's printf and strtod do. .NET produces exact digits, rounded half to even, on every platform.
 /// </summary>
 internal static class NumberText
 {
-    /// <summary>Room for any number in the form of %.14g.</summary>
+    /// <summary>The buffer size for any number formatted with %.14g.</summary>
     public const int LengthMax = 32;
 
-    /// <summary>What it costs to read a number, or to write one that is not whole.</summary>
+    /// <summary>The cost in steps of parsing a number or formatting a non-integer.</summary>
     public const int Steps = 30;
 
-    /// <summary>Digits of numbers that become strings.</summary>
+    /// <summary>The number of significant digits when a number is converted to a string.</summary>
     private const int Digits = 14;
 
-    /// <summary>The text of a number, %.14g.</summary>
+    /// <summary>Formats a number with %.14g and returns the length.</summary>
     public static int Write(double number, Span<byte> text)
     {
-        var whole = (long)number;
-        if (whole == number && Math.Abs(number) < 1e14 && (whole != 0 || !double.IsNegative(number)))
+        var integer = (long)number;
+        if (integer == number && Math.Abs(number) < 1e14 && (integer != 0 || !double.IsNegative(number)))
         {
-            Utf8Formatter.TryFormat(whole, text, out var length);
+            Utf8Formatter.TryFormat(integer, text, out var length);
             return length;
         }
 
-        return WriteGeneral(number, Digits, keepsZeros: false, text);
+        return WriteGeneral(number, Digits, keepTrailingZeros: false, text);
     }
 
     public static byte[] Of(double number)
@@ -37,15 +37,15 @@ internal static class NumberText
         return text[..Write(number, text)].ToArray();
     }
 
-    /// <summary>
-    /// The text of what is no finite number. What sign it has when it is none differs between processors, so it has one here.
-    /// </summary>
+    /// <summary>Returns the text of an infinity or NaN. The sign of NaN differs between CPUs, so it is fixed here.</summary>
     public static ReadOnlySpan<byte> OfNonFinite(double number) =>
         double.IsNaN(number) ? "-nan"u8 : number > 0 ? "inf"u8 : "-inf"u8;
 
-    /// <summary>%g: so many digits, with an exponent if it is below -4 or as large as they are.</summary>
+    /// <summary>
+    /// Formats as %g does: <paramref name="precision"/> significant digits, with an exponent if that is below -4 or at least the precision.
+    /// </summary>
     /// <returns>The length.</returns>
-    public static int WriteGeneral(double number, int precision, bool keepsZeros, Span<byte> text)
+    public static int WriteGeneral(double number, int precision, bool keepTrailingZeros, Span<byte> text)
     {
         if (!double.IsFinite(number))
         {
@@ -55,39 +55,39 @@ internal static class NumberText
 
         precision = Math.Max(1, precision);
         var length = WriteExponential(number, precision - 1, text);
-        var mark = text[..length].IndexOf((byte)'e');
-        if (!Utf8Parser.TryParse(text[(mark + 1)..length], out int exponent, out _)) return length;
+        var exponentMarker = text[..length].IndexOf((byte)'e');
+        if (!Utf8Parser.TryParse(text[(exponentMarker + 1)..length], out int exponent, out _)) return length;
         if (exponent >= -4 && exponent < precision)
         {
             length = WriteFixed(number, precision - 1 - exponent, text);
-            return keepsZeros ? length : WithoutZeros(text[..length]);
+            return keepTrailingZeros ? length : LengthWithoutTrailingZeros(text[..length]);
         }
 
-        if (keepsZeros) return length;
-        var end = WithoutZeros(text[..mark]);
-        text[mark..length].CopyTo(text[end..]);
-        return end + length - mark;
+        if (keepTrailingZeros) return length;
+        var end = LengthWithoutTrailingZeros(text[..exponentMarker]);
+        text[exponentMarker..length].CopyTo(text[end..]);
+        return end + length - exponentMarker;
     }
 
-    /// <summary>%e: one digit before the point, and an exponent of at least two.</summary>
+    /// <summary>Formats as %e does: one digit before the point, and an exponent of at least two digits.</summary>
     public static int WriteExponential(double number, int precision, Span<byte> text)
     {
         number.TryFormat(text, out var length, Format('E', precision), CultureInfo.InvariantCulture);
-        var mark = text[..length].IndexOf((byte)'E');
-        text[mark] = (byte)'e';
-        if (text[mark + 2] != '0') return length; // .NET writes three digits.
-        text[(mark + 3)..length].CopyTo(text[(mark + 2)..]);
+        var exponentMarker = text[..length].IndexOf((byte)'E');
+        text[exponentMarker] = (byte)'e';
+        if (text[exponentMarker + 2] != '0') return length; // .NET writes three exponent digits.
+        text[(exponentMarker + 3)..length].CopyTo(text[(exponentMarker + 2)..]);
         return length - 1;
     }
 
-    /// <summary>%f: so many digits behind the point.</summary>
+    /// <summary>Formats as %f does: <paramref name="precision"/> digits after the point.</summary>
     public static int WriteFixed(double number, int precision, Span<byte> text)
     {
         number.TryFormat(text, out var length, Format('F', precision), CultureInfo.InvariantCulture);
         return length;
     }
 
-    /// <summary>Reads a number as strtod does, with blanks around it: decimal, hexadecimal, infinite or none.</summary>
+    /// <summary>Parses a number as strtod does, allowing surrounding whitespace: decimal, hexadecimal, infinity or NaN.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out double number)
     {
         text = text.Trim(" \t\n\v\f\r"u8);
@@ -116,33 +116,37 @@ internal static class NumberText
         return true;
     }
 
-    /// <summary>How much of a text strtod would take for a number; 0 if it does not begin with one.</summary>
+    /// <summary>Returns the length of the prefix that strtod would parse as a number, or 0 if there is none.</summary>
     public static int LengthOfNumber(ReadOnlySpan<byte> text)
     {
         var sign = !text.IsEmpty && text[0] is (byte)'-' or (byte)'+' ? 1 : 0;
-        var rest = text[sign..];
-        foreach (var length in (ReadOnlySpan<int>)[8, 3]) // infinity, inf, nan
+        var unsigned = text[sign..];
+        foreach (var length in (ReadOnlySpan<int>)[8, 3]) // "infinity", then "inf" or "nan"
         {
-            if (rest.Length >= length && char.IsAsciiLetter((char)rest[0]) && TryParse(rest[..length], out _)) return sign + length;
+            if (unsigned.Length >= length && char.IsAsciiLetter((char)unsigned[0]) && TryParse(unsigned[..length], out _))
+            {
+                return sign + length;
+            }
         }
 
-        var isHexadecimal = rest.Length > 2 && rest[0] == '0' && (rest[1] | 0x20) == 'x' && char.IsAsciiHexDigit((char)rest[2]);
+        var isHexadecimal = unsigned.Length > 2 && unsigned[0] == '0' && (unsigned[1] | 0x20) == 'x'
+            && char.IsAsciiHexDigit((char)unsigned[2]);
         var end = isHexadecimal ? 2 : 0;
         var digits = 0;
-        for (var hasPoint = false; end < rest.Length; end++)
+        for (var hasPoint = false; end < unsigned.Length; end++)
         {
-            if (isHexadecimal ? char.IsAsciiHexDigit((char)rest[end]) : char.IsAsciiDigit((char)rest[end])) digits++;
-            else if (rest[end] == '.' && !hasPoint) hasPoint = true;
+            if (isHexadecimal ? char.IsAsciiHexDigit((char)unsigned[end]) : char.IsAsciiDigit((char)unsigned[end])) digits++;
+            else if (unsigned[end] == '.' && !hasPoint) hasPoint = true;
             else break;
         }
 
         if (digits == 0) return 0;
-        if (end < rest.Length && (rest[end] | 0x20) == (isHexadecimal ? 'p' : 'e'))
+        if (end < unsigned.Length && (unsigned[end] | 0x20) == (isHexadecimal ? 'p' : 'e'))
         {
             var exponent = end + 1;
-            if (exponent < rest.Length && rest[exponent] is (byte)'-' or (byte)'+') exponent++;
+            if (exponent < unsigned.Length && unsigned[exponent] is (byte)'-' or (byte)'+') exponent++;
             var first = exponent;
-            while (exponent < rest.Length && char.IsAsciiDigit((char)rest[exponent])) exponent++;
+            while (exponent < unsigned.Length && char.IsAsciiDigit((char)unsigned[exponent])) exponent++;
             if (exponent > first) end = exponent;
         }
 
@@ -184,14 +188,14 @@ internal static class NumberText
 
     public static int HexValue(byte digit) => digit <= '9' ? digit - '0' : (digit | 0x20) - 'a' + 10;
 
-    private static int WithoutZeros(ReadOnlySpan<byte> text)
+    private static int LengthWithoutTrailingZeros(ReadOnlySpan<byte> text)
     {
         if (text.IndexOf((byte)'.') < 0) return text.Length;
         text = text.TrimEnd((byte)'0');
         return text[^1] == '.' ? text.Length - 1 : text.Length;
     }
 
-    /// <summary>The name of a format of .NET, such as E13, without a string made for each number.</summary>
+    /// <summary>Returns a .NET format string such as E13, without allocating in the common case.</summary>
     private static ReadOnlySpan<char> Format(char kind, int precision) =>
         kind == 'E' && precision == Digits - 1 ? "E13" : $"{kind}{precision}";
 }

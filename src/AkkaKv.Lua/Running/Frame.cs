@@ -1,72 +1,74 @@
 namespace AkkaKv.Lua;
 
-/// <summary>What is waiting for the function above it to return.</summary>
+/// <summary>The kind of call that a frame represents.</summary>
 internal enum FrameKind : byte
 {
-    /// <summary>A function of a script.</summary>
+    /// <summary>A Lua function.</summary>
     Lua,
 
-    /// <summary>pcall: an error ends here.</summary>
+    /// <summary>A call of <c>pcall</c>, which catches errors.</summary>
     Protected,
 
-    /// <summary>xpcall: the same, and its handler is asked what to make of the error.</summary>
+    /// <summary>A call of <c>xpcall</c>, which catches errors and passes them to its handler.</summary>
     ProtectedWithHandler,
 
-    /// <summary>xpcall while its handler runs.</summary>
+    /// <summary>A call of <c>xpcall</c> whose handler is running.</summary>
     Handler,
 
-    /// <summary>A host function that called back: <see cref="LuaMachine.Execute"/> returns to it.</summary>
+    /// <summary>
+    /// A host function that has called back into Lua. <see cref="LuaMachine.Execute"/> returns when it reaches this frame.
+    /// </summary>
     Host,
 }
 
-/// <summary>What an instruction still does with the results of a call.</summary>
-internal enum After : byte
+/// <summary>The work that an instruction still has to do when its call returns.</summary>
+internal enum Continuation : byte
 {
-    Nothing,
+    None,
 
-    /// <summary>It was a comparison: carry out the jump behind it, or pass it.</summary>
+    /// <summary>The instruction is a comparison: execute or skip the jump that follows it.</summary>
     Test,
 
-    /// <summary>The same with the opposite, when a &lt;= b asked whether b &lt; a.</summary>
-    TestOpposite,
+    /// <summary>As <see cref="Test"/>, but with the result negated, because a &lt;= b was evaluated as not (b &lt; a).</summary>
+    TestNegated,
 
-    /// <summary>It was the last call of a function, which returns what it gets.</summary>
+    /// <summary>The instruction is a tail call: return the results to the caller.</summary>
     Return,
 
-    /// <summary>It joined the last two operands: go on with the others.</summary>
+    /// <summary>The call has concatenated the last two operands: continue with the remaining ones.</summary>
     Concat,
 }
 
-/// <summary>Where results go: into which slots, and how many of them.</summary>
-/// <param name="Slot">Of the stack of the function that waits for them.</param>
-/// <param name="Count">How many it wants; -1 for all that come.</param>
-/// <param name="After">What happens with them there.</param>
-internal readonly record struct Destination(int Slot, int Count, After After = After.Nothing);
+/// <summary>Describes where the results of a call go.</summary>
+/// <param name="Slot">The first slot, in the caller's stack.</param>
+/// <param name="Count">The number of results wanted, or -1 for all.</param>
+/// <param name="Continuation">The work to do once the results are stored.</param>
+internal readonly record struct Destination(int Slot, int Count, Continuation Continuation = Continuation.None);
 
-/// <summary>A call that has not returned. Frames are used again and again.</summary>
+/// <summary>An active call. Frame objects are reused.</summary>
 internal sealed class Frame
 {
     public FrameKind Kind;
 
-    /// <summary>The function, when it is one of a script.</summary>
+    /// <summary>The running function, if it is a Lua function.</summary>
     public Closure? Closure;
 
-    /// <summary>Where the function lies in the stack. Above it lie its arguments, then its registers.</summary>
+    /// <summary>The stack slot of the function. Its arguments follow, and then its registers.</summary>
     public int Function;
 
-    /// <summary>The first register.</summary>
+    /// <summary>The stack slot of the first register.</summary>
     public int Base;
 
-    /// <summary>Further arguments; they lie below the registers.</summary>
+    /// <summary>The number of extra arguments, which are stored below the registers.</summary>
     public int Varargs;
 
-    /// <summary>The next instruction.</summary>
+    /// <summary>The index of the next instruction.</summary>
     public int Pc;
 
-    /// <summary>Calls that this one has replaced.</summary>
+    /// <summary>The number of frames that this one has replaced through tail calls.</summary>
     public int TailCalls;
 
-    /// <summary>Registers up to the last operand that a concatenation still has, once a metamethod has joined others; 0 before.</summary>
+    /// <summary>The register after the last remaining operand of a concatenation that a metamethod has interrupted; otherwise 0.</summary>
     public int ConcatEnd;
 
     public Destination Destination;

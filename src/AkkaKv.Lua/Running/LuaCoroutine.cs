@@ -5,66 +5,72 @@ internal enum CoroutineStatus
     Suspended,
     Running,
 
-    /// <summary>It waits for a coroutine that it resumed.</summary>
+    /// <summary>The coroutine is waiting for another one that it has resumed.</summary>
     Normal,
     Dead,
 }
 
-/// <summary>A coroutine: a stack of values and one of calls. Nothing of it is on the stack of any real coroutine.</summary>
+/// <summary>A coroutine: a value stack and a call stack. None of its state is on a thread's stack.</summary>
 public sealed class LuaCoroutine : LuaObject
 {
-    /// <summary>Calls within calls, as in PUC's Lua.</summary>
+    /// <summary>The maximum call depth, as in the reference implementation.</summary>
     private const int FramesMax = 20_000;
 
     private const int FrameBytes = 88;
 
-    private const int FirstFrames = 8;
+    private const int InitialFrames = 8;
 
     private readonly Meter _meter;
 
     internal LuaValue[] Stack = [];
     internal Frame[] Frames;
 
-    /// <summary>Frames in use.</summary>
+    /// <summary>The number of frames in use.</summary>
     internal int Depth;
 
-    private readonly int _firstSlots;
+    private readonly int _initialSlots;
 
     internal LuaCoroutine(Meter meter, int slots = 32)
     {
         _meter = meter;
-        _firstSlots = slots;
-        meter.Take(Meter.ObjectBytes + (FirstFrames * FrameBytes));
-        Reserve(slots);
-        Frames = new Frame[FirstFrames];
+        _initialSlots = slots;
+        meter.ChargeMemory(Meter.ObjectBytes + (InitialFrames * FrameBytes));
+        EnsureStack(slots);
+        Frames = new Frame[InitialFrames];
     }
 
     internal CoroutineStatus Status { get; set; }
 
-    /// <summary>Who resumed it, and where he wants to have what it yields.</summary>
+    /// <summary>
+    /// The coroutine that resumed this one. <see cref="ResumeSlot"/> and <see cref="ResumeDestination"/> determine where it receives the
+    /// yielded values.
+    /// </summary>
     internal LuaCoroutine? Resumer { get; set; }
 
     internal int ResumeSlot { get; set; }
 
     internal Destination ResumeDestination { get; set; }
 
-    /// <summary>It was resumed by a function of <c>coroutine.wrap</c>, which hands errors on.</summary>
+    /// <summary>Whether it was resumed through a <c>coroutine.wrap</c> function, which propagates errors to the resumer.</summary>
     internal bool IsWrapped { get; set; }
 
-    /// <summary>Where what the next resume brings goes to, once it has yielded.</summary>
+    /// <summary>The destination of the values passed to the next resume, once the coroutine has yielded.</summary>
     internal Destination YieldDestination { get; set; }
 
     internal bool HasStarted { get; set; }
 
-    /// <summary>Host functions on it that called back: their place on the real stack cannot be left and come back to.</summary>
+    /// <summary>
+    /// The number of active host functions that have called back into Lua. They use the thread's stack, so the coroutine cannot yield
+    /// across them.
+    /// </summary>
     internal int HostCalls { get; set; }
 
-    /// <summary>Makes sure that the stack has so many slots.</summary>
-    internal void Reserve(int slots)
+    /// <summary>Ensures that the stack has at least <paramref name="slots"/> slots.</summary>
+    internal void EnsureStack(int slots)
     {
         if (slots <= Stack.Length) return;
         var size = Math.Max(slots, 2 * Stack.Length);
-        _meter.Take(((long)size - Stack.Length) * Meter.ValueBytes);
+        _meter.ChargeMemory(((long)size - Stack.Length) * Meter.ValueBytes);
         Array.Resize(ref Stack, size);
     }
 
@@ -78,12 +84,12 @@ public sealed class LuaCoroutine : LuaObject
         return frame;
     }
 
-    /// <summary>Forgets everything and is as new, so that no run pays more or less because of the one before.</summary>
+    /// <summary>Restores the initial state and capacity, so that the cost of a run does not depend on the previous run.</summary>
     internal void Clear()
     {
-        if (Stack.Length > _firstSlots) Stack = new LuaValue[_firstSlots];
+        if (Stack.Length > _initialSlots) Stack = new LuaValue[_initialSlots];
         else Array.Clear(Stack);
-        if (Frames.Length > FirstFrames) Array.Resize(ref Frames, FirstFrames);
+        if (Frames.Length > InitialFrames) Array.Resize(ref Frames, InitialFrames);
         foreach (var frame in Frames) frame?.Closure = null;
         Depth = 0;
         HostCalls = 0;
@@ -93,7 +99,7 @@ public sealed class LuaCoroutine : LuaObject
     {
         if (Depth >= FramesMax) throw new LuaException("stack overflow");
         var size = Math.Min(2 * Frames.Length, FramesMax);
-        _meter.Take((long)(size - Frames.Length) * FrameBytes);
+        _meter.ChargeMemory((long)(size - Frames.Length) * FrameBytes);
         Array.Resize(ref Frames, size);
     }
 }

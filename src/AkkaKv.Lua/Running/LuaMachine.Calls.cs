@@ -1,43 +1,41 @@
 namespace AkkaKv.Lua;
 
-/// <summary>Who runs next: calls and returns, for which only frames are pushed and taken away.</summary>
+/// <summary>Calls and returns, which push and pop frames without using the thread's stack.</summary>
 public sealed partial class LuaMachine
 {
-    /// <summary>Slots above the registers of a function in which a metamethod and its arguments fit.</summary>
-    private const int SpareSlots = 8;
+    /// <summary>The slots reserved above a function's registers for a metamethod and its arguments.</summary>
+    private const int ExtraSlots = 8;
 
-    /// <summary>Host functions that call back within each other. Each takes some of the real stack.</summary>
+    /// <summary>The maximum nesting of host functions that call back into Lua. Each level uses the thread's stack.</summary>
     private const int HostCallsMax = 100;
 
     private int _hostCalls;
 
-    /// <summary>
-    /// Calls whatever lies in a slot, with the arguments above it. It has not returned yet when it is a function of a script.
-    /// </summary>
+    /// <summary>Calls the value in a slot with the arguments above it. For a Lua function, this only pushes the frame.</summary>
     private void Call(int function, int count, Destination destination)
     {
-        // Functions that only call another one are no reason to call ourselves: there may be thousands of them.
+        // This loops instead of recursing, because a script can chain thousands of functions that only call another one, such as pcall.
         while (true)
         {
             var stack = _current.Stack;
             switch (stack[function].Object)
             {
                 case Closure closure:
-                    Push(closure, function, count, destination);
+                    PushFrame(closure, function, count, destination);
                     return;
-                case LuaHostFunction { Control: Control.None } host:
+                case LuaHostFunction { Control: ControlFunction.None } host:
                     CallHost(host, function, count, destination);
                     return;
                 case LuaHostFunction host:
-                    if (!Prepare(host.Control, ref function, ref count, ref destination)) return;
+                    if (!ExecuteControl(host.Control, ref function, ref count, ref destination)) return;
                     break;
                 case WrappedCoroutine wrapped:
                     if (!Resume(wrapped.Coroutine, function + 1, ref function, ref count, ref destination)) return;
                     break;
                 default:
-                    var handler = Metamethod(stack[function], MetaNames.Call);
-                    if (handler.Object is not LuaFunction) throw Misuse("call", stack[function], OperandOfCall());
-                    _current.Reserve(function + count + SpareSlots);
+                    var handler = Metamethod(stack[function], MetamethodNames.Call);
+                    if (handler.Object is not LuaFunction) throw TypeError("call", stack[function], OperandOfCall());
+                    _current.EnsureStack(function + count + ExtraSlots);
                     stack = _current.Stack;
                     stack.AsSpan(function, count + 1).CopyTo(stack.AsSpan(function + 1));
                     stack[function] = handler;
@@ -45,18 +43,18 @@ public sealed partial class LuaMachine
                     break;
             }
 
-            _meter.Work(1);
+            _meter.Charge(1);
         }
     }
 
-    private void Push(Closure closure, int function, int count, in Destination destination)
+    private void PushFrame(Closure closure, int function, int count, in Destination destination)
     {
         var prototype = closure.Prototype;
         var coroutine = _current;
         var first = function + 1;
         var isVararg = prototype.IsVararg;
         if (isVararg) first += count;
-        coroutine.Reserve(first + prototype.Registers + SpareSlots);
+        coroutine.EnsureStack(first + prototype.RegisterCount + ExtraSlots);
         var frame = coroutine.Push(FrameKind.Lua, function, destination);
         frame.Closure = closure;
         frame.Base = first;
@@ -65,28 +63,28 @@ public sealed partial class LuaMachine
         frame.ConcatEnd = 0;
         if (isVararg)
         {
-            PlaceVarargs(frame, function + 1, count);
+            AdjustVarargs(frame, function + 1, count);
             return;
         }
 
-        for (var i = count; i < prototype.Parameters; i++) coroutine.Stack[first + i] = default;
+        for (var i = count; i < prototype.ParameterCount; i++) coroutine.Stack[first + i] = default;
     }
 
-    /// <summary>Moves the named arguments to the registers. The others stay below.</summary>
-    private void PlaceVarargs(Frame frame, int arguments, int count)
+    /// <summary>Moves the fixed arguments to the registers. The extra arguments stay below them.</summary>
+    private void AdjustVarargs(Frame frame, int arguments, int count)
     {
         var prototype = frame.Closure!.Prototype;
         var stack = _current.Stack;
-        var named = Math.Min(count, prototype.Parameters);
+        var named = Math.Min(count, prototype.ParameterCount);
         stack.AsSpan(arguments, named).CopyTo(stack.AsSpan(frame.Base));
-        stack.AsSpan(frame.Base + named, prototype.Parameters - named).Clear();
+        stack.AsSpan(frame.Base + named, prototype.ParameterCount - named).Clear();
         frame.Varargs = count - named;
-        _meter.Work(count / 4);
+        _meter.Charge(count / 4);
         if (!prototype.HasArgumentTable) return;
         var table = new LuaTable(_meter, frame.Varargs, 1);
         for (var i = 0; i < frame.Varargs; i++) table.Set(new LuaValue(i + 1.0), stack[frame.Base - frame.Varargs + i]);
-        table.Set(MetaNames.Count, new LuaValue((double)frame.Varargs));
-        stack[frame.Base + prototype.Parameters] = table;
+        table.Set(MetamethodNames.ArgumentCount, new LuaValue((double)frame.Varargs));
+        stack[frame.Base + prototype.ParameterCount] = table;
     }
 
     private void CallHost(LuaHostFunction host, int function, int count, in Destination destination)
@@ -95,35 +93,37 @@ public sealed partial class LuaMachine
         var call = new LuaCall(this, function + 1, count);
         host.Body(ref call);
         if (call.IsFailed) Raise(call.Failure, call.FailureLevel);
-        else Complete(call.FirstResult, call.ResultCount, destination);
+        else CompleteCall(call.FirstResult, call.ResultCount, destination);
     }
 
     private void TailCall(int function, int count, Frame frame)
     {
         if (_current.Stack[function].Object is not Closure closure)
         {
-            // Whatever it is, its results are those of this function: it is called, and the next instruction returns them.
-            Call(function, count, new Destination(function, -1, After.Return));
+            // Only a Lua function can reuse the frame. Anything else is called normally, and its results are then returned.
+            Call(function, count, new Destination(function, -1, Continuation.Return));
             return;
         }
 
         var (slot, destination, tailCalls) = (frame.Function, frame.Destination, frame.TailCalls);
         _current.Stack.AsSpan(function, count + 1).CopyTo(_current.Stack.AsSpan(slot));
         _current.Depth--;
-        Push(closure, slot, count, destination);
+        PushFrame(closure, slot, count, destination);
         frame.TailCalls = tailCalls + 1;
-        _meter.Work(count / 4);
+        _meter.Charge(count / 4);
     }
 
-    /// <summary>The function that runs returns.</summary>
+    /// <summary>Returns from the running function.</summary>
     private void Return(int first, int count)
     {
         var frame = _current.Frames[--_current.Depth];
-        Complete(first, count, frame.Destination);
+        CompleteCall(first, count, frame.Destination);
     }
 
-    /// <summary>Hands results to who waits for them. Whoever has nothing else to do then returns them in turn.</summary>
-    private void Complete(int first, int count, in Destination results)
+    /// <summary>
+    /// Passes results to the waiting caller. A caller that has nothing left to do, such as <c>pcall</c>, returns them in turn.
+    /// </summary>
+    private void CompleteCall(int first, int count, in Destination results)
     {
         var destination = results;
         while (true)
@@ -131,15 +131,15 @@ public sealed partial class LuaMachine
             var coroutine = _current;
             if (coroutine.Depth == 0)
             {
-                Finish(coroutine, ref first, ref count, ref destination);
+                FinishCoroutine(coroutine, ref first, ref count, ref destination);
                 continue;
             }
 
-            Deliver(first, count, destination);
+            MoveResults(first, count, destination);
             var frame = coroutine.Frames[coroutine.Depth - 1];
-            if (frame.Kind == FrameKind.Lua && destination.After != After.Return)
+            if (frame.Kind == FrameKind.Lua && destination.Continuation != Continuation.Return)
             {
-                if (destination.After != After.Nothing) GoOn(destination, frame);
+                if (destination.Continuation != Continuation.None) FinishInstruction(destination, frame);
                 return;
             }
 
@@ -161,8 +161,10 @@ public sealed partial class LuaMachine
         }
     }
 
-    /// <summary>Copies results to their slots. What is missing is nil; if all are wanted, the top is behind the last.</summary>
-    private void Deliver(int first, int count, in Destination destination)
+    /// <summary>
+    /// Copies results to their destination, padding with nil. If all results are wanted, the stack top is set after the last.
+    /// </summary>
+    private void MoveResults(int first, int count, in Destination destination)
     {
         var (slot, wanted, _) = destination;
         if (wanted == 1)
@@ -172,40 +174,40 @@ public sealed partial class LuaMachine
         }
 
         var copied = wanted < 0 ? count : Math.Min(count, wanted);
-        _current.Reserve(slot + Math.Max(copied, wanted) + SpareSlots);
+        _current.EnsureStack(slot + Math.Max(copied, wanted) + ExtraSlots);
         _current.Stack.AsSpan(first, copied).CopyTo(_current.Stack.AsSpan(slot));
         if (wanted < 0) _top = slot + count;
         else _current.Stack.AsSpan(slot + copied, wanted - copied).Clear();
-        if (copied > 4) _meter.Work(copied / 4);
+        if (copied > 4) _meter.Charge(copied / 4);
     }
 
-    /// <summary>The result of a metamethod was not all that an instruction was to give.</summary>
-    private void GoOn(in Destination destination, Frame frame)
+    /// <summary>Finishes a comparison or concatenation after its metamethod has returned.</summary>
+    private void FinishInstruction(in Destination destination, Frame frame)
     {
-        if (destination.After == After.Concat)
+        if (destination.Continuation == Continuation.Concat)
         {
             frame.ConcatEnd = destination.Slot - frame.Base + 1;
             frame.Pc--;
             return;
         }
 
-        var isTrue = _current.Stack[destination.Slot].IsTrue != (destination.After == After.TestOpposite);
-        Decide(frame, isTrue);
+        var isTrue = _current.Stack[destination.Slot].IsTrue != (destination.Continuation == Continuation.TestNegated);
+        FinishComparison(frame, isTrue);
     }
 
-    /// <summary>Ends a comparison: the jump behind it is carried out, or passed.</summary>
-    private static void Decide(Frame frame, bool isTrue)
+    /// <summary>Finishes a comparison by executing or skipping the jump that follows it.</summary>
+    private static void FinishComparison(Frame frame, bool isTrue)
     {
         var code = frame.Closure!.Prototype.Code;
         if (isTrue != (code[frame.Pc - 1].A != 0)) frame.Pc++;
     }
 
     /// <summary>
-    /// Calls from a host function and waits for the results, which lie from <paramref name="function"/> on to the top. This is the one
-    /// place where a script takes room on the real stack, so it is counted.
+    /// Calls a function from the host and runs it to completion. The results are in the slots from <paramref name="function"/> to the stack
+    /// top. This is the only way in which running a script recurses on the thread's stack, so the nesting is limited.
     /// </summary>
-    /// <returns>How many results there are.</returns>
-    internal int CallBack(int function, int count)
+    /// <returns>The number of results.</returns>
+    internal int CallFromHost(int function, int count)
     {
         if (_hostCalls == HostCallsMax) throw new LuaException("C stack overflow");
         var coroutine = _current;
@@ -225,8 +227,8 @@ public sealed partial class LuaMachine
             }
             catch (LuaException thrown)
             {
-                error = WithPlace(thrown);
-                _meter.Work(StepsOfException);
+                error = WithLocation(thrown);
+                _meter.Charge(ExceptionSteps);
             }
         }
 

@@ -1,32 +1,34 @@
 namespace AkkaKv.Lua;
 
-/// <summary>Errors: what they say, and where they are caught.</summary>
+/// <summary>Raising, describing and catching errors.</summary>
 public sealed partial class LuaMachine
 {
-    /// <summary>An error that comes as an exception takes a few microseconds.</summary>
-    internal const int StepsOfException = 1000;
+    /// <summary>The cost in steps of an error that is thrown as an exception, which takes a few microseconds.</summary>
+    internal const int ExceptionSteps = 1000;
 
     private static readonly LuaString ErrorInHandler = new("error in error handling"u8);
     private static readonly LuaString ErrorField = new("err"u8);
 
-    /// <summary>The line where the last error was raised.</summary>
-    private int _failedAt;
+    /// <summary>The source line at which the last error was raised.</summary>
+    private int _errorLine;
 
     private Frame TopFrame => _current.Frames[_current.Depth - 1];
 
-    /// <summary>Raises an error without an exception, if anything in reach catches it.</summary>
-    /// <param name="error">Its value.</param>
-    /// <param name="level">Whose place precedes a text: 1 for the function that called, 0 for nobody's.</param>
+    /// <summary>Raises an error, without an exception unless it has to cross a host function.</summary>
+    /// <param name="error">The error value.</param>
+    /// <param name="level">
+    /// For a string error, the stack level whose source location is prepended: 1 for the calling function, 0 for no location.
+    /// </param>
     private void Raise(LuaValue error, int level)
     {
-        _failedAt = LineOf(1);
+        _errorLine = LineOf(1);
         if (level > 0 && error.IsNumber) error = _meter.NewString(error.Number);
-        if (level > 0 && error.Object is LuaString text) error = Join(PlaceOf(level), text.Span);
+        if (level > 0 && error.Object is LuaString text) error = Join(LocationOf(level), text.Span);
         if (!Unwind(error)) throw new LuaException(error);
     }
 
     /// <summary>
-    /// Takes frames away until one catches the error. False if a host function is in between: it must be left by an exception first.
+    /// Pops frames until one catches the error. Returns false on reaching a host function, which only an exception can unwind.
     /// </summary>
     private bool Unwind(LuaValue error)
     {
@@ -38,24 +40,24 @@ public sealed partial class LuaMachine
                 var frame = coroutine.Frames[coroutine.Depth - 1];
                 if (frame.Kind == FrameKind.Host) return false;
                 coroutine.Depth--;
-                _meter.Work(1);
+                _meter.Charge(1);
                 if (frame.Kind == FrameKind.Lua) continue;
                 Catch(frame, error);
                 return true;
             }
 
-            // The coroutine ends with the error, and who resumed it learns that or fails with it.
-            Leave(coroutine, CoroutineStatus.Dead);
+            // The error ends the coroutine. Its resumer either receives the error as a result or fails with it.
+            SwitchToResumer(coroutine, CoroutineStatus.Dead);
             if (coroutine.IsWrapped)
             {
-                if (error.Object is LuaString text) error = Join(PlaceOf(1), text.Span);
+                if (error.Object is LuaString text) error = Join(LocationOf(1), text.Span);
                 continue;
             }
 
             var stack = _current.Stack;
             stack[coroutine.ResumeSlot] = false;
             stack[coroutine.ResumeSlot + 1] = error;
-            Complete(coroutine.ResumeSlot, 2, coroutine.ResumeDestination);
+            CompleteCall(coroutine.ResumeSlot, 2, coroutine.ResumeDestination);
             return true;
         }
     }
@@ -67,32 +69,32 @@ public sealed partial class LuaMachine
         stack[function + 1] = frame.Kind == FrameKind.Handler ? ErrorInHandler : error;
         if (frame.Kind == FrameKind.ProtectedWithHandler)
         {
-            // The handler was kept in the slot of xpcall itself.
+            // The handler is stored in the slot of xpcall itself.
             (stack[function + 1], stack[function + 2]) = (stack[function], error);
             _current.Push(FrameKind.Handler, function, destination);
             Call(function + 1, 1, new Destination(function + 1, 1));
             return;
         }
 
-        if (_library.IsLikeRedis && frame.Kind == FrameKind.Protected && error.Object is LuaTable table)
+        if (_environment.IsLikeRedis && frame.Kind == FrameKind.Protected && error.Object is LuaTable table)
         {
             var text = table.Get(ErrorField);
             if (text.Object is LuaString) stack[function + 1] = text;
         }
 
         stack[function] = false;
-        Complete(function, 2, destination);
+        CompleteCall(function, 2, destination);
     }
 
     /// <summary>
-    /// Adds to an error of C# what only the interpreter knows: where it happened, and what the script calls the function.
+    /// Adds to an error from C# code what only the interpreter knows: the source location and the script's name for the function.
     /// </summary>
-    private LuaException WithPlace(LuaException error)
+    private LuaException WithLocation(LuaException error)
     {
-        if (error.HasPlace) return error;
-        _failedAt = LineOf(1);
+        if (error.HasLocation) return error;
+        _errorLine = LineOf(1);
         var message = error.Argument == 0 ? error.Message : DescribeArgument(error);
-        return new LuaException(Join(PlaceOf(1), System.Text.Encoding.UTF8.GetBytes(message)));
+        return new LuaException(Join(LocationOf(1), System.Text.Encoding.UTF8.GetBytes(message)));
     }
 
     private string DescribeArgument(LuaException error)
@@ -105,7 +107,9 @@ public sealed partial class LuaMachine
             : $"bad argument #{argument} to '{name?.Name.ToString() ?? "?"}' ({error.Message})";
     }
 
-    /// <summary>The register of the function that the current instruction calls; null if it is no call.</summary>
+    /// <summary>
+    /// Returns the register of the function that the current instruction calls, or null if the instruction is not a call.
+    /// </summary>
     private int? OperandOfCall()
     {
         var frame = TopFrame;
@@ -114,8 +118,8 @@ public sealed partial class LuaMachine
         return instruction.Code is Opcode.Call or Opcode.TailCall ? instruction.A : null;
     }
 
-    /// <summary>An error about a value that cannot do what an instruction wants from it.</summary>
-    private LuaException Misuse(string action, in LuaValue value, int? operand)
+    /// <summary>Creates the error for an operation on a value of the wrong type.</summary>
+    private LuaException TypeError(string action, in LuaValue value, int? operand)
     {
         var frame = TopFrame;
         var name = frame.Kind == FrameKind.Lua && operand is { } known ? frame.Closure!.Prototype.NameOf(frame.Pc - 1, known) : null;
@@ -123,9 +127,11 @@ public sealed partial class LuaMachine
         return new LuaException($"attempt to {action} {(name is null ? description : $"{name} ({description})")}");
     }
 
-    /// <summary>Where a function is that called, such as <c>script:7: </c>; empty if it is none of a script.</summary>
-    /// <param name="level">1 for the one that called the host function which runs, 2 for who called that one.</param>
-    private LuaString PlaceOf(int level)
+    /// <summary>
+    /// Returns the source location of a stack level, such as <c>script:7: </c>, or an empty string if it is not a Lua function.
+    /// </summary>
+    /// <param name="level">1 for the caller of the running host function, 2 for that function's caller, and so on.</param>
+    private LuaString LocationOf(int level)
     {
         var frame = FrameAt(level);
         if (frame?.Kind != FrameKind.Lua || frame.Pc == 0) return LuaString.Empty;
@@ -133,11 +139,11 @@ public sealed partial class LuaMachine
         return new LuaString(System.Text.Encoding.UTF8.GetBytes($"{prototype.Source}:{prototype.Lines[frame.Pc - 1]}: "));
     }
 
-    /// <summary>The line where such a function is; 0 if it is none of a script.</summary>
+    /// <summary>Returns the current line of a stack level, or 0 if it is not a Lua function.</summary>
     private int LineOf(int level) =>
         FrameAt(level) is { Kind: FrameKind.Lua, Pc: > 0 } frame ? frame.Closure!.Prototype.Lines[frame.Pc - 1] : 0;
 
-    /// <summary>Calls that replaced others count as well, but there is nobody to be found there.</summary>
+    /// <summary>Returns the frame at a stack level. Frames that tail calls have replaced count as levels, but yield null.</summary>
     internal Frame? FrameAt(int level)
     {
         for (var i = _current.Depth - 1; i >= 0; i--)
@@ -150,6 +156,6 @@ public sealed partial class LuaMachine
         return null;
     }
 
-    private LuaString Join(LuaString place, ReadOnlySpan<byte> text) =>
-        place.Length == 0 ? _meter.NewString(text) : place.Append(text, _meter);
+    private LuaString Join(LuaString location, ReadOnlySpan<byte> text) =>
+        location.Length == 0 ? _meter.NewString(text) : location.Append(text, _meter);
 }

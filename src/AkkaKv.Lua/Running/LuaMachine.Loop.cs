@@ -6,13 +6,13 @@ namespace AkkaKv.Lua;
 public sealed partial class LuaMachine
 {
     /// <summary>
-    /// Carries out instructions until the host function that called gets its results. What is frequent and simple is done here. Everything
-    /// else is done elsewhere and may have changed which function runs, and where the stack lies: so it is looked up again afterwards.
+    /// Executes instructions until control returns to the calling host function. Frequent, simple cases are handled inline. The others may
+    /// change the running function or reallocate the stack, so the cached state is reloaded after them.
     /// </summary>
     private void Execute()
     {
         var meter = _meter;
-        var prices = meter.Prices.ByCode;
+        var prices = meter.Prices.ByOpcode;
     Enter:
         var coroutine = _current;
         var frame = coroutine.Frames[coroutine.Depth - 1];
@@ -26,7 +26,7 @@ public sealed partial class LuaMachine
         {
             ref readonly var i = ref code[pc++];
             frame.Pc = pc;
-            meter.Work(prices[(int)i.Code]);
+            meter.Charge(prices[(int)i.Code]);
             switch (i.Code)
             {
                 case Opcode.Move:
@@ -43,7 +43,7 @@ public sealed partial class LuaMachine
                     pc += i.C;
                     continue;
                 case Opcode.NewCell:
-                    meter.Take(Meter.StringBytes);
+                    meter.ChargeMemory(Meter.StringBytes);
                     r[i.A] = new LuaValue((object)new Cell { Value = r[i.A] });
                     continue;
                 case Opcode.GetCell:
@@ -53,10 +53,10 @@ public sealed partial class LuaMachine
                     ((Cell)r[i.A].Object!).Value = Operand(r, constants, i.C);
                     continue;
                 case Opcode.GetUpvalue:
-                    r[i.A] = closure.Cells[i.B].Value;
+                    r[i.A] = closure.Upvalues[i.B].Value;
                     continue;
                 case Opcode.SetUpvalue:
-                    closure.Cells[i.B].Value = Operand(r, constants, i.C);
+                    closure.Upvalues[i.B].Value = Operand(r, constants, i.C);
                     continue;
                 case Opcode.GetGlobal:
                     {
@@ -89,7 +89,7 @@ public sealed partial class LuaMachine
                         if (r[i.A].Object is not LuaTable { Metatable: null } table) break;
                         ref readonly var key = ref Operand(r, constants, i.B);
                         ref readonly var value = ref Operand(r, constants, i.C);
-                        if (!key.IsNumber || !table.TryPut(key.Number, value)) table.Set(key, value);
+                        if (!key.IsNumber || !table.TrySetInArray(key.Number, value)) table.Set(key, value);
                         continue;
                     }
 
@@ -181,10 +181,10 @@ public sealed partial class LuaMachine
                     {
                         if (r[i.A + 1].Object is not LuaTable table) break;
 
-                        // The place of the last key waits in the slot of the function, where a number would be.
-                        var place = table.PlaceOf(r[i.A + 2], (int)r[i.A].Number);
-                        table.TryWalk(ref place, out r[i.A + 3], out r[i.A + 4]);
-                        r[i.A].Number = place;
+                        // The traversal cursor is cached in the unused number field of the iterator's slot.
+                        var cursor = table.CursorAfter(r[i.A + 2], (int)r[i.A].Number);
+                        table.TryAdvance(ref cursor, out r[i.A + 3], out r[i.A + 4]);
+                        r[i.A].Number = cursor;
                         continue;
                     }
 
@@ -196,7 +196,7 @@ public sealed partial class LuaMachine
                 case Opcode.Call when r[i.A].Object is Closure callee:
                     {
                         var function = frame.Base + i.A;
-                        Push(callee, function, i.B != 0 ? i.B - 1 : _top - function - 1, new Destination(function, i.C - 1));
+                        PushFrame(callee, function, i.B != 0 ? i.B - 1 : _top - function - 1, new Destination(function, i.C - 1));
                         goto Enter;
                     }
 
@@ -208,22 +208,24 @@ public sealed partial class LuaMachine
                     }
             }
 
-            meter.Work(meter.Prices.OfDetour);
-            CarryOut(i, frame);
+            meter.Charge(meter.Prices.SlowPathSteps);
+            ExecuteSlowPath(i, frame);
             goto Enter;
         }
     }
 
-    /// <summary>Where an operand is that may be a constant.</summary>
+    /// <summary>Resolves an RK operand to a register or a constant.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ref readonly LuaValue Operand(Span<LuaValue> registers, LuaValue[] constants, int operand)
     {
-        if (operand < Instruction.ConstantsFrom) return ref registers[operand];
-        return ref constants[operand - Instruction.ConstantsFrom];
+        if (operand < Instruction.FirstConstant) return ref registers[operand];
+        return ref constants[operand - Instruction.FirstConstant];
     }
 
-    /// <summary>All that <see cref="Execute"/> leaves: seldom, slow, or with a metamethod.</summary>
-    private void CarryOut(in Instruction i, Frame frame)
+    /// <summary>
+    /// Executes the instructions that <see cref="Execute"/> does not handle inline: those that are rare, are slow or involve a metamethod.
+    /// </summary>
+    private void ExecuteSlowPath(in Instruction i, Frame frame)
     {
         var closure = frame.Closure!;
         var constants = closure.Prototype.Constants;
@@ -272,7 +274,7 @@ public sealed partial class LuaMachine
                 Equal(Operand(r, constants, i.B), Operand(r, constants, i.C));
                 break;
             case Opcode.Less or Opcode.LessOrEqual:
-                Order(i.Code, Operand(r, constants, i.B), Operand(r, constants, i.C));
+                CompareOrder(i.Code, Operand(r, constants, i.B), Operand(r, constants, i.C));
                 break;
             case Opcode.Call:
                 Call(function, i.B != 0 ? i.B - 1 : _top - function - 1, new Destination(function, i.C - 1));
@@ -292,7 +294,7 @@ public sealed partial class LuaMachine
                 r[i.A] = NewClosure(closure, closure.Prototype.Functions[i.C], r);
                 break;
             case Opcode.Vararg:
-                Deliver(frame.Base - frame.Varargs, frame.Varargs, new Destination(function, i.B - 1));
+                MoveResults(frame.Base - frame.Varargs, frame.Varargs, new Destination(function, i.B - 1));
                 break;
             default:
                 throw new UnreachableException(i.Code.ToString());
@@ -301,12 +303,12 @@ public sealed partial class LuaMachine
 
     private Closure NewClosure(Closure outer, Prototype prototype, Span<LuaValue> registers)
     {
-        var sources = prototype.Cells;
-        _meter.Take(Meter.ObjectBytes + (sources.Length * sizeof(long)));
-        var cells = sources.Length == 0 ? [] : new Cell[sources.Length];
-        for (var i = 0; i < cells.Length; i++)
-            cells[i] = sources[i].IsRegister ? (Cell)registers[sources[i].Index].Object! : outer.Cells[sources[i].Index];
-        return new Closure(prototype, cells, outer.Globals);
+        var sources = prototype.Upvalues;
+        _meter.ChargeMemory(Meter.ObjectBytes + (sources.Length * sizeof(long)));
+        var upvalues = sources.Length == 0 ? [] : new Cell[sources.Length];
+        for (var i = 0; i < upvalues.Length; i++)
+            upvalues[i] = sources[i].IsRegister ? (Cell)registers[sources[i].Index].Object! : outer.Upvalues[sources[i].Index];
+        return new Closure(prototype, upvalues, outer.Globals);
     }
 
     private void SetList(in Instruction i, int function)
@@ -315,7 +317,7 @@ public sealed partial class LuaMachine
         var values = _current.Stack.AsSpan(function + 1, i.B != 0 ? i.B : _top - function - 1);
         table.EnsureArray(i.C + values.Length);
         for (var k = 0; k < values.Length; k++) table.Set(new LuaValue(i.C + k + 1.0), values[k]);
-        _meter.Work(values.Length / 2);
+        _meter.Charge(values.Length / 2);
     }
 
     private void PrepareFor(Span<LuaValue> range)

@@ -1,18 +1,21 @@
 namespace AkkaKv.Lua;
 
-/// <summary>What instructions do with values that need a metamethod, or a second look.</summary>
+/// <summary>The slow paths of instructions: metamethods and type coercion.</summary>
 public sealed partial class LuaMachine
 {
-    /// <summary>Tables that stand in for each other: more are taken for a circle, as in PUC's Lua.</summary>
-    internal const int StandInsMax = 100;
+    /// <summary>
+    /// The maximum length of an <c>__index</c> or <c>__newindex</c> chain. A longer one is treated as a loop, as in the reference
+    /// implementation.
+    /// </summary>
+    internal const int IndexChainMax = 100;
 
-    /// <summary>What the metatable of a value has under a name.</summary>
+    /// <summary>Returns a field of a value's metatable, or nil.</summary>
     internal LuaValue Metamethod(in LuaValue value, LuaString name) => MetatableOf(value)?.Get(name) ?? default;
 
     internal LuaTable? MetatableOf(in LuaValue value) => value.Object switch
     {
         LuaTable table => table.Metatable,
-        LuaString => _library.StringMetatable,
+        LuaString => _environment.StringMetatable,
         _ => null,
     };
 
@@ -21,21 +24,21 @@ public sealed partial class LuaMachine
         number = value.Number;
         if (value.IsNumber) return true;
         if (value.Object is not LuaString text) return false;
-        _meter.Work(NumberText.Steps + (text.Length / 2));
+        _meter.Charge(NumberText.Steps + (text.Length / 2));
         return NumberText.TryParse(text.Span, out number);
     }
 
-    /// <summary>Gets a field into a slot.</summary>
+    /// <summary>Indexes a value, honouring <c>__index</c>, and stores the result in a slot.</summary>
     private void Index(in LuaValue start, in LuaValue index, int slot, int operand)
     {
-        var (whole, key) = (start, index);
-        for (var i = 0; i < StandInsMax; i++)
+        var (target, key) = (start, index);
+        for (var i = 0; i < IndexChainMax; i++)
         {
             LuaValue handler;
-            if (whole.Object is LuaTable table)
+            if (target.Object is LuaTable table)
             {
                 var value = table.Get(key);
-                handler = value.IsNil && table.Metatable is { } metatable ? metatable.Get(MetaNames.Index) : default;
+                handler = value.IsNil && table.Metatable is { } metatable ? metatable.Get(MetamethodNames.Index) : default;
                 if (handler.IsNil)
                 {
                     _current.Stack[slot] = value;
@@ -44,18 +47,18 @@ public sealed partial class LuaMachine
             }
             else
             {
-                handler = Metamethod(whole, MetaNames.Index);
-                if (handler.IsNil) throw Misuse("index", whole, i == 0 ? operand : null);
+                handler = Metamethod(target, MetamethodNames.Index);
+                if (handler.IsNil) throw TypeError("index", target, i == 0 ? operand : null);
             }
 
             if (handler.Object is LuaFunction)
             {
-                CallMetamethod(handler, whole, key, new Destination(slot, 1));
+                CallMetamethod(handler, target, key, new Destination(slot, 1));
                 return;
             }
 
-            whole = handler;
-            _meter.Work(1);
+            target = handler;
+            _meter.Charge(1);
         }
 
         throw new LuaException("loop in gettable");
@@ -63,13 +66,13 @@ public sealed partial class LuaMachine
 
     private void SetIndex(in LuaValue start, in LuaValue index, in LuaValue stored, int operand)
     {
-        var (whole, key, value) = (start, index, stored);
-        for (var i = 0; i < StandInsMax; i++)
+        var (target, key, value) = (start, index, stored);
+        for (var i = 0; i < IndexChainMax; i++)
         {
             LuaValue handler;
-            if (whole.Object is LuaTable table)
+            if (target.Object is LuaTable table)
             {
-                handler = table.Metatable is { } metatable ? metatable.Get(MetaNames.NewIndex) : default;
+                handler = table.Metatable is { } metatable ? metatable.Get(MetamethodNames.NewIndex) : default;
                 if (handler.IsNil || !table.Get(key).IsNil)
                 {
                     table.Set(key, value);
@@ -78,30 +81,30 @@ public sealed partial class LuaMachine
             }
             else
             {
-                handler = Metamethod(whole, MetaNames.NewIndex);
-                if (handler.IsNil) throw Misuse("index", whole, i == 0 ? operand : null);
+                handler = Metamethod(target, MetamethodNames.NewIndex);
+                if (handler.IsNil) throw TypeError("index", target, i == 0 ? operand : null);
             }
 
             if (handler.Object is LuaFunction)
             {
-                CallMetamethod(handler, whole, key, new Destination(SpareSlot, 0), value);
+                CallMetamethod(handler, target, key, new Destination(FirstExtraSlot, 0), value);
                 return;
             }
 
-            whole = handler;
-            _meter.Work(1);
+            target = handler;
+            _meter.Charge(1);
         }
 
         throw new LuaException("loop in settable");
     }
 
-    /// <summary>The first slot above all registers of the function that runs.</summary>
-    private int SpareSlot => TopFrame.Base + TopFrame.Closure!.Prototype.Registers;
+    /// <summary>The first slot above the registers of the running function.</summary>
+    private int FirstExtraSlot => TopFrame.Base + TopFrame.Closure!.Prototype.RegisterCount;
 
     private void CallMetamethod(
         in LuaValue handler, in LuaValue first, in LuaValue second, in Destination destination, LuaValue? third = null)
     {
-        var slot = SpareSlot;
+        var slot = FirstExtraSlot;
         var stack = _current.Stack;
         stack[slot] = handler;
         stack[slot + 1] = first;
@@ -112,14 +115,14 @@ public sealed partial class LuaMachine
 
     private void Arithmetic(in Instruction i, in LuaValue left, in LuaValue right, int slot)
     {
-        if (TryToNumber(left, out var one) && TryToNumber(right, out var two))
+        if (TryToNumber(left, out var leftNumber) && TryToNumber(right, out var rightNumber))
         {
-            if (i.Code == Opcode.Power && two != 2) _meter.Work(PreciseMath.Steps);
-            _current.Stack[slot] = Calculate(i.Code, one, two);
+            if (i.Code == Opcode.Power && rightNumber != 2) _meter.Charge(PreciseMath.Steps);
+            _current.Stack[slot] = Calculate(i.Code, leftNumber, rightNumber);
             return;
         }
 
-        var name = MetaNames.Of(i.Code);
+        var name = MetamethodNames.Of(i.Code);
         var handler = Metamethod(left, name);
         if (handler.IsNil) handler = Metamethod(right, name);
         if (!handler.IsNil)
@@ -129,7 +132,7 @@ public sealed partial class LuaMachine
         }
 
         var isLeft = !TryToNumber(left, out _);
-        throw Misuse("perform arithmetic on", isLeft ? left : right, isLeft ? i.B : i.C);
+        throw TypeError("perform arithmetic on", isLeft ? left : right, isLeft ? i.B : i.C);
     }
 
     private static double Calculate(Opcode code, double left, double right) => code switch
@@ -147,7 +150,7 @@ public sealed partial class LuaMachine
     {
         LuaTable table => table.Length,
         LuaString text => text.Length,
-        _ => throw Misuse("get length of", value, operand),
+        _ => throw TypeError("get length of", value, operand),
     };
 
     private void Equal(in LuaValue left, in LuaValue right)
@@ -155,68 +158,72 @@ public sealed partial class LuaMachine
         var frame = TopFrame;
         if (left.Object is LuaTable { Metatable: not null } && right.Object is LuaTable { Metatable: not null })
         {
-            var handler = Metamethod(left, MetaNames.Equal);
-            if (!handler.IsNil && handler.RawEquals(Metamethod(right, MetaNames.Equal)))
+            var handler = Metamethod(left, MetamethodNames.Equal);
+            if (!handler.IsNil && handler.RawEquals(Metamethod(right, MetamethodNames.Equal)))
             {
-                CallMetamethod(handler, left, right, new Destination(SpareSlot, 1, After.Test));
+                CallMetamethod(handler, left, right, new Destination(FirstExtraSlot, 1, Continuation.Test));
                 return;
             }
         }
 
-        Decide(frame, AreEqual(left, right));
+        FinishComparison(frame, AreEqual(left, right));
     }
 
-    /// <summary>Equal without metamethods; long strings take time.</summary>
+    /// <summary>Compares without metamethods, charging for the length of strings.</summary>
     internal bool AreEqual(in LuaValue left, in LuaValue right)
     {
-        if (left.Object is LuaString one && right.Object is LuaString two && one.Length == two.Length) _meter.Touch(one.Length);
+        if (left.Object is LuaString leftText && right.Object is LuaString rightText && leftText.Length == rightText.Length)
+        {
+            _meter.ChargeScan(leftText.Length);
+        }
+
         return left.RawEquals(right);
     }
 
-    private void Order(Opcode code, in LuaValue left, in LuaValue right)
+    private void CompareOrder(Opcode code, in LuaValue left, in LuaValue right)
     {
         var isLess = code == Opcode.Less;
-        if (left.Object is LuaString one && right.Object is LuaString two)
+        if (left.Object is LuaString leftText && right.Object is LuaString rightText)
         {
-            _meter.Touch(Math.Min(one.Length, two.Length));
-            var order = one.CompareTo(two);
-            Decide(TopFrame, isLess ? order < 0 : order <= 0);
+            _meter.ChargeScan(Math.Min(leftText.Length, rightText.Length));
+            var order = leftText.CompareTo(rightText);
+            FinishComparison(TopFrame, isLess ? order < 0 : order <= 0);
             return;
         }
 
         if (left.Type == right.Type)
         {
-            if (!isLess && HandlerOfOrder(left, right, MetaNames.LessOrEqual) is { IsNil: false } atMost)
+            if (!isLess && OrderMetamethod(left, right, MetamethodNames.LessOrEqual) is { IsNil: false } lessOrEqual)
             {
-                CallMetamethod(atMost, left, right, new Destination(SpareSlot, 1, After.Test));
+                CallMetamethod(lessOrEqual, left, right, new Destination(FirstExtraSlot, 1, Continuation.Test));
                 return;
             }
 
-            if (HandlerOfOrder(left, right, MetaNames.Less) is { IsNil: false } less)
+            if (OrderMetamethod(left, right, MetamethodNames.Less) is { IsNil: false } less)
             {
-                if (isLess) CallMetamethod(less, left, right, new Destination(SpareSlot, 1, After.Test));
-                else CallMetamethod(less, right, left, new Destination(SpareSlot, 1, After.TestOpposite));
+                if (isLess) CallMetamethod(less, left, right, new Destination(FirstExtraSlot, 1, Continuation.Test));
+                else CallMetamethod(less, right, left, new Destination(FirstExtraSlot, 1, Continuation.TestNegated));
                 return;
             }
         }
 
-        throw Incomparable(left, right);
+        throw OrderError(left, right);
     }
 
-    internal static LuaException Incomparable(in LuaValue left, in LuaValue right) => new(
+    internal static LuaException OrderError(in LuaValue left, in LuaValue right) => new(
         left.Type == right.Type
             ? $"attempt to compare two {left.TypeName} values"
             : $"attempt to compare {left.TypeName} with {right.TypeName}");
 
-    /// <summary>Both sides must have the same one.</summary>
-    internal LuaValue HandlerOfOrder(in LuaValue left, in LuaValue right, LuaString name)
+    /// <summary>Returns the comparison metamethod that both operands share, or nil if theirs differ.</summary>
+    internal LuaValue OrderMetamethod(in LuaValue left, in LuaValue right, LuaString name)
     {
         var handler = Metamethod(left, name);
         return handler.RawEquals(Metamethod(right, name)) ? handler : default;
     }
 
     /// <summary>
-    /// Joins from right to left, as many as can be joined at once. What a metamethod gives takes the place of its operands.
+    /// Concatenates from right to left, as many operands at a time as possible. A metamethod's result replaces its two operands.
     /// </summary>
     private void Concat(in Instruction i, Frame frame)
     {
@@ -226,7 +233,7 @@ public sealed partial class LuaMachine
         while (end > i.B)
         {
             var first = end;
-            while (first >= i.B && IsText(registers[first])) first--;
+            while (first >= i.B && IsConcatenable(registers[first])) first--;
             if (first < end - 1 || first < i.B)
             {
                 registers[first + 1] = Join(registers[(first + 1)..(end + 1)]);
@@ -235,22 +242,22 @@ public sealed partial class LuaMachine
             }
 
             var (left, right) = (registers[end - 1], registers[end]);
-            var handler = Metamethod(left, MetaNames.Concat);
-            if (handler.IsNil) handler = Metamethod(right, MetaNames.Concat);
+            var handler = Metamethod(left, MetamethodNames.Concat);
+            if (handler.IsNil) handler = Metamethod(right, MetamethodNames.Concat);
             if (handler.IsNil)
             {
-                var isLeft = !IsText(left);
-                throw Misuse("concatenate", isLeft ? left : right, isLeft ? end - 1 : end);
+                var isLeft = !IsConcatenable(left);
+                throw TypeError("concatenate", isLeft ? left : right, isLeft ? end - 1 : end);
             }
 
-            CallMetamethod(handler, left, right, new Destination(frame.Base + end - 1, 1, After.Concat));
+            CallMetamethod(handler, left, right, new Destination(frame.Base + end - 1, 1, Continuation.Concat));
             return;
         }
 
         registers[i.A] = registers[i.B];
     }
 
-    private static bool IsText(in LuaValue value) => value.IsNumber || value.Object is LuaString;
+    private static bool IsConcatenable(in LuaValue value) => value.IsNumber || value.Object is LuaString;
 
     private LuaString Join(Span<LuaValue> parts)
     {
@@ -262,7 +269,7 @@ public sealed partial class LuaMachine
         var first = (LuaString)parts[0].Object!;
         var length = 0L;
         foreach (ref readonly var part in parts) length += ((LuaString)part.Object!).Length;
-        _meter.Touch(length - first.Length);
+        _meter.ChargeScan(length - first.Length);
         if (parts.Length == 2 || first.Length > length / 2)
         {
             foreach (ref readonly var part in parts[1..]) first = first.Append(((LuaString)part.Object!).Span, _meter);
@@ -270,12 +277,12 @@ public sealed partial class LuaMachine
         }
 
         var bytes = _meter.NewBytes(length);
-        var rest = bytes.AsSpan();
+        var remaining = bytes.AsSpan();
         foreach (ref readonly var part in parts)
         {
             var text = ((LuaString)part.Object!).Span;
-            text.CopyTo(rest);
-            rest = rest[text.Length..];
+            text.CopyTo(remaining);
+            remaining = remaining[text.Length..];
         }
 
         return new LuaString(bytes);

@@ -1,7 +1,7 @@
 namespace AkkaKv.Lua;
 
-/// <summary>The fields of metatables that mean something.</summary>
-internal static class MetaNames
+/// <summary>The metatable keys that have a meaning to the interpreter.</summary>
+internal static class MetamethodNames
 {
     public static readonly LuaString Index = new("__index"u8);
     public static readonly LuaString NewIndex = new("__newindex"u8);
@@ -11,11 +11,11 @@ internal static class MetaNames
     public static readonly LuaString Less = new("__lt"u8);
     public static readonly LuaString LessOrEqual = new("__le"u8);
     public static readonly LuaString Negate = new("__unm"u8);
-    public static readonly LuaString Text = new("__tostring"u8);
+    public static readonly LuaString ToStringEvent = new("__tostring"u8);
     public static readonly LuaString Metatable = new("__metatable"u8);
 
-    /// <summary>Where the number of further arguments stands in the table <c>arg</c>.</summary>
-    public static readonly LuaString Count = new("n"u8);
+    /// <summary>The key under which the <c>arg</c> table stores the number of extra arguments.</summary>
+    public static readonly LuaString ArgumentCount = new("n"u8);
 
     private static readonly LuaString[] Operators =
         [new("__add"u8), new("__sub"u8), new("__mul"u8), new("__div"u8), new("__mod"u8), new("__pow"u8), Negate];
