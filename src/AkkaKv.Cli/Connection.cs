@@ -17,7 +17,6 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
 
     /// <summary>Who does not say hello in this time stands still.</summary>
     private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Commands that are safe to ask a second server after the first one went away in between.</summary>
     private static readonly HashSet<string> Reads = new(StringComparer.OrdinalIgnoreCase)
@@ -53,6 +52,9 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
 
     /// <summary>The server in use; null before the first one and after it was lost.</summary>
     public ServerAddress? Server { get; private set; }
+
+    /// <summary>A server that sends no reply for this long counts as lost.</summary>
+    public TimeSpan ReplyTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>The database that was chosen.</summary>
     public string Database { get; set; } = "0";
@@ -237,7 +239,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
         }
     }
 
-    private static async Task<Stream> ConnectAsync(Socket socket, ServerAddress server)
+    private async Task<Stream> ConnectAsync(Socket socket, ServerAddress server)
     {
         using var limit = new CancellationTokenSource(ConnectTimeout);
         await socket.ConnectAsync(server.Host, server.Port, limit.Token).ConfigureAwait(false);

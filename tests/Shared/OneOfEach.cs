@@ -61,6 +61,7 @@ internal static class OneOfEach
         "SCRIPTONANYKEYS \u00BE\u0005\u0002\treturn(1)\u00010",
         "SCRIPTINCONTEXT \u00BE\u0005\u0002\treturn(1)\u00010 joe rules \u0002\u0001\u0001",
         "SCRIPT LIMIT SHORT",
+        "STAGE BEGIN 7 REPLACE", "STAGE APPEND 7 0 bytes", "STAGE COMMIT 7 5 0 HOLD", "STAGE RENEW 7", "STAGE END 7", "EXPIRESTAGING",
         "FCALL function 1 key value", "FCALL_RO function 0", "SCRIPT LOAD return(1)", "SCRIPT FLUSH SYNC", "FUNCTION LOAD REPLACE code",
         "FUNCTION DELETE library", "FUNCTION FLUSH ASYNC", "FUNCTION RESTORE \n\0]\u009B\\@\u000F\u007F\u00A2\u00DA FLUSH",
     ];

@@ -88,6 +88,7 @@ public sealed record Selector
     /// <summary>Null when the request is allowed.</summary>
     public Denial? Refusal(Declaration command, RequestArguments arguments)
     {
+        if (command.ImpliedCommand(arguments) is { } implied && Refusal(implied, arguments) is { } denial) return denial;
         var isAllowed = false;
         for (var i = Commands.Length - 1; i >= 0; i--)
         {

@@ -68,6 +68,9 @@ public enum CommandFlags
     /// <summary>It runs a script.</summary>
     Script = 1 << 24,
 
+    /// <summary>The command acts on the staging area (rule R26), which transactions cannot roll back.</summary>
+    Staging = 1 << 25,
+
     /// <summary>It tells nothing of what its keys hold but how much: who may not read them may say it.</summary>
     Blind = 1 << 28,
 

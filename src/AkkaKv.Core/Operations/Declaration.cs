@@ -99,6 +99,9 @@ public abstract class Declaration
     /// <summary>The option by which a request reads keys that it does not name, in words for an error; null when it has none.</summary>
     public virtual string? OptionAboutOthers(RequestArguments arguments) => null;
 
+    /// <summary>Another command whose effect this request has, and for which the user therefore needs permission too.</summary>
+    public virtual Declaration? ImpliedCommand(RequestArguments arguments) => null;
+
     private static Categories CategoriesOf(string group, CommandFlags flags, KeyPlaces keys)
     {
         var categories = (flags & CommandFlags.Fast) != 0 ? Categories.Fast : Categories.Slow;

@@ -54,7 +54,7 @@ internal ref partial struct Execution
         where T : struct, ICollectionValue<T>
     {
         _made += value.Elements.Bytes;
-        if (value.IsEmpty || expireAt <= Now)
+        if (value.IsEmpty || expireAt <= ExpiryTime)
         {
             Remove(target.Item);
             return;
@@ -70,7 +70,7 @@ internal ref partial struct Execution
         where T : struct, ICollectionValue<T>
     {
         var collection = item as CollectionItem;
-        value = T.Of(collection?.Elements ?? default, collection?.Index, _store is null ? 0 : Now);
+        value = T.Of(collection?.Elements ?? default, collection?.Index, ExpiryTime);
         if (item is null || collection?.Type == T.Type) return true;
         Reply.Error(Errors.WrongType);
         return false;

@@ -25,8 +25,8 @@ internal ref partial struct Execution
     /// <summary>Removes a key as it was meant: not if it was written since, nor before its time.</summary>
     public bool Expire(ReadOnlySpan<byte> key, long version)
     {
-        if (FindVersion(key, version) is not { } item || item.DueAt > Now) return false;
-        if (item.IsExpired(Now)) _store!.Expire(item, Now);
+        if (FindVersion(key, version) is not { } item || item.DueAt > ExpiryTime) return false;
+        if (item.IsExpired(ExpiryTime)) _store!.Expire(item, ExpiryTime);
         else Sweep((CollectionItem)item);
         return true;
     }
@@ -44,7 +44,7 @@ internal ref partial struct Execution
     /// <summary>Removes fields that are gone, which nobody can see: the item keeps its version.</summary>
     private void Sweep(CollectionItem item)
     {
-        var hash = HashValue.Of(item.Elements, item.Index, Now).Sweep(Limits.FieldsPerSweep, out var removed);
+        var hash = HashValue.Of(item.Elements, item.Index, ExpiryTime).Sweep(Limits.FieldsPerSweep, out var removed);
         _made += removed * Limits.ElementWriteBytes;
         _store!.ExpiredFields += removed;
         _store.Put(item, new CollectionItem(item.KeyArray, item.Hash, item.Type, hash.Elements, hash.Index, item.Version, item.ExpireAt));

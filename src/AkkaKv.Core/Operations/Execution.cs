@@ -1,5 +1,6 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -93,6 +94,15 @@ internal ref partial struct Execution
 
     /// <summary>Unix milliseconds: in the log the entry's stamp, which is the present of every command in it.</summary>
     public readonly long Now { get; }
+
+    /// <summary>
+    /// Keys and fields whose expiry is at or before this time are gone. It is <see cref="Now"/>, or 0 while expiry is held (rule R26).
+    /// Outside the log it is 0 too, because a read is given items from which everything expired has been removed.
+    /// </summary>
+    public readonly long ExpiryTime => _databases is { IsExpiryHeld: false } ? Now : 0;
+
+    /// <summary>The staging state; null outside the log and in scripts.</summary>
+    public readonly StagingState? Staging { get; init; }
 
     /// <summary>
     /// A number of 0 or more for <see cref="CommandFlags.Varies"/>. Outside the log nobody foresees it; in the log it follows from the
@@ -189,7 +199,7 @@ internal ref partial struct Execution
         if (_store is not null)
         {
             // What a writing command finds may become a part of what it writes.
-            var found = _store.Aim(key, Now).Item;
+            var found = _store.Aim(key, ExpiryTime).Item;
             return found is CollectionItem && _operation?.Is(CommandFlags.ReadOnly) != true ? found.Keep() : found;
         }
 
@@ -216,7 +226,7 @@ internal ref partial struct Execution
     /// <summary>Walks over the keys in pieces, see <see cref="KeyValueState.Scan"/>.</summary>
     public long Scan(long cursor, int count, List<Item> into)
     {
-        var next = _store is null ? _state!.Scan(cursor, count, into, Database) : _store.Table.Scan(cursor, count, Now, into);
+        var next = _store is null ? _state!.Scan(cursor, count, into, Database) : _store.Table.Scan(cursor, count, ExpiryTime, into);
         var passed = (next == 0 ? KeyValueState.ScanCursors : next) - cursor;
         Visit(into.Count + (Math.Max(0, passed) / ShardsOfElement));
         if (_store is null) return next;
@@ -239,7 +249,7 @@ internal ref partial struct Execution
     }
 
     /// <summary>Looks a key up that is to be written. What it finds is good until the next change of the same key.</summary>
-    public readonly Target Aim(ReadOnlySpan<byte> key) => _store!.Aim(key, Now);
+    public readonly Target Aim(ReadOnlySpan<byte> key) => _store!.Aim(key, ExpiryTime);
 
     /// <summary>The same for a key that must hold a string or nothing; on false the error is answered.</summary>
     public readonly bool TryAimString(ReadOnlySpan<byte> key, out Target target)
@@ -258,7 +268,7 @@ internal ref partial struct Execution
     public void Write(scoped in Target target, Item source, long expireAt)
     {
         _made += source.Value.Length;
-        if (expireAt <= Now)
+        if (expireAt <= ExpiryTime)
         {
             Remove(target.Item);
             return;
@@ -330,7 +340,7 @@ internal ref partial struct Execution
     private void Write(scoped in Target target, scoped ReadOnlySpan<byte> value, byte[]? array, long expireAt)
     {
         _made += value.Length;
-        if (expireAt <= Now)
+        if (expireAt <= ExpiryTime)
         {
             Remove(target.Item);
             return;

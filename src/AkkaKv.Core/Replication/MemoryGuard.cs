@@ -47,8 +47,10 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         var max = MaxAt(now);
         if (max == 0 || !Evicts(state)) return 0;
 
-        // A little more than necessary, so that not every entry has to remove something.
-        var excess = state.MemoryBytes + logged - max;
+        // Staging never causes eviction (rule R26), and while it is open most of the unapplied log is its chunks.
+        var excess = (state.Staging.Area is null ? state.MemoryBytes + logged : state.MemoryBytes - state.StagedBytes) - max;
+
+        // A little more than necessary is evicted, so that not every entry has to remove something.
         return excess > 0 ? _evictor.Choose(state, excess + (max / 1024), into) : 0;
     }
 
@@ -73,6 +75,10 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
             ? left + Math.Max(EvictionLagBytesMax, max / 8) <= 0
             : left <= 0 || waiting > left / settings.ReplicaCount;
     }
+
+    /// <summary>Returns true if an open staging area may not grow. No eviction makes room for it, whatever the policy.</summary>
+    public bool IsFullForStaging(KeyValueState state, Instant now) =>
+        state.Staging.Area is not null && MaxAt(now) is > 0 and var max && state.MemoryBytes >= max;
 
     private bool Evicts(KeyValueState state) => settings.EvictionPolicy != EvictionPolicy.NoEviction && _evictor.CandidatesIn(state) > 0;
 }

@@ -202,7 +202,7 @@ public sealed partial class Replica : IReplicaView
         if (RefusalOf() is { } refusal) request.Sink.OnReply(new ClientReply(refusal, default));
         else if (RefusesGrowth && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
             request.Sink.OnReply(new ClientReply(ReplyStatus.DiskFull, default));
-        else if (IsOutOfMemory() && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
+        else if ((IsOutOfMemory() || IsStagingOutOfMemory(request)) && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
             request.Sink.OnReply(new ClientReply(ReplyStatus.OutOfMemory, default));
         else _forwarder.Add(request, _clock.Now);
     }
@@ -302,6 +302,9 @@ public sealed partial class Replica : IReplicaView
     /// <summary>R23: what is under way from here or in the log counts as if it were data already.</summary>
     private bool IsOutOfMemory() => _memory.IsUsedUp(_state, _log.BytesAfter(Commit), _forwarder.Bytes, _clock.Now);
 
+    private bool IsStagingOutOfMemory(ClientRequest request) =>
+        _memory.IsFullForStaging(_state, _clock.Now) && _commands.AnyIs(request.Commands.Span, CommandFlags.Staging);
+
     private void ProposeRemovals(Instant now)
     {
         if (_promised.Leader != _settings.Self || !_forwarder.MayPropose(now)) return;
@@ -309,6 +312,7 @@ public sealed partial class Replica : IReplicaView
         _evicted.Clear();
         _forwarder.Remove<ExpireIfUnchanged>(_expired, _state.CollectExpired(_time.NowMilliseconds, Limits.ExpiriesPerRound, _expired));
         _forwarder.Remove<EvictIfUnchanged>(_evicted, _memory.ChooseEvictions(_state, _log.BytesAfter(Commit), now, _evicted));
+        if (_state.Staging.Deadline <= _time.NowMilliseconds) _forwarder.ExpireStaging();
         _forwarder.Propose(_promised, Ready, now);
     }
 

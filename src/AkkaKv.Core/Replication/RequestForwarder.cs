@@ -133,6 +133,9 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         }
     }
 
+    /// <summary>Adds the expiry of an abandoned staging area to the next proposal.</summary>
+    public void ExpireStaging() => _commands.Begin(OperationTable.Get<ExpireStaging>(), arguments: 0);
+
     /// <summary>
     /// Proposes what <see cref="Remove"/> has gathered: keys that have expired (rule R14), and others that make room (rule R23). Repeating
     /// it is harmless, so it needs no session.

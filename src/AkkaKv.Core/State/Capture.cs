@@ -1,4 +1,5 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Staging;
 
 namespace AkkaKv.Core.State;
 
@@ -41,6 +42,12 @@ public sealed class Capture : IDisposable
 
     /// <summary>The stamp of that entry.</summary>
     public long Stamp { get; }
+
+    /// <summary>See <see cref="KeyValueState.ExpiryTime"/>.</summary>
+    public long ExpiryTime { get; internal init; }
+
+    /// <summary>The staging state; null if staging was never used, or if the capture covers a single database.</summary>
+    internal StagingImage? Staging { get; init; }
 
     public StoreRegistry Stores { get; }
 

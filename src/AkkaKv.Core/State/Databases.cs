@@ -12,14 +12,22 @@ internal sealed class Databases
     /// <summary>One more that no client can choose: it has what scripts there are (<see cref="Operations.Scripts.ScriptShelf"/>).</summary>
     public const int OfScripts = Limits.DatabasesMax;
 
+    /// <summary>In captures and snapshots, the databases of the staging area have their numbers plus this one.</summary>
+    public const int FirstStaged = OfScripts + 1;
+
     private readonly ItemStore?[] _stores = new ItemStore?[OfScripts + 1];
-    private readonly List<Capture> _captures = [];
+    private readonly List<Capture> _captures;
     private readonly Changes _changes = new();
     private readonly ClusterId _cluster;
 
     public Databases(ClusterId cluster)
+        : this(cluster, [], new TreeWriter())
     {
-        _cluster = cluster;
+    }
+
+    private Databases(ClusterId cluster, List<Capture> captures, TreeWriter writer)
+    {
+        (_cluster, _captures, Writer) = (cluster, captures, writer);
         First = Open(0);
     }
 
@@ -35,7 +43,10 @@ internal sealed class Databases
     /// <summary>For those who want to know what changes.</summary>
     public ChangeNotes Notes { get; } = new();
 
-    public TreeWriter Writer { get; } = new();
+    public TreeWriter Writer { get; }
+
+    /// <summary>True while no key or field expires (rule R26).</summary>
+    public bool IsExpiryHeld { get; set; }
 
     public Outcomes Outcomes => _changes.Outcomes;
 
@@ -104,9 +115,29 @@ internal sealed class Databases
         right.Exchange(contents);
     }
 
+    /// <summary>
+    /// Creates the databases of a staging area. They share the captures and the tree writer with these, so that their contents can move
+    /// here unchanged. Their changes reach no listener.
+    /// </summary>
+    public Databases CreateHidden() => new(_cluster, _captures, Writer) { IsExpiryHeld = true, Budget = Budget };
+
+    /// <summary>Takes over the contents of a staging area, in constant time. The change stream cannot be read across this.</summary>
+    public void ReplaceWith(Databases staged)
+    {
+        for (var number = 0; number < _stores.Length; number++)
+        {
+            if (staged.Find(number) is { } store) Open(number).Exchange(store.Contents);
+            else Find(number)?.Clear();
+            if (number != OfScripts) Notes.AddAll(number);
+        }
+
+        Outcomes.Cut();
+    }
+
     /// <summary>Lets a capture begin now: from here on the writer preserves for it what it is about to change.</summary>
     /// <param name="only">The database that it is about; null for all.</param>
-    public void Attach(Capture capture, int? only)
+    /// <param name="staged">The databases of the staging area, if the capture is to include them.</param>
+    public void Attach(Capture capture, int? only, Databases? staged)
     {
         // All tables know it: one may come to hold what another one held.
         _captures.RemoveAll(static old => old.IsClosed);
@@ -114,6 +145,11 @@ internal sealed class Databases
         for (var number = 0; number < _stores.Length; number++)
         {
             if (_stores[number] is { } store && (only ?? number) == number) capture.Add(number, store.Table.Contents);
+        }
+
+        for (var number = 0; number < _stores.Length; number++)
+        {
+            if (staged?.Find(number) is { } store) capture.Add(FirstStaged + number, store.Table.Contents);
         }
     }
 

@@ -4,7 +4,7 @@ using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
-using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Staging;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State;
@@ -13,6 +13,7 @@ namespace AkkaKv.Core.State;
 public sealed partial class KeyValueState
 {
     private readonly Databases _databases;
+    private readonly StagingState _staging;
     private OperationReader _reader = new();
     private OperationReader _queuedReader = new();
     private readonly ReplyWriter _replies = ReplyRun.NewWriter();
@@ -81,8 +82,10 @@ public sealed partial class KeyValueState
     /// <summary>Which store each slot has.</summary>
     public StoreRegistry Stores { get; private set; } = StoreRegistry.Empty;
 
-    /// <summary>Unix milliseconds of the soonest expiry; <see cref="Item.NoExpiry"/> when nothing expires.</summary>
-    public long SoonestExpiry => _databases.SoonestExpiry;
+    /// <summary>The earliest time at which a key or staging expires, in Unix milliseconds; <see cref="Item.NoExpiry"/> if none.</summary>
+    public long SoonestExpiry => Math.Min(_staging.Deadline, _databases.IsExpiryHeld ? Item.NoExpiry : _databases.SoonestExpiry);
+
+    internal StagingState Staging => _staging;
 
     /// <summary>
     /// Notes that an entry is in the log, before its append is acknowledged to anybody, and for every entry after the snapshot when a
@@ -132,6 +135,7 @@ public sealed partial class KeyValueState
         _databases.Notes.Begin();
         Volatile.Write(ref _sequence, _sequence + 1);
         Volatile.WriteBarrier(); // What is overwritten in place comes after this.
+        _staging.Expire(entry.Stamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
         else ApplyRequests(entry, sink);
         _databases.Outcomes.End(entry.Position);
@@ -140,6 +144,7 @@ public sealed partial class KeyValueState
 
         Applied = entry.Position;
         Volatile.Write(ref _stamp, entry.Stamp);
+        Volatile.Write(ref _expiryTime, _databases.IsExpiryHeld ? 0 : entry.Stamp);
         Volatile.Write(ref _applied, entry.Index.Value);
         if (_lastLog < _applied) Volatile.Write(ref _lastLog, _applied);
         Volatile.Write(ref _sequence, _sequence + 1);
@@ -153,7 +158,7 @@ public sealed partial class KeyValueState
     /// <returns>The database.</returns>
     public int CollectExpired(long nowUnixMilliseconds, int max, List<Item> into)
     {
-        for (var database = 0; database < Limits.DatabasesMax; database++)
+        for (var database = 0; database < Limits.DatabasesMax && !_databases.IsExpiryHeld; database++)
         {
             _databases.Find(database)?.Expiries.Collect(nowUnixMilliseconds, max, into);
             if (into.Count > 0) return database;
@@ -172,6 +177,7 @@ public sealed partial class KeyValueState
         var clock = Usage.ClockAfter(now - _began.Value);
         if (clock == _usageClock) return;
         _databases.SetClock(clock);
+        _staging.Area?.Databases.SetClock(clock);
         Volatile.Write(ref _usageClock, clock);
     }
 
@@ -204,12 +210,14 @@ public sealed partial class KeyValueState
         {
             Checksum = _checksum,
             Removals = only is null ? Removals.Encode() : default,
+            ExpiryTime = ExpiryTime,
+            Staging = only is null ? _staging.ToImage() : null,
         };
-        _databases.Attach(capture, only);
+        _databases.Attach(capture, only, only is null ? _staging.Area?.Databases : null);
         return capture;
     }
 
-    /// <summary>Makes an empty state what the head of a snapshot says; the items follow by <see cref="TryRestore"/>.</summary>
+    /// <summary>Makes an empty state what the head of a snapshot says; the items follow by <see cref="OpenForRestore"/>.</summary>
     internal void Restore(
         LogPosition position, long stamp, StoreRegistry stores, long lastSessionId, IEnumerable<SessionImage> sessions,
         OutcomesImage? outcomes)
@@ -218,6 +226,7 @@ public sealed partial class KeyValueState
         Applied = position;
         RestoredIndex = position.Index;
         _stamp = _lastLogStamp = stamp;
+        _expiryTime = _databases.IsExpiryHeld ? 0 : stamp;
         Stores = stores;
         _sessions.Restore(lastSessionId, sessions);
         _databases.Outcomes.Restore(position, outcomes);
@@ -237,11 +246,9 @@ public sealed partial class KeyValueState
 
     internal void Restore(StateChecksum checksum) => _checksum = checksum;
 
-    internal bool TryRestore(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt) =>
-        _databases.Open(database).TryRestore(key, value, version, expireAt);
-
-    internal bool TryRestoreCollection(int database, in CollectionHead head, Tree elements, ICollectionIndex? index) =>
-        _databases.Open(database).TryRestore(head, elements, index);
+    /// <summary>Returns the store for a database number of a snapshot.</summary>
+    internal ItemStore OpenForRestore(int database) =>
+        database < Databases.FirstStaged ? _databases.Open(database) : _staging.Area!.Databases.Open(database - Databases.FirstStaged);
 
     private void Demand(int level)
     {
@@ -331,7 +338,12 @@ public sealed partial class KeyValueState
     private ReadOnlyMemory<byte> Execute(Entry entry, in RequestFrame request, ReadOnlySpan<byte> later, Session? session)
     {
         var commands = request.Commands;
-        var x = new Execution(_databases, _sessions, entry.Index, entry.Stamp, _replies) { Users = _users, Level = Level };
+        var x = new Execution(_databases, _sessions, entry.Index, entry.Stamp, _replies)
+        {
+            Users = _users,
+            Level = Level,
+            Staging = _staging,
+        };
         for (var i = 0; i < request.Count && MayExecute(session, x.Work); i++)
         {
             if (--_lookedAhead < 0) _lookedAhead = LookAhead(commands, later) - 1;

@@ -1,6 +1,7 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Staging;
 
 namespace AkkaKv.Core.State;
 
@@ -46,6 +47,7 @@ public sealed partial class KeyValueState
     private long _applied;
     private long _lastLog;
     private long _stamp;
+    private long _expiryTime;
     private long _lastLogStamp;
     private uint _usageClock;
     private UserList? _users;
@@ -62,6 +64,7 @@ public sealed partial class KeyValueState
     {
         Cluster = cluster;
         _databases = new Databases(cluster);
+        _staging = new StagingState(_databases);
         _table = _databases.First.Table;
     }
 
@@ -90,6 +93,9 @@ public sealed partial class KeyValueState
 
     /// <summary>The stamp of the last entry applied, Unix milliseconds: what expires by then is gone. 0 before the first.</summary>
     public long Stamp => Volatile.Read(ref _stamp);
+
+    /// <summary>Keys and fields whose expiry is at or before this time are gone: <see cref="Stamp"/>, or 0 while expiry is held.</summary>
+    public long ExpiryTime => Volatile.Read(ref _expiryTime);
 
     /// <summary>Who may do what, as far as it is applied; null as long as nobody has changed it.</summary>
     public UserList? Users => Volatile.Read(ref _users);
@@ -136,7 +142,10 @@ public sealed partial class KeyValueState
     /// Bytes that the state takes on the heap, within a few percent. They follow from what is in it, so all replicas agree, also one that
     /// has restored a snapshot.
     /// </summary>
-    public long MemoryBytes => _databases.MemoryBytes + _sessions.MemoryBytes;
+    public long MemoryBytes => _databases.MemoryBytes + _sessions.MemoryBytes + StagedBytes;
+
+    /// <summary>The part of <see cref="MemoryBytes"/> that a restore or import has staged and not yet committed.</summary>
+    public long StagedBytes => _staging.MemoryBytes;
 
     /// <summary>
     /// Reads one key, provided that nothing in the log that touches it is still to be applied. Lock-free and without allocation.
@@ -163,7 +172,7 @@ public sealed partial class KeyValueState
             var item = TableOf(database)?.Find(key, hash);
             if (item is not null && item.DueAt <= Volatile.Read(ref _lastLogStamp))
             {
-                var stamp = Stamp;
+                var stamp = ExpiryTime;
                 if (item.ChangesBetween(stamp, Volatile.Read(ref _lastLogStamp))) break; // Its time may be over elsewhere, and is not here.
                 item = item.AsOf(stamp);
             }
@@ -241,7 +250,7 @@ public sealed partial class KeyValueState
     public Item? Peek(ReadOnlySpan<byte> key, int database = 0)
     {
         var item = TableOf(database)?.Find(key, _table.Hash(key));
-        return item?.DueAt <= Stamp ? item.AsOf(Stamp) : item;
+        return item?.DueAt <= ExpiryTime ? item.AsOf(ExpiryTime) : item;
     }
 
     /// <summary>
@@ -256,7 +265,7 @@ public sealed partial class KeyValueState
     /// <param name="database">Whose keys.</param>
     /// <returns>Where to go on; 0 when the walk is over.</returns>
     public long Scan(long cursor, int count, List<Item> into, int database = 0) =>
-        TableOf(database)?.Scan(cursor, count, Stamp, into) ?? 0;
+        TableOf(database)?.Scan(cursor, count, ExpiryTime, into) ?? 0;
 
     /// <summary>The same in all databases.</summary>
     internal ulong HashOf(ReadOnlySpan<byte> key) => _table.Hash(key);

@@ -29,6 +29,7 @@ internal sealed class Outcomes
     private int _lastChange = -1;
     private bool _isOpen;
     private bool _hasChanged;
+    private bool _isCut;
 
     /// <summary>The last command that changed anything.</summary>
     public Change Last
@@ -60,6 +61,9 @@ internal sealed class Outcomes
 
     /// <summary>The command changes something.</summary>
     public void Note() => _hasChanged = true;
+
+    /// <summary>The current entry replaces all data, so the commands up to its end no longer explain the state.</summary>
+    public void Cut() => _isCut = true;
 
     /// <summary>Where the entry is, for <see cref="TakeBack"/>.</summary>
     public Mark Now => new(_next, _lastChange, _hasChanged);
@@ -96,7 +100,11 @@ internal sealed class Outcomes
     {
         Close();
         var isNewEpoch = _epochs.Count == 0 || _epochs[^1].Epoch != position.Epoch;
-        if (isNewEpoch || _current.Count > 0 || _lastChange >= 0)
+        if (_isCut)
+        {
+            lock (_lock) Restore(position, image: null);
+        }
+        else if (isNewEpoch || _current.Count > 0 || _lastChange >= 0)
         {
             lock (_lock)
             {
@@ -107,7 +115,7 @@ internal sealed class Outcomes
         }
 
         _current.Clear();
-        (_next, _lastChange) = (0, -1);
+        (_next, _lastChange, _isCut) = (0, -1, false);
     }
 
     /// <summary>

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Staging;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
@@ -11,7 +12,8 @@ namespace AkkaKv.Core.State;
 /// written: blocks out of order, counts that do not agree, keys that come twice.
 /// </summary>
 /// <param name="keepsItems">False: they are looked at and left out, see <see cref="KeyValueState.IsHollow"/>.</param>
-internal sealed class SnapshotAssembler(bool keepsItems)
+/// <param name="onItem">Receives the items that are not kept, except staged ones.</param>
+internal sealed class SnapshotAssembler(bool keepsItems, ItemSink? onItem)
 {
     private const string ElementIsCut = "an element is cut off";
 
@@ -49,6 +51,10 @@ internal sealed class SnapshotAssembler(bool keepsItems)
 
     public KeyValueState State => _state!;
 
+    private ItemStore Store => State.OpenForRestore(_database);
+
+    private ItemSink? Sink => _database < Databases.FirstStaged ? onItem : null;
+
     public void Take(SnapshotBlock kind, ReadOnlySpan<byte> payload, long offset)
     {
         _offset = offset;
@@ -63,6 +69,8 @@ internal sealed class SnapshotAssembler(bool keepsItems)
             case SnapshotBlock.Checksum: TakeChecksum(payload); break;
             case SnapshotBlock.Removals: TakeRemovals(payload); break;
             case SnapshotBlock.Users: TakeUsers(payload); break;
+            case SnapshotBlock.Staging: TakeStaging(payload); break;
+            case SnapshotBlock.Pending: TakePending(payload); break;
             case SnapshotBlock.Outcomes: TakeOutcomes(payload); break;
             case SnapshotBlock.Session: TakeSession(payload); break;
             case SnapshotBlock.Results: TakeResults(payload); break;
@@ -120,6 +128,18 @@ internal sealed class SnapshotAssembler(bool keepsItems)
         if (State.Users is not null || _sessions.Count > 0 || _sessionsRestored) throw Damaged("users are out of order");
         if (UserList.Read(Encoding.Latin1.GetString(payload), out var users) is { } problem) throw Damaged(problem);
         State.Restore(users);
+    }
+
+    private void TakeStaging(ReadOnlySpan<byte> payload)
+    {
+        if (_sessionsRestored || State.Level < FeatureLevel.V3) throw Damaged("the staging state is out of order");
+        State.Staging.Restore(StagingImage.Read(payload) ?? throw Damaged("the staging state is malformed"));
+    }
+
+    private void TakePending(ReadOnlySpan<byte> payload)
+    {
+        if (State.Staging.Area is not { } area || payload.IsEmpty) throw Damaged("staged bytes are out of order");
+        if (keepsItems) area.Pending.Add(payload.ToArray());
     }
 
     private void TakeOutcomes(ReadOnlySpan<byte> payload)
@@ -180,7 +200,8 @@ internal sealed class SnapshotAssembler(bool keepsItems)
 
     private void TakeDatabase(ReadOnlySpan<byte> payload)
     {
-        if (_elements is not null || payload.Length != 1 || payload[0] <= _database || payload[0] > Databases.OfScripts)
+        var last = State.Staging.Area is null ? Databases.OfScripts : Databases.FirstStaged + Databases.OfScripts;
+        if (_elements is not null || payload.Length != 1 || payload[0] <= _database || payload[0] > last)
             throw Damaged("a database is out of order");
         _database = payload[0];
     }
@@ -210,7 +231,8 @@ internal sealed class SnapshotAssembler(bool keepsItems)
         }
 
         if (hasMore || length < 0 || length > payload.Length) throw Damaged("an item is cut off");
-        if (keepsItems && !State.TryRestore(_database, key, payload[..length], version, expireAt)) throw Damaged("a key comes twice");
+        if (keepsItems && !Store.TryRestore(key, payload[..length], version, expireAt)) throw Damaged("a key comes twice");
+        Sink?.Invoke(_database, Item.Create(key, null, 0, payload[..length], null, version, expireAt));
         _items++;
         payload = payload[length..];
     }
@@ -236,9 +258,11 @@ internal sealed class SnapshotAssembler(bool keepsItems)
         }
 
         var (all, kept) = _complete is { } complete ? (complete, tree) : (tree, default);
-        if (!CollectionItem.TryRestoreIndex(_collection.Type, all, kept, keepsItems, out var index))
+        if (!CollectionItem.TryRestoreIndex(_collection.Type, all, kept, keepsItems || Sink is not null, out var index))
             throw Damaged("a collection is impossible");
-        if (keepsItems && !State.TryRestoreCollection(_database, _collection, all, index)) throw Damaged("a key comes twice");
+        if (keepsItems && !Store.TryRestore(_collection, all, index)) throw Damaged("a key comes twice");
+        Sink?.Invoke(
+            _database, new CollectionItem(_collection.Key, 0, _collection.Type, all, index, _collection.Version, _collection.ExpireAt));
         _items++;
     }
 

@@ -14,12 +14,15 @@ namespace AkkaKv.Core.State;
 /// Checksum   <see cref="StateChecksum"/> u64                                                     one from level 3 on, third
 /// Removals   <see cref="RemovalHistory"/>                                                        fourth, if it is not empty
 /// Users      lines as ACL LIST shows them, Latin-1              one if anybody has changed a user, before the first session
+/// Staging    <see cref="Staging.StagingImage"/>                    one once staging has been used (level 3), before the first session
+/// Pending    bytes of a staged record that is not complete                                       after Staging, in order
 /// Session    id i64, slot u8, incarnation i64, low i64, results i64                              one for each, ids rising
 /// Results    (sequence i64, length i32, bytes)...                                                of the session before, rising
 /// Outcomes   see <see cref="Outcomes"/>: first i64, last change i64 and i32, epochs i32, of each its first entry (index i64, round u64,
 ///            slot u8, nonce u64), then (index i64, runs i32, of each begin i32, end i32)...      exactly one, before items
 /// Items      (type u8, version i64, expiry i64, key length i32, value length i32, key, value)... each key once
-/// Database   number u8                                      of the items from here on, rising; 0 needs none; the last has scripts
+/// Database   number u8                                      of the items from here on, rising; 0 needs none; 16 has scripts;
+///                                                           17 to 33 are the same databases of the staging area
 /// Footer     items i64, blocks before i64                                                        exactly one, last
 /// </code>
 /// What is no string has the number of its elements where a string has the length of its value, and the elements in its place: length of
@@ -77,5 +80,7 @@ internal enum SnapshotBlock : byte
     Outcomes = 8,
     Users = 10,
     Checksum = 11,
+    Staging = 12,
+    Pending = 13,
     Removals = 14,
 }

@@ -9,14 +9,15 @@ namespace AkkaKv.Core.State;
 /// After an exception the reader is of no more use.
 /// </summary>
 /// <param name="keepsItems">False for one that only looks whether the snapshot is good: the state is hollow then.</param>
-public sealed class SnapshotReader(bool keepsItems = true)
+/// <param name="onItem">Receives each item as soon as it is complete, so that a caller can stream a snapshot of any size.</param>
+public sealed class SnapshotReader(bool keepsItems = true, ItemSink? onItem = null)
 {
     /// <summary>What came and is not a whole block yet: the bytes from <see cref="_offset"/> on.</summary>
     private byte[] _waiting = new byte[2 * SnapshotFormat.BlockBytesTarget];
     private int _waitingLength;
     private long _offset;
 
-    private readonly SnapshotAssembler _assembler = new(keepsItems);
+    private readonly SnapshotAssembler _assembler = new(keepsItems, onItem);
 
     /// <summary>What this server's software knows.</summary>
     internal OperationSet Known
@@ -102,3 +103,6 @@ public sealed class SnapshotReader(bool keepsItems = true)
         return true;
     }
 }
+
+/// <summary>Receives the items of a snapshot in the order of their databases. Database 16 holds scripts and functions.</summary>
+public delegate void ItemSink(int database, Item item);

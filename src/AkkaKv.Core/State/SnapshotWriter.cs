@@ -24,6 +24,7 @@ public sealed class SnapshotWriter(Capture capture)
 
     /// <summary>What comes behind its elements.</summary>
     private Tree _kept;
+    private int _pending;
     private int _session;
     private int _result;
     private bool _sessionBegun;
@@ -34,6 +35,7 @@ public sealed class SnapshotWriter(Capture capture)
     private enum Stage
     {
         Header,
+        Staging,
         Outcomes,
         Sessions,
         Items,
@@ -76,8 +78,21 @@ public sealed class SnapshotWriter(Capture capture)
                     WriteBlock(output, SnapshotBlock.Users);
                 }
 
-                _stage = Stage.Outcomes;
+                if (capture.Staging is { } staging)
+                {
+                    staging.WriteTo(_block);
+                    WriteBlock(output, SnapshotBlock.Staging);
+                }
+
+                _stage = Stage.Staging;
                 return true;
+            case Stage.Staging when _pending < capture.Staging?.Area?.Pending.Count:
+                PutLast(capture.Staging.Area.Pending[_pending++]);
+                WriteBlock(output, SnapshotBlock.Pending);
+                return true;
+            case Stage.Staging:
+                _stage = Stage.Outcomes;
+                return WriteNext(output);
             case Stage.Outcomes:
                 _stage = Stage.Sessions;
                 if (capture.Outcomes is null) return WriteNext(output);

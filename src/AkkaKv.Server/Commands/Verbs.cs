@@ -177,12 +177,16 @@ internal static class Verbs
     {
         var (servers, force) = (new ServersOption(), Force());
         var file = File("What `backup` wrote.");
-        var command = new Command("restore", "Puts the data of a backup into running servers. Keep clients away meanwhile.")
+        var users = new Option<bool>("--users")
         {
-            file, force,
+            Description = "Replace the users with those of the backup. This can revive revoked passwords.",
         };
-        command.SetAction((parsed, _) => Task.Run(() => RestoreCommand.Run(
-            servers.Read(parsed), parsed.GetValue(file)!, parsed.GetValue(force), Console.Out)));
+        var command = new Command("restore", "Replaces the data of a running cluster with that of a backup, all or nothing.")
+        {
+            file, force, users,
+        };
+        command.SetAction((parsed, _) => Task.Run(() => new RestoreCommand(
+            servers.Read(parsed), parsed.GetValue(force), parsed.GetValue(users), Console.Out).Run(parsed.GetValue(file)!)));
         return servers.AddTo(command);
     }
 
@@ -305,7 +309,7 @@ internal static class Verbs
 
     private static Option<bool> Force() => new("--force")
     {
-        Description = "Remove what the servers hold first. Otherwise they must be empty.",
+        Description = "Replace the data that the store holds. Otherwise the store must be empty.",
     };
 
     private static Argument<string> File(string description) => new("FILE") { Description = description };

@@ -229,7 +229,7 @@ public sealed class ListTests
     private void Restore(TreeBuilder elements)
     {
         var head = new CollectionHead([.. "l"u8], ItemType.List, new LogIndex(1), Item.NoExpiry, (int)elements.Count, More: 0);
-        Assert.True(_log.State.TryRestoreCollection(0, head, elements.Complete(), index: null));
+        Assert.True(_log.State.OpenForRestore(0).TryRestore(head, elements.Complete(), index: null));
     }
 
     private (string Answer, string Expected) Push(List<string> model, IEnumerable<string> elements, bool isLeft)

@@ -76,7 +76,7 @@ public sealed class MemoryTests
         var restored = new KeyValueState(TestLog.Cluster);
         var items = new List<Item>();
         for (long cursor = 0; items.Count < log.State.Count;) cursor = log.State.Scan(cursor, 100, items);
-        foreach (var item in items) restored.TryRestore(0, item.Key, item.Value, item.Version, item.ExpireAt);
+        foreach (var item in items) restored.OpenForRestore(0).TryRestore(item.Key, item.Value, item.Version, item.ExpireAt);
         var sessions = log.State.MemoryBytes - restored.MemoryBytes;
         Assert.InRange(sessions, 1, 1_000);
 
@@ -110,7 +110,7 @@ public sealed class MemoryTests
     {
         var state = new KeyValueState(TestLog.Cluster);
         var value = new byte[valueBytes];
-        for (var i = 1; i <= keys; i++) state.TryRestore(0, BitConverter.GetBytes(i), value, new LogIndex(i), expireAt);
+        for (var i = 1; i <= keys; i++) state.OpenForRestore(0).TryRestore(BitConverter.GetBytes(i), value, new LogIndex(i), expireAt);
         return state;
     }
 
@@ -123,7 +123,7 @@ public sealed class MemoryTests
             var hash = default(HashValue);
             for (var field = 0; field < fields; field++) hash = hash.Put(TestLog.Bytes($"field{field}"), value);
             var head = new CollectionHead(BitConverter.GetBytes(key), ItemType.Hash, new LogIndex(key), Item.NoExpiry, fields, 0);
-            state.TryRestoreCollection(0, head, hash.Elements, null);
+            state.OpenForRestore(0).TryRestore(head, hash.Elements, null);
         }
 
         return state;
@@ -137,7 +137,7 @@ public sealed class MemoryTests
             var set = default(SortedSetValue);
             for (var member = 0; member < members; member++) set = set.Put(TestLog.Bytes($"member{member}"), member * 7919 % 1000);
             var head = new CollectionHead(BitConverter.GetBytes(key), ItemType.SortedSet, new LogIndex(key), Item.NoExpiry, members, 0);
-            state.TryRestoreCollection(0, head, set.Elements, set.Index);
+            state.OpenForRestore(0).TryRestore(head, set.Elements, set.Index);
         }
 
         return state;
@@ -170,7 +170,7 @@ public sealed class MemoryTests
         foreach (var item in items.Cast<CollectionItem>())
         {
             var head = new CollectionHead(item.KeyArray, item.Type, item.Version, item.ExpireAt, (int)item.ElementCount, 0);
-            state.TryRestoreCollection(0, head, item.Elements, item.Index);
+            state.OpenForRestore(0).TryRestore(head, item.Elements, item.Index);
         }
 
         return state;
@@ -193,7 +193,7 @@ public sealed class MemoryTests
 
             stream = stream.WithGroups(group.Saved);
             var head = new CollectionHead(BitConverter.GetBytes(key), ItemType.Stream, new LogIndex(key), Item.NoExpiry, entries, 0);
-            state.TryRestoreCollection(0, head, stream.Elements, stream.Index);
+            state.OpenForRestore(0).TryRestore(head, stream.Elements, stream.Index);
         }
 
         return state;

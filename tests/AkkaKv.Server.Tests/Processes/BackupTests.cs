@@ -85,7 +85,7 @@ public sealed class BackupTests : IDisposable
         bytes[bytes.Length / 2] ^= 1;
         await File.WriteAllBytesAsync(file, bytes);
         var refused = await Ran("restore", file, "--servers", server, "--force");
-        Assert.Equal((ExitCode.RuntimeFailure, "no good backup"), Shortened(refused, "no good backup"));
+        Assert.Equal((ExitCode.RuntimeFailure, "not a valid backup"), Shortened(refused, "not a valid backup"));
         client.Ask("SELECT", "0");
         Assert.Equal("blue", client.Ask("GET", "text").Text);
     }

@@ -1,7 +1,9 @@
 using System.Globalization;
 using AkkaKv.Cli;
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Server.Commands;
+using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Server.Tests.Processes;
@@ -70,6 +72,6 @@ public sealed class PastBackupTests : IDisposable
     private long KeysOf(string name, string? until, string? from = null)
     {
         Assert.Equal(ExitCode.Stopped, PastBackup.Run(_folder.At("1"), from, until, _folder.At(name), _output));
-        return BackupCommand.Read(_folder.At(name), keepsItems: true).CountOf(0).Keys;
+        return BackupFile.Read(_folder.At(name), new SnapshotReader()).CountOf(0).Keys;
     }
 }

@@ -49,13 +49,13 @@ internal abstract class FieldExpiry(int code, string line, string summary, bool 
         {
             var wasChanged = areChanged[firsts[i]]; // By this command, when it came to the same field before.
             var current = wasChanged ? expireAt : hash.ExpiryOf(named[i]);
-            var isHere = current > x.Now && hash.Fields.Find(named[i]).IsFound;
+            var isHere = current > x.ExpiryTime && hash.Fields.Find(named[i]).IsFound;
             var holds = isHere && conditions.Hold(current, expireAt);
-            x.Reply.Integer(!isHere ? -2 : !holds ? 0 : expireAt > x.Now ? 1 : 2);
+            x.Reply.Integer(!isHere ? -2 : !holds ? 0 : expireAt > x.ExpiryTime ? 1 : 2);
             areChanged[i] = holds && firsts[i] == i;
         }
 
-        if (expireAt <= x.Now) x.Event = "hdel";
+        if (expireAt <= x.ExpiryTime) x.Event = "hdel";
         x.Write(target, hash.Expire(named.Where(areChanged), step: 1, expireAt), areChanged.Count(true));
     }
 

@@ -49,13 +49,13 @@ internal sealed class HGetEx() : Operation(
         x.Reply.Array(fields.Count);
         for (var i = 0; i < fields.Count; i++)
         {
-            var isGone = expireAt <= x.Now && firsts[i] != i;
+            var isGone = expireAt <= x.ExpiryTime && firsts[i] != i;
             var field = isGone ? default : hash.Find(fields[i]);
             x.Reply.ValueOf(field);
             areChanged[i] = field.IsFound && expiry.Kind != ExpiryKind.Keep && firsts[i] == i && expireAt != hash.ExpiryOf(fields[i]);
         }
 
-        x.Event = expireAt == Item.NoExpiry ? "hpersist" : expireAt <= x.Now ? "hdel" : null;
+        x.Event = expireAt == Item.NoExpiry ? "hpersist" : expireAt <= x.ExpiryTime ? "hdel" : null;
         x.Write(target, hash.Expire(fields.Where(areChanged), step: 1, expireAt), areChanged.Count(true));
     }
 

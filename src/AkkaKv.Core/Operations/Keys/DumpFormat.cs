@@ -37,8 +37,8 @@ internal static class DumpFormat
             ItemType.List => (Write(ref x, DumpType.List, elements, hasNames: false), FirstVersion),
             ItemType.Set => (Write(ref x, DumpType.Set, elements, hasNames: true), FirstVersion),
             ItemType.SortedSet => (WriteScores(ref x, elements), VersionOfScores),
-            ItemType.Hash => Write(ref x, HashValue.Of(elements, collection!.Index, x.Now)),
-            _ => (StreamDump.Write(ref x, StreamValue.Of(elements, collection!.Index, x.Now)), VersionOfLibraries),
+            ItemType.Hash => Write(ref x, HashValue.Of(elements, collection!.Index, x.ExpiryTime)),
+            _ => (StreamDump.Write(ref x, StreamValue.Of(elements, collection!.Index, x.ExpiryTime)), VersionOfLibraries),
         };
         x.Reply.Bulk(writer.Complete(version));
     }
@@ -183,7 +183,7 @@ internal static class DumpFormat
         while (elements.MoveNext())
         {
             if (Math.Max(elements.Name.Length, elements.Value.Length) > x.ValueBytesMax) return Errors.TooLarge;
-            if (elements.ExpireAt <= x.Now) continue;
+            if (elements.ExpireAt <= x.ExpiryTime) continue;
             names.Add(elements.Name, elements.Value);
             if (elements.ExpireAt == Item.NoExpiry) continue;
             BinaryPrimitives.WriteInt64BigEndian(time, elements.ExpireAt);
@@ -194,7 +194,7 @@ internal static class DumpFormat
         if (!names.TryComplete(out var tree) || !times.TryComplete(out var members)) return DumpedElements.BadFormat; // A name comes twice.
         if (type == ItemType.Set) x.Replace(target, new SetValue(tree), expireAt);
         else if (type == ItemType.SortedSet) x.Replace(target, new SortedSetValue(Ranking.Of(tree)), expireAt);
-        else x.Replace(target, new HashValue(tree, Ranking.Of(members), x.Now), expireAt);
+        else x.Replace(target, new HashValue(tree, Ranking.Of(members), x.ExpiryTime), expireAt);
         return null;
     }
 }

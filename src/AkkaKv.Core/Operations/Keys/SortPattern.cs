@@ -38,7 +38,7 @@ internal static class SortPattern
         }
 
         if (item is not CollectionItem { Type: ItemType.Hash } hash) return false;
-        var place = HashValue.Of(hash.Elements, hash.Index, x.Now).Find(field);
+        var place = HashValue.Of(hash.Elements, hash.Index, x.ExpiryTime).Find(field);
         if (place.IsFound) value = place.ValueMemory;
         return place.IsFound;
     }

@@ -124,7 +124,7 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
         var outcomes = state.Outcomes;
         var first = LogIndex.Max(log.First ?? state.AppliedIndex.Next, outcomes.First);
         var index = new LogIndex((long)Math.Min(after.Time, long.MaxValue));
-        if (after == StreamId.Zero || (first <= index.Next && after.Number == ulong.MaxValue)) return LogIndex.Max(first, index.Next);
+        if (after == StreamId.Zero || (first <= index.Next && after.Number >= int.MaxValue)) return LogIndex.Max(first, index.Next);
         if (first <= index) return index;
         if (IdOf(outcomes.Last) <= after) return state.AppliedIndex.Next;
         var start = outcomes.Start;

@@ -63,7 +63,7 @@ public sealed class Transaction() : Operation(
         for (; count > 0; count--)
         {
             if (!reader.TryRead(ref commands, out var command)) return Malformed;
-            if (command.Operation.Is(CommandFlags.Internal) || command.Operation is Transaction) return Malformed;
+            if (command.Operation.Is(CommandFlags.Internal | CommandFlags.Staging) || command.Operation is Transaction) return Malformed;
             if (command.Operation.Misfit(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax) is not null) return Malformed;
         }
 

@@ -17,7 +17,11 @@ internal static class ExportCommand
     /// <exception cref="IOException">A file cannot be read or written.</exception>
     public static int Run(ImmutableArray<ServerAddress> servers, string? backup, string file, TextWriter output)
     {
-        var state = backup is null ? BackupCommand.Take(servers) : BackupCommand.Read(backup, keepsItems: true);
+        var reader = new SnapshotReader();
+        using var connection = Terminal.Connect(servers);
+        if (backup is null)
+            BackupCommand.Download(connection, reader.Append);
+        var state = backup is null ? reader.Complete() : BackupFile.Read(backup, reader);
         using var stream = file == "-" ? Console.OpenStandardOutput() : new FileStream(file, FileMode.CreateNew, FileAccess.Write);
         try
         {

@@ -3,7 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
 
-namespace AkkaKv.Server.Commands;
+namespace AkkaKv.Server.Commands.Transfer;
 
 /// <summary>
 /// Makes a backup of a moment that is over, from what a stopped server has on its disk: a snapshot, or an earlier backup, and the log
@@ -40,7 +40,7 @@ internal sealed class PastBackup(StoppedStore store) : IResultSink
         var next = past.Continue(state, end);
         if (state.AppliedIndex == LogIndex.Zero)
             throw new IOException($"At that moment there was nothing in {directory} yet.");
-        var written = BackupCommand.Write(file, take => Send(state, take));
+        var written = BackupFile.Write(file, take => Send(state, take));
         output.WriteLine($"{file}: all data as of {NameOf(written.AppliedIndex, written.Stamp)}, read back from the disk.");
         output.WriteLine(
             next is null ? "That is the last entry of this server." : $"Left out: {NameOf(next.Index, next.Stamp)}, and those after it.");
@@ -57,10 +57,12 @@ internal sealed class PastBackup(StoppedStore store) : IResultSink
         if (backup is null)
         {
             using var snapshot = store.OpenSnapshot();
-            return snapshot is null ? new KeyValueState(store.Identity.ClusterId) : BackupCommand.Read(snapshot.OpenContent());
+            return snapshot is null
+                ? new KeyValueState(store.Identity.ClusterId)
+                : BackupFile.ReadSnapshot(snapshot.OpenContent(), new SnapshotReader());
         }
 
-        var state = BackupCommand.Read(backup, keepsItems: true);
+        var state = BackupFile.Read(backup, new SnapshotReader());
         return state.Cluster == store.Identity.ClusterId
             ? state
             : throw new IOException($"{backup} is not of the cluster that {directory} belongs to.");
@@ -84,7 +86,7 @@ internal sealed class PastBackup(StoppedStore store) : IResultSink
             + "Another server's may; log-kept in the configuration says how much of it stays.");
     }
 
-    private static void Send(KeyValueState state, BackupCommand.Piece take)
+    private static void Send(KeyValueState state, BackupFile.ChunkSink take)
     {
         using var capture = state.BeginCapture();
         var (writer, piece) = (new SnapshotWriter(capture), new System.Buffers.ArrayBufferWriter<byte>());

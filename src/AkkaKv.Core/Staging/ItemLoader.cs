@@ -1,0 +1,176 @@
+using System.Buffers.Binary;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Staging;
+
+/// <summary>
+/// Builds the items of a staging area, one fragment at a time, so that no entry takes long whatever the size of a collection. A collection
+/// that is still incomplete is an ordinary item, which lets snapshots store it. The bytes come from a client: every element is validated.
+/// </summary>
+internal sealed class ItemLoader(Databases databases)
+{
+    /// <summary>The collection whose elements are still arriving, with the numbers that are missing; null between items.</summary>
+    public ItemHeader? Open { get; set; }
+
+    /// <summary>Applies an <see cref="RecordKind.Item"/> record. Returns the reason why it is invalid, or null.</summary>
+    public string? Begin(ref Execution x, scoped ReadOnlySpan<byte> body)
+    {
+        if (ItemHeader.Read(ref body) is not { } header) return "an item header is malformed";
+        if (header.Key.Length > Limits.KeyBytesMax) return Describe(header, $"is longer than the {Limits.KeyBytesMax} bytes allowed");
+        if (header.Key.AsSpan().SequenceEqual(ChangeLog.Name)) return Describe(header, "is reserved for the change stream");
+        if (!HasValidShape(header)) return Malformed(header);
+
+        var store = databases.Open(header.Database);
+        var target = store.Aim(header.Key, stamp: 0);
+        if (header.Type != ItemType.String)
+        {
+            if (target.Item is not null) store.Remove(target.Item);
+            Open = header;
+            return Continue(ref x, body);
+        }
+
+        if (body.Length > Limits.ValueBytesMax) return Describe(header, $"has a value of more than {Limits.ValueBytesMax} bytes");
+        store.Write(target, body, null, x.Index, header.ExpireAt);
+        return null;
+    }
+
+    /// <summary>Adds a fragment to the open collection. Returns the reason why it is invalid, or null.</summary>
+    public string? Continue(ref Execution x, scoped ReadOnlySpan<byte> fragment)
+    {
+        var header = Open!;
+        var isAuxiliary = header.Elements == 0;
+        var count = CountElements(fragment);
+        if (count == 0 || count > (isAuxiliary ? header.Auxiliary : header.Elements)) return Malformed(header);
+        x.Spend((long)count * Limits.ElementWriteBytes);
+        var next = isAuxiliary ? header with { Auxiliary = header.Auxiliary - count } : header with { Elements = header.Elements - count };
+        var isLast = next.Elements + next.Auxiliary == 0;
+
+        var store = databases.Open(header.Database);
+        var target = store.Aim(header.Key, stamp: 0);
+        var (elements, index) = target.Item is CollectionItem item ? (item.Elements, item.Index) : default;
+        var isValid = (header.Type, isAuxiliary) switch
+        {
+            (ItemType.List, _) => TryAddToList(fragment, ref elements, store.WriterFor(target)),
+            (ItemType.SortedSet, _) => TryAddScores(fragment, count, ref elements, ref index),
+            (ItemType.Hash, true) => TryAddFieldExpiries(fragment, count, elements, ref index),
+            (ItemType.Stream, true) => StagedStream.TryAddMetadata(fragment, count, isLast, ref index),
+            _ => TryAddElements(header, fragment, count, ref elements),
+        };
+        if (!isValid) return Malformed(header);
+
+        if (header.Type == ItemType.Stream) index ??= StagedStream.Placeholder;
+        store.Write(target, header.Type, elements, index, x.Index, header.ExpireAt, isChange: true);
+        Open = isLast ? null : next;
+        return null;
+    }
+
+    private static bool HasValidShape(ItemHeader header) =>
+        (header.Database != Databases.OfScripts || StagedScripts.IsScriptCache(header)) && header.Type switch
+        {
+            ItemType.String => header is { Elements: 0, Auxiliary: 0 },
+            ItemType.Stream => header.Auxiliary > 0,
+            ItemType.Hash => header.Elements > 0,
+            _ => header is { Elements: > 0, Auxiliary: 0 },
+        };
+
+    /// <summary>Returns the number of elements in a fragment; 0 if it is malformed or too large.</summary>
+    private static int CountElements(ReadOnlySpan<byte> fragment)
+    {
+        var count = 0;
+        while (!fragment.IsEmpty)
+        {
+            if (!RecordFormat.TryReadElement(ref fragment, out _, out _) || ++count > RecordFormat.FragmentElementsMax) return 0;
+        }
+
+        return count;
+    }
+
+    private static bool TryAddToList(ReadOnlySpan<byte> fragment, ref Tree elements, TreeWriter writer)
+    {
+        var list = new ListValue(elements);
+        while (RecordFormat.TryReadElement(ref fragment, out var key, out var value))
+        {
+            if (!key.IsEmpty) return false;
+            list = list.Push(value, isLeft: false, writer);
+        }
+
+        elements = list.Elements;
+        return true;
+    }
+
+    /// <summary>Adds fields of a hash, members of a set or entries of a stream.</summary>
+    private static bool TryAddElements(ItemHeader header, ReadOnlySpan<byte> fragment, int count, ref Tree elements)
+    {
+        using var edit = new TreeEdit(count);
+        while (RecordFormat.TryReadElement(ref fragment, out var key, out var value))
+        {
+            var isValid = header.Type switch
+            {
+                ItemType.Stream => StagedStream.IsEntry(key, value),
+                ItemType.Set => IsNameKey(key) && value.IsEmpty,
+                _ => IsNameKey(key) && (header.Database != Databases.OfScripts || StagedScripts.IsScript(Names.In(key), value)),
+            };
+            if (!isValid) return false;
+            edit.Put(key, value);
+        }
+
+        var expected = elements.Count + count;
+        elements = edit.ApplyTo(elements);
+        return elements.Count == expected;
+    }
+
+    private static bool TryAddScores(ReadOnlySpan<byte> fragment, int count, ref Tree elements, ref ICollectionIndex? index)
+    {
+        for (var rest = fragment; RecordFormat.TryReadElement(ref rest, out _, out var score);)
+        {
+            if (!SortedSetValue.IsScore(score)) return false;
+        }
+
+        var ranking = SortedSetValue.Of(elements, index, stamp: 0).Ranking;
+        if (!TryAddNumbers(fragment, count, ref ranking)) return false;
+        var set = new SortedSetValue(ranking);
+        (elements, index) = (set.Elements, set.Index);
+        return true;
+    }
+
+    private static bool TryAddFieldExpiries(ReadOnlySpan<byte> fragment, int count, Tree fields, ref ICollectionIndex? index)
+    {
+        for (var rest = fragment; RecordFormat.TryReadElement(ref rest, out var key, out var time);)
+        {
+            if (time.Length != sizeof(long) || BinaryPrimitives.ReadInt64BigEndian(time) is <= 0 or Item.NoExpiry) return false;
+            if (!IsNameKey(key) || !fields.TryGet(key, out _)) return false;
+        }
+
+        var times = (index as FieldTimes)?.Times ?? default;
+        if (!TryAddNumbers(fragment, count, ref times)) return false;
+        index = new FieldTimes(times, fields.Count);
+        return true;
+    }
+
+    /// <summary>Adds names with 8-byte values. Returns false if a name is malformed or occurs twice.</summary>
+    private static bool TryAddNumbers(ReadOnlySpan<byte> fragment, int count, ref Ranking ranking)
+    {
+        using var edit = new RankingEdit(ranking, count);
+        while (RecordFormat.TryReadElement(ref fragment, out var key, out var value))
+        {
+            if (!IsNameKey(key)) return false;
+            edit.Put(Names.In(key), BinaryPrimitives.ReadUInt64BigEndian(value));
+        }
+
+        var expected = ranking.Count + count;
+        ranking = edit.Complete();
+        return ranking.Count == expected;
+    }
+
+    /// <summary>Returns true for a name that is preceded by its hash.</summary>
+    private static bool IsNameKey(ReadOnlySpan<byte> key) =>
+        key.Length >= Names.HashBytes && key.SequenceEqual(Names.KeyOf(Names.In(key), stackalloc byte[Names.RoomBytes]));
+
+    private static string Malformed(ItemHeader header) => Describe(header, "has a malformed value");
+
+    private static string Describe(ItemHeader header, string problem) =>
+        $"key '{Errors.Shown(header.Key)}' in database {header.Database} {problem}";
+}

@@ -1,0 +1,79 @@
+using System.Buffers.Binary;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Staging;
+
+/// <summary>
+/// Reassembles records that span several chunks. It holds the parts separately until the record is complete, so the declared length of a
+/// record allocates nothing, and a snapshot can share the parts.
+/// </summary>
+internal sealed class RecordBuffer
+{
+    private readonly List<byte[]> _parts = [];
+    private int _length;
+
+    public bool IsEmpty => _length == 0;
+
+    /// <summary>The memory of the parts. May be read from any thread.</summary>
+    public long MemoryBytes { get; private set; }
+
+    /// <summary>Consumes the bytes of the next record from the front of a chunk, or the whole chunk if the record continues.</summary>
+    /// <param name="record">The kind and body of the record; empty if it is not complete.</param>
+    /// <returns>The reason why the record is invalid; otherwise null.</returns>
+    public string? Take(scoped ref ReadOnlySpan<byte> chunk, out ReadOnlySpan<byte> record)
+    {
+        record = default;
+        Span<byte> prefix = stackalloc byte[RecordFormat.LengthBytes];
+        if (CopyTo(prefix, chunk) < prefix.Length) return Hold(ref chunk);
+
+        var length = BinaryPrimitives.ReadUInt32LittleEndian(prefix);
+        if (length is 0 or > RecordFormat.RecordBytesMax) return $"a record of {length} bytes is empty or too long";
+        var missing = prefix.Length + (int)length - _length;
+        if (missing > chunk.Length) return Hold(ref chunk);
+
+        record = (IsEmpty ? chunk[..missing] : Join(chunk[..missing]))[prefix.Length..];
+        chunk = chunk[missing..];
+        return null;
+    }
+
+    /// <summary>Adds the next part of an incomplete record.</summary>
+    public void Add(byte[] part)
+    {
+        _parts.Add(part);
+        _length += part.Length;
+        MemoryBytes += HeapSize.OfBytes(part.Length);
+    }
+
+    public byte[][] ToArray() => [.. _parts];
+
+    private string? Hold(scoped ref ReadOnlySpan<byte> chunk)
+    {
+        Add(chunk.ToArray());
+        chunk = default;
+        return null;
+    }
+
+    private byte[] Join(ReadOnlySpan<byte> last)
+    {
+        var whole = GC.AllocateUninitializedArray<byte>(_length + last.Length);
+        CopyTo(whole, last);
+        _parts.Clear();
+        (_length, MemoryBytes) = (0, 0);
+        return whole;
+    }
+
+    /// <summary>Copies as much of the parts and of <paramref name="next"/> as fits, and returns the number of bytes.</summary>
+    private int CopyTo(scoped Span<byte> target, scoped ReadOnlySpan<byte> next)
+    {
+        var copied = 0;
+        for (var i = 0; i <= _parts.Count && copied < target.Length; i++)
+        {
+            var part = i < _parts.Count ? _parts[i] : next;
+            var length = Math.Min(part.Length, target.Length - copied);
+            part[..length].CopyTo(target[copied..]);
+            copied += length;
+        }
+
+        return copied;
+    }
+}

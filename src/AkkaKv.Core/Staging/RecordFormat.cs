@@ -1,0 +1,91 @@
+using System.Buffers;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Staging;
+
+/// <summary>
+/// The stream that fills a staging area. It is stored in logs, so it never changes.
+/// <code>
+/// record     length u32 (little-endian, of kind and body), kind u8, body
+///
+/// Item       <see cref="ItemHeader"/>, then the value of a string, or the first fragment of a collection
+/// Elements   the next fragment of the collection that the last Item began
+/// Command    one write command, as <see cref="OperationWriter"/> encodes it
+///
+/// fragment   (key length, value length, key, value)...
+/// </code>
+/// Elements have the encoding and order that they have in a snapshot (<see cref="SnapshotFormat"/>): first those of the collection, then
+/// its auxiliary elements (field expiries, stream metadata and groups). One fragment holds elements of one of these two sections.
+/// </summary>
+internal static class RecordFormat
+{
+    public const int LengthBytes = sizeof(uint);
+
+    /// <summary>The longest record: it has room for any element that a log entry could create.</summary>
+    public const int RecordBytesMax = 2 * Limits.EntryBytesMax;
+
+    /// <summary>The most elements in one fragment. A record is applied as a whole, and this many take a few milliseconds.</summary>
+    public const int FragmentElementsMax = 4096;
+
+    /// <summary>What a record costs beside its bytes and elements, in the units of <see cref="EntryBudget"/>.</summary>
+    public const int WorkOfRecord = 256;
+
+    public static void WriteVarint(this IBufferWriter<byte> output, long value) =>
+        output.Advance(Varint.Write(output.GetSpan(Varint.BytesMax), (ulong)value));
+
+    /// <summary>Reads a varint that is not negative and at most <paramref name="max"/>.</summary>
+    public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out long value, long max = long.MaxValue)
+    {
+        var isRead = Varint.TryRead(ref source, out var bits);
+        value = (long)bits;
+        return isRead && bits <= (ulong)max;
+    }
+
+    /// <summary>Takes one element from the front of a fragment.</summary>
+    public static bool TryReadElement(scoped ref ReadOnlySpan<byte> fragment, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
+    {
+        key = value = default;
+        if (!TryRead(ref fragment, out var keyLength, int.MaxValue) || !TryRead(ref fragment, out var valueLength, int.MaxValue)
+            || keyLength + valueLength > fragment.Length)
+        {
+            return false;
+        }
+
+        key = fragment[..(int)keyLength];
+        value = fragment.Slice((int)keyLength, (int)valueLength);
+        fragment = fragment[(int)(keyLength + valueLength)..];
+        return true;
+    }
+}
+
+/// <summary>The kinds of record, see <see cref="RecordFormat"/>. The numbers are stored in logs.</summary>
+internal enum RecordKind : byte
+{
+    Item = 1,
+    Elements = 2,
+    Command = 3,
+}
+
+/// <summary>Describes a staged key. Its encoding is one varint for each number, then the length and the bytes of the key.</summary>
+/// <param name="Elements">The number of elements that are still to come; 0 for a string.</param>
+/// <param name="Auxiliary">The number of auxiliary elements that are still to come after them.</param>
+internal sealed record ItemHeader(int Database, ItemType Type, long ExpireAt, long Elements, long Auxiliary, byte[] Key)
+{
+    public static ItemHeader? Read(scoped ref ReadOnlySpan<byte> source) =>
+        RecordFormat.TryRead(ref source, out var database, Databases.OfScripts)
+        && RecordFormat.TryRead(ref source, out var type, (long)ItemType.Stream)
+        && RecordFormat.TryRead(ref source, out var expireAt) && expireAt > 0
+        && RecordFormat.TryRead(ref source, out var elements, int.MaxValue)
+        && RecordFormat.TryRead(ref source, out var auxiliary, int.MaxValue)
+        && Varint.TryReadBytes(ref source, out var key)
+            ? new ItemHeader((int)database, (ItemType)type, expireAt, elements, auxiliary, key.ToArray())
+            : null;
+
+    public void WriteTo(IBufferWriter<byte> output)
+    {
+        foreach (var number in (ReadOnlySpan<long>)[Database, (long)Type, ExpireAt, Elements, Auxiliary, Key.Length])
+            output.WriteVarint(number);
+        output.Write(Key);
+    }
+}

@@ -1,0 +1,83 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Staging;
+
+/// <summary>Encodes items and commands as the records that fill a staging area (<see cref="RecordFormat"/>).</summary>
+/// <param name="emit">Receives each record. The bytes are valid during the call.</param>
+/// <param name="fragmentElements">The number of elements at which a fragment is closed.</param>
+internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements = 1024)
+{
+    /// <summary>The size at which a fragment is closed.</summary>
+    private const int FragmentBytes = 64 * 1024;
+
+    private readonly ArrayBufferWriter<byte> _record = new();
+    private readonly OperationWriter _command = new();
+
+    /// <param name="work">An estimate of what the record costs to apply, in the units of <see cref="EntryBudget"/>.</param>
+    public delegate void Sink(ReadOnlySpan<byte> record, long work);
+
+    /// <summary>Writes a key of any size. It replaces an earlier key of the same name.</summary>
+    public void Write(int database, Item item)
+    {
+        if (database == Databases.OfScripts && StagedScripts.TryWriteAsCommands(item, this)) return;
+        var collection = item as CollectionItem;
+        var (elements, auxiliary) = (collection?.Elements ?? default, collection?.Index?.Kept ?? default);
+        Begin(RecordKind.Item);
+        new ItemHeader(database, item.Type, Math.Max(1, item.ExpireAt), elements.Count, auxiliary.Count, item.Key.ToArray())
+            .WriteTo(_record);
+        if (collection is null)
+        {
+            _record.Write(item.Value);
+            End(elements: 0);
+        }
+
+        WriteFragments(elements);
+        WriteFragments(auxiliary);
+    }
+
+    /// <summary>Writes a command that is executed in the staged databases.</summary>
+    public void Write(int database, Operation operation, RequestArguments arguments)
+    {
+        _command.Reset();
+        _command.Write(operation, arguments, Limits.ValueBytesMax, database);
+        Begin(RecordKind.Command);
+        _record.Write(_command.Written);
+        End(elements: arguments.Count - 1);
+    }
+
+    private void WriteFragments(Tree tree)
+    {
+        for (var cursor = tree.First; cursor.IsFound;)
+        {
+            if (_record.WrittenCount == 0) Begin(RecordKind.Elements);
+            var count = 0;
+            do
+            {
+                _record.WriteVarint(cursor.Key.Length);
+                _record.WriteVarint(cursor.Value.Length);
+                _record.Write(cursor.Key);
+                _record.Write(cursor.Value);
+                cursor.MoveNext();
+            }
+            while (++count < fragmentElements && cursor.IsFound && _record.WrittenCount < FragmentBytes);
+
+            End(count);
+        }
+    }
+
+    private void Begin(RecordKind kind) => _record.Write<byte>([0, 0, 0, 0, (byte)kind]);
+
+    private void End(int elements)
+    {
+        var record = MemoryMarshal.AsMemory(_record.WrittenMemory).Span;
+        BinaryPrimitives.WriteUInt32LittleEndian(record, (uint)(record.Length - RecordFormat.LengthBytes));
+        emit(record, RecordFormat.WorkOfRecord + record.Length + ((long)elements * Limits.ElementWriteBytes));
+        _record.ResetWrittenCount();
+    }
+}

@@ -1,0 +1,110 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Staging;
+
+/// <summary>
+/// Hidden databases that a client fills with a stream of records (<see cref="RecordKind"/>). The stream may be cut into chunks at any
+/// byte. Nothing expires in an area, and nothing is evicted from it.
+/// </summary>
+internal sealed class StagingArea(long id, bool replacesData, Databases databases)
+{
+    private readonly ItemLoader _items = new(databases);
+
+    public StagingArea(AreaImage image, Databases databases)
+        : this(image.Id, image.ReplacesData, databases)
+    {
+        (Deadline, Offset, Checksum) = (image.Deadline, image.Offset, image.Checksum);
+        _items = new ItemLoader(databases) { Open = image.OpenItem };
+    }
+
+    /// <summary>The number that the owner chose for the area.</summary>
+    public long Id => id;
+
+    /// <summary>False if the area may be committed only into a store without keys.</summary>
+    public bool ReplacesData => replacesData;
+
+    public Databases Databases => databases;
+
+    /// <summary>The log time at which the area is dropped.</summary>
+    public long Deadline { get; set; }
+
+    /// <summary>The number of bytes of the stream that have been accepted.</summary>
+    public long Offset { get; private set; }
+
+    /// <summary>The CRC-32C of those bytes.</summary>
+    public uint Checksum { get; private set; }
+
+    /// <summary>The accepted bytes of a record that is not complete yet.</summary>
+    public RecordBuffer Pending { get; } = new();
+
+    /// <summary>False while the stream ends in the middle of a record or of a collection.</summary>
+    public bool IsComplete => Pending.IsEmpty && _items.Open is null;
+
+    public long MemoryBytes => databases.MemoryBytes + Pending.MemoryBytes;
+
+    /// <summary>
+    /// Applies the next bytes of the stream. It stops after the record that uses up the budget of one command; <see cref="Offset"/> tells
+    /// the owner where to continue.
+    /// </summary>
+    /// <returns>The reason why a record is invalid, after which the area must be dropped; otherwise null.</returns>
+    public string? Append(ref Execution x, scoped ReadOnlySpan<byte> chunk)
+    {
+        var rest = chunk;
+        var end = x.Work + x.WholeWorkMax;
+        while (!rest.IsEmpty && x.Work < end)
+        {
+            if (Pending.Take(ref rest, out var record) is { } problem) return problem;
+            if (!record.IsEmpty && Apply(ref x, record) is { } invalid) return invalid;
+        }
+
+        Offset += chunk.Length - rest.Length;
+        Checksum = Crc32C.Append(Checksum, chunk[..^rest.Length]);
+        return null;
+    }
+
+    public AreaImage ToImage() => new(Id, ReplacesData, Deadline, Offset, Checksum, _items.Open) { Pending = Pending.ToArray() };
+
+    private string? Apply(ref Execution x, scoped ReadOnlySpan<byte> record)
+    {
+        x.Spend(RecordFormat.WorkOfRecord + record.Length);
+        var kind = (RecordKind)record[0];
+        var body = record[1..];
+        if (kind == RecordKind.Elements != _items.Open is not null) return "a collection has too many or too few elements";
+        return kind switch
+        {
+            RecordKind.Item => _items.Begin(ref x, body),
+            RecordKind.Elements => _items.Continue(ref x, body),
+            RecordKind.Command => Execute(ref x, body),
+            _ => $"record kind {record[0]} is unknown",
+        };
+    }
+
+    private string? Execute(ref Execution x, scoped ReadOnlySpan<byte> body)
+    {
+        const CommandFlags Forbidden = CommandFlags.ReadOnly | CommandFlags.Internal | CommandFlags.Composed | CommandFlags.Staging;
+
+        // A command of a later level gets the same error on servers that know it and on servers that do not.
+        if (!new OperationReader().TryRead(ref body, out var command) || !body.IsEmpty
+            || command.Operation.Level > x.Level || command.Operation.Is(Forbidden))
+        {
+            return "a record holds no write command";
+        }
+
+        var error = command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, x.Level);
+        if (error is null)
+        {
+            using var reply = ReplyRun.NewWriterOfOne();
+            scoped var hidden = new Execution(databases, x.Sessions!, x.Index, x.Now, reply) { Level = x.Level, MayWriteAnyKey = true };
+            hidden.Enter(command);
+            command.Operation.RunAt(x.Level, ref hidden);
+            x.Spend(hidden.Work);
+            if (reply.Written.Span is not [(byte)'-', .. var message]) return null;
+            error = Errors.Shown(message.TrimEnd("\r\n"u8));
+        }
+
+        var key = command.Operation.Keys.FirstIn(command.Arguments);
+        var subject = key > 0 && key < command.Arguments.Count ? $" on key '{Errors.Shown(command.Arguments[key])}'" : "";
+        return $"'{command.Operation.Name}'{subject} failed: {error}";
+    }
+}

@@ -1,0 +1,53 @@
+using System.Buffers;
+
+namespace AkkaKv.Core.Staging;
+
+/// <summary>
+/// The staging state as a snapshot stores it. All numbers are varints: id, keys and hold deadline (0 for none) of the last commit; then, if
+/// an area is open, its id, its replace flag, deadline, offset and checksum; then, if a collection is open, its <see cref="ItemHeader"/>.
+/// </summary>
+internal sealed record StagingImage(StagingCommit LastCommit, AreaImage? Area)
+{
+    /// <summary>Returns null if the bytes are malformed.</summary>
+    public static StagingImage? Read(ReadOnlySpan<byte> source)
+    {
+        if (!RecordFormat.TryRead(ref source, out var committed) || !RecordFormat.TryRead(ref source, out var keys)
+            || !RecordFormat.TryRead(ref source, out var hold))
+        {
+            return null;
+        }
+
+        var commit = new StagingCommit(committed, keys, hold == 0 ? null : hold);
+        if (source.IsEmpty) return new StagingImage(commit, null);
+
+        if (!RecordFormat.TryRead(ref source, out var id) || !RecordFormat.TryRead(ref source, out var replaces, max: 1)
+            || !RecordFormat.TryRead(ref source, out var deadline) || !RecordFormat.TryRead(ref source, out var offset)
+            || !RecordFormat.TryRead(ref source, out var checksum, uint.MaxValue))
+        {
+            return null;
+        }
+
+        var hasOpenItem = !source.IsEmpty;
+        var openItem = hasOpenItem ? ItemHeader.Read(ref source) : null;
+        return source.IsEmpty && hasOpenItem == openItem is not null
+            ? new StagingImage(commit, new AreaImage(id, replaces == 1, deadline, offset, (uint)checksum, openItem))
+            : null;
+    }
+
+    public void WriteTo(IBufferWriter<byte> output)
+    {
+        foreach (var number in (ReadOnlySpan<long>)[LastCommit.Id, LastCommit.Keys, LastCommit.HoldsExpiryUntil ?? 0])
+            output.WriteVarint(number);
+        if (Area is null) return;
+        foreach (var number in (ReadOnlySpan<long>)[Area.Id, Area.ReplacesData ? 1 : 0, Area.Deadline, Area.Offset, Area.Checksum])
+            output.WriteVarint(number);
+        Area.OpenItem?.WriteTo(output);
+    }
+}
+
+/// <summary>The fields of a <see cref="StagingArea"/> at one log position.</summary>
+internal sealed record AreaImage(long Id, bool ReplacesData, long Deadline, long Offset, uint Checksum, ItemHeader? OpenItem)
+{
+    /// <summary>The parts of an incomplete record. A snapshot stores each in a block of its own.</summary>
+    public IReadOnlyList<byte[]> Pending { get; init; } = [];
+}

@@ -1,0 +1,108 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Staging;
+
+/// <summary>
+/// The replicated state of staging (rule R26): at most one open area, and the result of the last commit. Every operation is idempotent, so
+/// the owner of an area may repeat a command whose outcome it does not know. Used on the replica's thread only.
+/// </summary>
+/// <param name="live">The databases that clients see.</param>
+internal sealed class StagingState(Databases live)
+{
+    /// <summary>
+    /// Milliseconds of log time after which an area or an expiry hold ends unless its owner renews it. A longer time keeps the memory of a
+    /// crashed restore for longer; a shorter one does not outlast a restart of the cluster.
+    /// </summary>
+    public const long TimeoutMilliseconds = 60_000;
+
+    private const long NoDeadline = long.MaxValue;
+
+    private StagingArea? _area;
+
+    /// <summary>The open area, or null.</summary>
+    public StagingArea? Area
+    {
+        get => Volatile.Read(ref _area);
+        private set => Volatile.Write(ref _area, value);
+    }
+
+    public StagingCommit LastCommit { get; private set; } = StagingCommit.None;
+
+    /// <summary>The log time at which the open area or the expiry hold ends, whichever comes first.</summary>
+    public long Deadline => Math.Min(Area?.Deadline ?? NoDeadline, LastCommit.HoldsExpiryUntil ?? NoDeadline);
+
+    /// <summary>The number of keys that a commit would replace.</summary>
+    public long LiveKeys => live.Count;
+
+    /// <summary>The memory of the open area. May be read from any thread.</summary>
+    public long MemoryBytes => Area?.MemoryBytes ?? 0;
+
+    /// <summary>Ends the area and the hold if their deadlines have passed. Called before each entry is applied.</summary>
+    public void Expire(long stamp)
+    {
+        if (_area?.Deadline <= stamp) Area = null;
+        if (LastCommit.HoldsExpiryUntil <= stamp) SetHold(null);
+    }
+
+    /// <summary>Opens an area, and drops the one that was open.</summary>
+    /// <param name="replacesData">False if the commit must fail when the store holds keys.</param>
+    public void Begin(long id, bool replacesData, LogIndex index, long now)
+    {
+        if (id == Area?.Id || id == LastCommit.Id) return;
+        var area = new StagingArea(id, replacesData, live.CreateHidden()) { Deadline = now + TimeoutMilliseconds };
+        StagedScripts.Inherit(live, area.Databases, includesCode: !replacesData, index);
+        Area = area;
+    }
+
+    /// <summary>Postpones the deadline of an open area or of its expiry hold. Returns false if the id has neither.</summary>
+    public bool Renew(long id, long now)
+    {
+        if (id == Area?.Id) Area.Deadline = now + TimeoutMilliseconds;
+        else if (id == LastCommit.Id && LastCommit.HoldsExpiryUntil is not null) SetHold(now + TimeoutMilliseconds);
+        else return false;
+        return true;
+    }
+
+    /// <summary>Drops an open area, or ends the expiry hold of a committed one.</summary>
+    public void End(long id)
+    {
+        if (id == Area?.Id) Area = null;
+        else if (id == LastCommit.Id) SetHold(null);
+    }
+
+    /// <summary>Replaces the contents of all databases with those of the open area, in constant time.</summary>
+    public void Commit(bool holdsExpiry, long now)
+    {
+        var area = Area!;
+        live.ReplaceWith(area.Databases);
+        Area = null;
+        LastCommit = new StagingCommit(area.Id, live.Count, null);
+        SetHold(holdsExpiry ? now + TimeoutMilliseconds : null);
+    }
+
+    /// <summary>Returns the part of the state that a snapshot stores beside the staged items; null if staging was never used.</summary>
+    public StagingImage? ToImage() =>
+        Area is null && LastCommit == StagingCommit.None ? null : new StagingImage(LastCommit, Area?.ToImage());
+
+    /// <summary>Restores the state from a snapshot. The staged items and pending bytes follow.</summary>
+    public void Restore(StagingImage image)
+    {
+        LastCommit = image.LastCommit;
+        SetHold(LastCommit.HoldsExpiryUntil);
+        Area = image.Area is { } area ? new StagingArea(area, live.CreateHidden()) : null;
+    }
+
+    private void SetHold(long? until)
+    {
+        LastCommit = LastCommit with { HoldsExpiryUntil = until };
+        live.IsExpiryHeld = until is not null;
+    }
+}
+
+/// <summary>The last committed area. It is remembered so that a repeated commit gets the same reply.</summary>
+/// <param name="Keys">The number of keys that the commit made visible.</param>
+/// <param name="HoldsExpiryUntil">No key expires before this log time; null if keys expire as usual.</param>
+internal sealed record StagingCommit(long Id, long Keys, long? HoldsExpiryUntil)
+{
+    public static readonly StagingCommit None = new(0, 0, null);
+}

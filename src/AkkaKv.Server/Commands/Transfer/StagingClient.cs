@@ -1,0 +1,203 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using System.Text;
+using AkkaKv.Cli;
+using AkkaKv.Core;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Staging;
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Server.Commands.Transfer;
+
+/// <summary>
+/// Replaces all data of a running cluster, all or nothing, through a staging area (rule R26). It continues across the failure of any
+/// server. Until the commit, clients see the old data; every method throws <see cref="IOException"/> if the transfer fails.
+/// </summary>
+internal sealed class StagingClient : IDisposable
+{
+    private const string Unchanged = "The store was not changed.";
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(StagingState.TimeoutMilliseconds);
+
+    /// <summary>The timeout of the first and the last command, and the interval between renewals.</summary>
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly long _id = (BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue) | 1;
+    private readonly RetryingConnection _connection;
+    private readonly RecordWriter _records;
+    private readonly ArrayBufferWriter<byte> _chunk = new();
+    private readonly int _chunkBytes;
+    private readonly ManualResetEventSlim _stop = new();
+    private volatile string? _lost;
+    private long _chunkWork;
+    private long _offset;
+    private uint _checksum;
+    private bool _needsEnd = true;
+
+    private StagingClient(ImmutableArray<ServerAddress> servers, bool replaceExisting)
+    {
+        _connection = new RetryingConnection(servers);
+        _records = new RecordWriter(Append);
+        var reply = _connection.Send(ShortTimeout, replaceExisting ? ["STAGE", "BEGIN", _id, "REPLACE"] : ["STAGE", "BEGIN", _id]);
+        _chunkBytes = (int)Require(reply).Integer;
+        new Thread(() => Renew(servers)) { IsBackground = true, Name = "staging renewal" }.Start();
+    }
+
+    /// <summary>Opens a staging area.</summary>
+    /// <param name="replaceExisting">False to fail if the store holds keys, now or at the commit.</param>
+    public static StagingClient Begin(ImmutableArray<ServerAddress> servers, bool replaceExisting)
+    {
+        // A wrong address or password is reported at once, and not after the retries.
+        using (var probe = Terminal.Connect(servers))
+            probe.EnsureConnected();
+        return new StagingClient(servers, replaceExisting);
+    }
+
+    /// <summary>Stages a key of any size, in place of an earlier one of the same name. Its hash and version are ignored.</summary>
+    public void Add(int database, Item item) => _records.Write(database, item);
+
+    /// <summary>Executes a write command on the staged data. If it fails there, this call or a later one throws.</summary>
+    public void Execute(int database, IReadOnlyList<ReadOnlyMemory<byte>> command)
+    {
+        var arguments = new KeptArguments();
+        foreach (var argument in command)
+            arguments.Add(argument.Span);
+        var operation = OperationTable.Find(arguments.Arguments)
+            ?? throw new IOException($"The command '{Encoding.UTF8.GetString(command[0].Span)}' is not supported. {Unchanged}");
+        if (database is < 0 or >= Limits.DatabasesMax)
+            throw new IOException($"Database {database} does not exist: there are {Limits.DatabasesMax}. {Unchanged}");
+        _records.Write(database, operation, arguments.Arguments);
+    }
+
+    /// <summary>Sets the script limit of the staged data. Otherwise the store keeps its own.</summary>
+    public void SetScriptLimit(bool isLong) => StagedScripts.WriteScriptLimit(_records, isLong);
+
+    /// <summary>Makes the staged data visible in place of the old data, and returns the number of keys.</summary>
+    /// <param name="holdExpiry">True if no key may expire until this client is disposed.</param>
+    public long Commit(bool holdExpiry = false)
+    {
+        var keys = Commit(holdExpiry ? ["HOLD"] : []);
+        _needsEnd = holdExpiry;
+        return keys;
+    }
+
+    /// <summary>Replaces the users in the same step as the data.</summary>
+    public long Commit(UserList users)
+    {
+        var keys = Commit(["USERS", users.ToString()]);
+        _needsEnd = false;
+        return keys;
+    }
+
+    /// <summary>Throws if the area, or its hold on expiry, has timed out or was replaced.</summary>
+    public void ThrowIfLost()
+    {
+        if (_lost is { } reason)
+            throw new IOException($"The servers have ended this transfer: {reason}");
+    }
+
+    /// <summary>Drops the area unless it was committed, and lets keys expire again.</summary>
+    public void Dispose()
+    {
+        _stop.Set();
+        try
+        {
+            if (_needsEnd)
+                _connection.Send(ShortTimeout, "STAGE", "END", _id);
+        }
+        catch (IOException)
+        {
+            // The area times out by itself.
+        }
+
+        _connection.Dispose();
+    }
+
+    private static RespValue Require(RespValue reply) => !reply.IsError ? reply : throw new IOException(reply.Text.Split(' ') switch
+    {
+        ["NOTEMPTY", "the", "store", "holds", var keys, ..] => $"The store holds {keys} keys. {Unchanged} Use --force to replace them.",
+        ["ERR", "unknown", "command", ..] =>
+            $"The servers run a release without staging. {Unchanged} Upgrade them first, or use the program of their release.",
+        ["OOM", ..] => $"The old and the new data do not fit into max-memory together. {Unchanged} {RestoreCommand.MemoryAdvice}",
+        _ => $"{reply.Text.TrimEnd('.')}. {Unchanged}",
+    });
+
+    private long Commit(object[] options)
+    {
+        Flush();
+        RespValue reply;
+        try
+        {
+            reply = _connection.Send(Timeout, ["STAGE", "COMMIT", _id, _offset, _checksum, .. options]);
+        }
+        catch (IOException failure)
+        {
+            throw new IOException(
+                $"The outcome is unknown: the store holds either all old data or all new data. {failure.Message}", failure);
+        }
+
+        return Require(reply).Integer;
+    }
+
+    private void Append(ReadOnlySpan<byte> record, long work)
+    {
+        while (!record.IsEmpty)
+        {
+            var length = Math.Min(record.Length, _chunkBytes - _chunk.WrittenCount);
+            _chunk.Write(record[..length]);
+            record = record[length..];
+            if (_chunk.WrittenCount == _chunkBytes)
+                Flush();
+        }
+
+        // Other clients wait while a chunk is applied, so a chunk of many small elements is cut short.
+        _chunkWork += work;
+        if (_chunkWork >= Limits.EntryWorkBytesMax)
+            Flush();
+    }
+
+    private void Flush()
+    {
+        for (var rest = _chunk.WrittenMemory; !rest.IsEmpty;)
+        {
+            RespValue reply;
+            try
+            {
+                reply = _connection.Send(Timeout, "STAGE", "APPEND", _id, _offset, rest);
+            }
+            catch (IOException failure)
+            {
+                throw new IOException($"{failure.Message.TrimEnd('.')}. {Unchanged}", failure);
+            }
+
+            var accepted = (int)(Require(reply).Integer - _offset);
+            _checksum = Crc32C.Append(_checksum, rest.Span[..accepted]);
+            _offset += accepted;
+            rest = rest[accepted..];
+        }
+
+        _chunk.ResetWrittenCount();
+        _chunkWork = 0;
+    }
+
+    /// <summary>Keeps the area alive while the caller waits for its source.</summary>
+    private void Renew(ImmutableArray<ServerAddress> servers)
+    {
+        using var connection = new RetryingConnection(servers);
+        while (_lost is null && !_stop.Wait(ShortTimeout))
+        {
+            try
+            {
+                if (connection.Send(Timeout, "STAGE", "RENEW", _id) is { IsError: true } refusal)
+                    _lost = refusal.Text;
+            }
+            catch (IOException failure)
+            {
+                _lost = failure.Message;
+            }
+        }
+    }
+}
