@@ -171,6 +171,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     /// <summary>I6: whoever could answer a read now has every visible entry in its log.</summary>
     private void CheckCover(SimulatedServer server)
     {
+        if (cluster.Plan.Restores) RestoredData.CheckRead(server, Reference.State);
         if (server.Replica is not { HoldsLease: true } || server.Memory!.Holds(Visible)) return;
         throw new SafetyViolationException(
             $"I6: {server.Id} holds a lease, but its log ends at {server.Memory.Last} and lacks {Visible}, which is visible");
@@ -193,6 +194,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             Reference.Apply(entry, log.Cluster);
             _work.Add(Reference.State!.WorkDone);
             SimulatedTransfer.Check(Reference.State!);
+            if (cluster.Plan.Restores) RestoredData.Check(Reference.State!);
         }
 
         foreach (var server in cluster.Servers) CheckCover(server);

@@ -144,6 +144,21 @@ internal static class Liars
             Meddle = static server => server.Replica?.State.OldUpTo = LogIndex.Zero,
             Change = static plan => Hard(plan, Storm) with { Scripters = 3 },
         },
+        new("a staging commit marks no keys")
+        {
+            Meddle = StagingMutants.MarkNoKeys,
+            Change = static plan => Hard(plan, Faults.None) with { Restores = true },
+        },
+        new("snapshots do not store the staging area")
+        {
+            Meddle = StagingMutants.ForgetAreaAtStart,
+            Change = static plan => Hard(plan, Faults.Kill | Faults.CrashInside) with { Restores = true },
+        },
+        new("staged data is visible before the commit")
+        {
+            Meddle = StagingMutants.PublishEarly,
+            Change = static plan => Hard(plan, Faults.None) with { Restores = true },
+        },
         new("a server claims to know what the next version knows")
         {
             Tamper = static () => static sent => sent.Message is Message.HeartbeatAcknowledged { Levels: var levels } acknowledged

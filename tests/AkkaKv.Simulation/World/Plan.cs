@@ -64,6 +64,9 @@ internal sealed record Plan
     /// <summary>Clients that run scripts, beside the others.</summary>
     public int Scripters { get; init; }
 
+    /// <summary>A client replaces all data again and again, in place of the ordinary clients.</summary>
+    public bool Restores { get; init; }
+
     public required int Keys { get; init; }
 
     public required double ThinkMilliseconds { get; init; }

@@ -37,6 +37,7 @@ internal sealed class SimulatedCluster
         Plan = Plan with { Upgrades = seed % 7 == 4 && Plan.Budget == EntryBudget.Default };
         Plan = _lie.Change(Plan);
         if (change is not null) Plan = change(Plan);
+        if (Plan.Restores) Plan = SimulatedRestorer.Suit(Plan);
         if (Plan.Scripters > 0) Plan = SimulatedScripter.Suit(Plan);
         Timeline = new Timeline();
         Trace = new Trace(Timeline, keepsLines);
@@ -55,6 +56,7 @@ internal sealed class SimulatedCluster
         for (var i = 0; i < Scripters.Length; i++) Scripters[i] = new SimulatedScripter(this, i % Plan.Servers, scripters.Fork());
         var watchers = new Prng(seed + 7);
         Watchers = [.. Enumerable.Range(0, Plan.Watchers).Select(_ => new SimulatedWatcher(this, watchers.Fork()))];
+        Restorer = new SimulatedRestorer(this, new Prng(seed + 11));
         _nemesis = new Nemesis(this, _random.Fork());
         _oracle = new Oracle(this, _random.Fork());
         _fileNemesis = new FileNemesis(this, files);
@@ -80,6 +82,8 @@ internal sealed class SimulatedCluster
     public SimulatedWatcher[] Watchers { get; }
 
     public SimulatedScripter[] Scripters { get; }
+
+    public SimulatedRestorer Restorer { get; }
 
     public Upgrades Upgrades { get; }
 
@@ -132,8 +136,10 @@ internal sealed class SimulatedCluster
             () => Array.TrueForAll(_clients, static client => client.IsIdle)
                 && Array.TrueForAll(Transfers, static client => client.IsIdle)
                 && Array.TrueForAll(Watchers, static client => client.IsIdle)
-                && Array.TrueForAll(Scripters, static client => client.IsIdle),
+                && Array.TrueForAll(Scripters, static client => client.IsIdle)
+                && Restorer.IsIdle,
             "every request is answered");
+        RunUntil(() => Checks.Reference.State?.Staging.Area is null, "an abandoned staging area is dropped", millisecondsMax: 90_000);
         if (Plan.ReadMode == ReadMode.Lease)
             RunUntil(() => Servers.All(static server => server.Replica is { HoldsLease: true }), "all replicas hold leases");
         Finish();
@@ -185,6 +191,7 @@ internal sealed class SimulatedCluster
         foreach (var client in Transfers) client.Begin();
         foreach (var client in Watchers) client.Begin();
         foreach (var client in Scripters) client.Begin();
+        Restorer.Begin();
         _nemesis.Begin();
         _fileNemesis.Begin();
         Upgrades.Begin();
@@ -196,6 +203,7 @@ internal sealed class SimulatedCluster
         foreach (var client in Transfers) client.OnServerDied(server);
         foreach (var client in Watchers) client.OnServerDied(server);
         foreach (var client in Scripters) client.OnServerDied(server);
+        Restorer.OnServerDied(server);
         if (Plan.IsScripted && !IsHealed) return;
         Timeline.After(Timeline.Milliseconds(5 + _random.Next(_random.Chance(0.3) ? 3_000 : 200)), server.Start);
     }

@@ -1,0 +1,32 @@
+using System.Runtime.CompilerServices;
+using AkkaKv.Core;
+using AkkaKv.Core.State;
+using AkkaKv.Simulation.World;
+
+namespace AkkaKv.Simulation;
+
+/// <summary>Broken variants of rule R26.</summary>
+internal static class StagingMutants
+{
+    /// <summary>One replica treats a commit like any chunk, and keeps answering reads while it is in its log.</summary>
+    public static void MarkNoKeys(SimulatedServer server)
+    {
+        if (server.Id.Slot == 1 && server.Replica?.State is { } state) MarksOf(state).MarkAll(LogIndex.Zero);
+    }
+
+    /// <summary>A replica loses the open area with each restart, as if its snapshots did not store it.</summary>
+    public static void ForgetAreaAtStart(SimulatedServer server)
+    {
+        if (server.Replica?.State is { WorkDone: 0, Staging.Area: { } area } state) state.Staging.End(area.Id);
+    }
+
+    /// <summary>One replica makes an area visible before the commit.</summary>
+    public static void PublishEarly(SimulatedServer server)
+    {
+        if (server.Id.Slot == 1 && server.Replica?.State is { Staging.Area.Offset: > 400 } state)
+            state.Staging.Commit(holdsExpiry: false, state.Stamp);
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_pending")]
+    private static extern ref readonly PendingMarks MarksOf(KeyValueState state);
+}

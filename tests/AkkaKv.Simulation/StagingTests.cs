@@ -1,0 +1,28 @@
+using AkkaKv.Simulation.World;
+
+namespace AkkaKv.Simulation;
+
+/// <summary>Rule R26 under all faults.</summary>
+public sealed class StagingTests
+{
+    [Fact]
+    public void Restores_are_atomic_and_abandoned_areas_expire_in_every_schedule()
+    {
+        var (committed, repeated, snapshots) = (0, 0, 0);
+        for (var seed = 900_001UL; seed <= 900_060; seed++)
+        {
+            var cluster = new SimulatedCluster(seed, change: static plan => plan with { Restores = true });
+
+            var failure = Schedules.Run(cluster);
+
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+            committed += cluster.Restorer.Committed;
+            repeated += cluster.Restorer.Repeated;
+            snapshots += cluster.Snapshots;
+        }
+
+        Assert.True(
+            committed > 100 && repeated > 20 && snapshots > 100,
+            $"Too few to show anything: {committed} restores, {repeated} repeated commands, {snapshots} snapshots");
+    }
+}
