@@ -76,6 +76,23 @@ public sealed class WatchConditionTests
         Assert.False(RequestCodec.Validate(request.Span, new OperationReader(), FeatureLevel.V2));
     }
 
+    [Theory]
+    [InlineData("SET k 1", "SETBIT k 0 0", true)]
+    [InlineData("SET k 1", "BITFIELD k SET u8 0 49 INCRBY i8 0 0 GET u4 0 OVERFLOW FAIL INCRBY u8 0 999", true)]
+    [InlineData("RPUSH k a", "LTRIM k 0 -1", false)]
+    public void Level_3_corrects_which_commands_count_as_a_write(string setup, string command, bool wasWrite)
+    {
+        var (released, corrected) = (Run(AtLevel(FeatureLevel.V2)), Run(_log));
+        Assert.Equal((wasWrite, !wasWrite), (released.IsWrite, corrected.IsWrite));
+        Assert.Equal(released.Reply, corrected.Reply);
+
+        (string Reply, bool IsWrite) Run(TestLog log)
+        {
+            log.Do(setup.Split(' '));
+            return (log.Do(command.Split(' ')), log.State.Peek("k"u8)!.Version == log.State.AppliedIndex);
+        }
+    }
+
     private WatchCondition Watch(string key) => WatchCondition.Of(_log.State.Peek(Bytes(key)), _log.State.AppliedIndex, FeatureLevel.V3);
 
     private static string Exec(TestLog log, string key, WatchCondition condition) =>

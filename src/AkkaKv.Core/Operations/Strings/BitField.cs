@@ -42,10 +42,18 @@ internal sealed class BitField() : Operation(
         }
 
         if (!x.TryAimString(x[1], out var target)) return;
-        var item = target.Item;
-        var value = x.Edit(target, Math.Max(item?.Value.Length ?? 0, (int)((bits + 7) / 8)));
+        var old = target.Item is { } item ? item.Value : default;
+        var length = Math.Max(old.Length, (int)((bits + 7) / 8));
         x.Reply.Array(parts);
         part = default;
+        if (x.RulesLevel >= FeatureLevel.V3 && length == old.Length && !FieldPart.AnyChanges(x.Arguments, old))
+        {
+            // As in Redis, this is no write for WATCH or notifications.
+            for (var i = 2; part.TryNext(x.Arguments, ref i);) part.Reply(old, x.Reply);
+            return;
+        }
+
+        var value = x.Edit(target, length);
         for (var i = 2; part.TryNext(x.Arguments, ref i);) part.Run(value, x.Reply);
     }
 }
@@ -127,24 +135,40 @@ file struct FieldPart
         return _isSigned ? (long)((Int128)field >> (128 - Bits)) : (long)(field >> (128 - Bits));
     }
 
+    /// <summary>Returns true if a part of a checked request would store another number than the value holds.</summary>
+    public static bool AnyChanges(RequestArguments arguments, ReadOnlySpan<byte> value)
+    {
+        var part = default(FieldPart);
+        for (var i = 2; part.TryNext(arguments, ref i);)
+        {
+            var before = part.ReadFrom(value);
+            if (part.NumberAfter(before) is { } after && after != before) return true;
+        }
+
+        return false;
+    }
+
     public readonly void Run(Span<byte> value, ReplyWriter reply)
     {
+        if (Reply(value, reply) is { } after) WriteTo(value, after);
+    }
+
+    /// <summary>Writes the reply of this part, and returns the number that it stores, if any.</summary>
+    public readonly Int128? Reply(ReadOnlySpan<byte> value, ReplyWriter reply)
+    {
         var before = ReadFrom(value);
-        if (Kind == Get)
-        {
-            reply.Integer(before);
-            return;
-        }
+        var after = NumberAfter(before);
+        if (Kind != Get && after is null) reply.Null();
+        else reply.Integer(Kind == IncrBy ? (long)after!.Value : before);
+        return after;
+    }
 
+    /// <summary>Returns null for GET, and if OVERFLOW FAIL forbids the write.</summary>
+    private readonly Int128? NumberAfter(long before)
+    {
+        if (Kind == Get) return null;
         var after = Kind == IncrBy ? (Int128)before + _operand : _isSigned ? _operand : (ulong)_operand;
-        if (!TryFit(ref after))
-        {
-            reply.Null();
-            return;
-        }
-
-        WriteTo(value, after);
-        reply.Integer(Kind == Set ? before : (long)after);
+        return TryFit(ref after) ? after : null;
     }
 
     /// <summary>Makes a number one of so many bits, by the rule for overflows; false if that says to leave it.</summary>

@@ -22,11 +22,19 @@ internal sealed class SetBit() : Operation(
         }
 
         if (!x.TryAimString(x[1], out var target)) return;
-        var value = x.Edit(target, Math.Max(target.Item?.Value.Length ?? 0, (int)place + 1));
-        ref var octet = ref value[(int)place];
         var bit = (byte)(0x80 >> (int)(offset & 7));
+        var old = target.Item is { } item ? item.Value : default;
+        var wanted = x[3][0] == '1' ? bit : 0;
+        if (x.RulesLevel >= FeatureLevel.V3 && place < old.Length && (old[(int)place] & bit) == wanted)
+        {
+            x.Reply.Integer(wanted == 0 ? 0 : 1); // As in Redis, this is no write for WATCH or notifications.
+            return;
+        }
+
+        var value = x.Edit(target, Math.Max(old.Length, (int)place + 1));
+        ref var octet = ref value[(int)place];
         x.Reply.Integer((octet & bit) == 0 ? 0 : 1);
-        octet = (byte)(x[3][0] == '1' ? octet | bit : octet & ~bit);
+        octet = (byte)((octet & ~bit) | wanted);
     }
 }
 
