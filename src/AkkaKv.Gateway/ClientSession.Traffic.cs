@@ -9,6 +9,9 @@ internal sealed partial class ClientSession
     /// <summary>Who was answered no longer ago is likely to go on.</summary>
     private const int BusyMilliseconds = 50;
 
+    /// <summary>A run of writes with so many bytes is worth one more read to see whether its pipeline continues.</summary>
+    private const int PipelineBytesMin = 2 * 1024;
+
     private int _sent;
     private long _heldBytes;
     private long _unsentBytes;
@@ -215,7 +218,9 @@ internal sealed partial class ClientSession
     /// <summary>Takes more of a pipeline that has already arrived, so that its writes share one commit. Never waits for input.</summary>
     private bool TryGather()
     {
-        if (!_run.MayGather || _isDraining || (_input.IsEmpty && !_input.WasFilled && _ahead.Bytes == 0))
+        // A read under TLS ends with its record, so a short read does not prove that nothing waits.
+        var isMoreLikely = !_input.IsEmpty || _input.WasFilled || _ahead.Bytes > 0 || _run.Bytes >= PipelineBytesMin;
+        if (!isMoreLikely || !_run.MayGather || _isDraining)
             return false;
 
         // A closed or broken connection is reported again by the next receive, after the run has been answered.

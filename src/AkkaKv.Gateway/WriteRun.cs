@@ -63,6 +63,9 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
         _length > 0 && (_length >= Limits.CommandsPerRequestMax || _commands.Length + requestBytes > BytesMax
             || (_exceptions.Count > 0 && _exceptions[^1].Transaction is not null));
 
+    /// <summary>The size of the encoded commands.</summary>
+    public int Bytes => _commands.Length;
+
     /// <summary>True while the run has writes and may take in more input before it is submitted.</summary>
     public bool MayGather => _commands.Count > 0 && _gatheredBytes < Limits.EntryBytesTarget;
 

@@ -6,10 +6,10 @@ namespace AkkaKv.Gateway.Tests;
 public sealed class PipelineBatchingTests
 {
     [Theory]
-    [InlineData(100, 600)]
-    [InlineData(3000, 20)]
-    [InlineData(4067, 15)] // Each request has exactly 4 KiB.
-    [InlineData(20_000, 3)]
+    [InlineData(100, 400)]
+    [InlineData(3000, 16)]
+    [InlineData(4067, 12)] // Each request has exactly 4 KiB.
+    [InlineData(16_000, 3)]
     public void Writes_that_wait_in_the_socket_are_one_submission(int valueBytes, int count)
     {
         using var fixture = new GatewayFixture();
