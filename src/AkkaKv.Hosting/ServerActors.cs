@@ -37,9 +37,9 @@ internal static class ServerActors
     {
         var (view, options) = (store.View, store.Options);
         if (store.PortGuard.Warning is { } warning)
-            system.Log.Warning("{0}", warning);
+            LogOf(system).Warning("{0}", warning);
         store.Certificate?.OnProblem =
-            problem => system.Log.Warning("The changed TLS files cannot be used, so the previous ones stay in force: {0}", problem);
+            problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones stay in force: {0}", problem);
         var keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
         var gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), view, keyValue), "gateway");
         registry.Register<KeyValueActor>(keyValue);
@@ -48,6 +48,9 @@ internal static class ServerActors
         StopInOrder(system, view, keyValue, gateway);
         system.ActorOf(MembershipActor.Props(replica.Servers, options.Self.Slot, replica.Clock), MembershipActor.Name);
     }
+
+    /// <summary>The actor system's own log counts as Akka.NET's, whose warnings the server filters out.</summary>
+    private static ILoggingAdapter LogOf(ActorSystem system) => Logging.GetLogger(system, typeof(KeyValueStore));
 
     private static GatewaySettings GatewaySettingsFor(KeyValueStore store)
     {
@@ -109,7 +112,7 @@ internal static class ServerActors
     /// <summary>As the youngest member this server is not asked to lead while others can.</summary>
     private static void LeaveAndReturn(ActorSystem system)
     {
-        system.Log.Warning("This server's store is blank or its disk is full, and others go on; it lets another one lead");
+        LogOf(system).Warning("This server's store is blank or its disk is full, and others go on; it lets another one lead");
         _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
     }
 
