@@ -25,6 +25,9 @@ public sealed class SnapshotReader(bool keepsItems = true, ItemSink? onItem = nu
         init => _assembler.Known = value;
     }
 
+    /// <summary>The time of the snapshot in Unix milliseconds. It is known from the first item on.</summary>
+    internal long Stamp => _assembler.State.Stamp;
+
     /// <summary>Bytes understood so far.</summary>
     public long Length => _offset;
 

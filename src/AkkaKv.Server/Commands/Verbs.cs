@@ -220,8 +220,8 @@ internal static class Verbs
         {
             file, backup,
         };
-        command.SetAction((parsed, _) => Task.Run(() => ExportCommand.Run(
-            servers.Read(parsed), parsed.GetValue(backup), parsed.GetValue(file)!, Console.Error)));
+        command.SetAction((parsed, _) => Task.Run(() => new ExportCommand(
+            servers.Read(parsed), parsed.GetValue(backup), Console.Error).Run(parsed.GetValue(file)!)));
         return servers.AddTo(command);
     }
 

@@ -5,49 +5,97 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Server.Commands.Transfer;
 
 /// <summary>
-/// Writes all data as of one moment as commands, which <c>redis-cli --pipe</c> takes to any server that speaks the protocol.
+/// Converts a point-in-time snapshot into commands that <c>redis-cli --pipe</c> can replay. The snapshot is streamed, so the program holds
+/// one key in memory at a time.
 /// </summary>
-internal static class ExportCommand
+/// <param name="servers">The cluster that provides the snapshot.</param>
+/// <param name="backup">A backup file to read instead; null to ask the servers.</param>
+/// <param name="log">Receives progress and the summary.</param>
+internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, string? backup, TextWriter log)
 {
-    /// <param name="servers">Where the data comes from, if it is from no backup.</param>
-    /// <param name="backup">What `backup` wrote; null for the servers.</param>
-    /// <param name="file">What to write; "-" for standard output. One that exists is left alone.</param>
-    /// <param name="output">Gets what there is to say.</param>
-    /// <exception cref="ServerLostException">No server answers, or it went away.</exception>
-    /// <exception cref="IOException">A file cannot be read or written.</exception>
-    public static int Run(ImmutableArray<ServerAddress> servers, string? backup, string file, TextWriter output)
+    private const string StandardOutput = "-";
+
+    /// <param name="file">A path that does not exist yet, or "-" for standard output.</param>
+    /// <exception cref="ServerLostException">No server is reachable, or the connection was lost.</exception>
+    /// <exception cref="IOException">A file cannot be read or written, or the backup is damaged.</exception>
+    public int Run(string file)
     {
-        var reader = new SnapshotReader();
-        using var connection = Terminal.Connect(servers);
-        if (backup is null)
-            BackupCommand.Download(connection, reader.Append);
-        var state = backup is null ? reader.Complete() : BackupFile.Read(backup, reader);
-        using var stream = file == "-" ? Console.OpenStandardOutput() : new FileStream(file, FileMode.CreateNew, FileAccess.Write);
+        if (file != StandardOutput && Path.Exists(file))
+            throw new IOException($"{file} exists and was not overwritten.");
+        var directory = file == StandardOutput ? Path.GetTempPath() : Path.GetDirectoryName(Path.GetFullPath(file))!;
+        using var snapshot = backup is null ? Download(directory) : BackupFile.Open(backup);
+        var (keys, index) = file == StandardOutput ? ExportToStandardOutput(snapshot) : ExportToFile(snapshot, file);
+        log.WriteLine($"{keys} keys were written as they were at entry {index}. `redis-cli --pipe` reads them.");
+        return ExitCode.Stopped;
+    }
+
+    /// <summary>Downloads into a nameless file, because a server abandons a backup that pauses for a slow consumer.</summary>
+    private FileStream Download(string directory)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.Delete };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        var snapshot = new FileStream(Path.Combine(directory, $"akkakv-export-{Guid.NewGuid():N}"), options);
         try
         {
-            var keys = Write(state, stream);
-            output.WriteLine($"{keys} keys were written as they were at entry {state.AppliedIndex.Value}. `redis-cli --pipe` reads them.");
-            return ExitCode.Stopped;
+            File.Delete(snapshot.Name);
+            using var connection = Terminal.Connect(servers);
+            BackupCommand.Download(connection, snapshot.Write, new ProgressReporter(log, "Downloading", ProgressReporter.Bytes));
+            snapshot.Position = 0;
+            return snapshot;
         }
-        catch (IOException) when (file != "-")
+        catch
         {
-            File.Delete(file); // Nobody should take it for everything.
+            snapshot.Dispose();
             throw;
         }
     }
 
-    private static long Write(KeyValueState state, Stream stream)
+    /// <summary>Verifies the snapshot first, because commands that went to a pipe cannot be withdrawn.</summary>
+    private (long Keys, long Index) ExportToStandardOutput(FileStream snapshot)
     {
-        var writer = new CommandWriter(stream);
-        var exporter = new ItemExporter(writer);
-        using var capture = state.BeginCapture();
-        while (capture.TryNext(out var items) && capture.Database <= Databases.OfScripts)
+        if (snapshot.CanSeek)
         {
-            foreach (var item in items.Span)
-                exporter.Write(capture.Database, item, state.Stamp);
+            Read(snapshot, new SnapshotReader(keepsItems: false), "Verifying");
+            snapshot.Position = 0;
         }
 
+        using var output = Console.OpenStandardOutput();
+        return Export(snapshot, output);
+    }
+
+    /// <summary>The file gets its name last, because a truncated export would replay without an error.</summary>
+    private (long Keys, long Index) ExportToFile(FileStream snapshot, string file)
+    {
+        var unfinished = $"{file}.unfinished";
+        using var output = new FileStream(unfinished, FileMode.Create, FileAccess.Write, FileShare.Delete, bufferSize: 0);
+        try
+        {
+            var result = Export(snapshot, output);
+            output.Flush(flushToDisk: true);
+            File.Move(unfinished, file);
+            return result;
+        }
+        finally
+        {
+            File.Delete(unfinished);
+        }
+    }
+
+    private (long Keys, long Index) Export(FileStream snapshot, Stream output)
+    {
+        var writer = new CommandWriter(output);
+        var exporter = new ItemExporter(writer);
+        SnapshotReader? reader = null;
+        reader = new SnapshotReader(keepsItems: false, (database, item) => exporter.Write(database, item, reader!.Stamp));
+        var state = Read(snapshot, reader, "Exporting");
         writer.Flush();
-        return exporter.Keys;
+        return (exporter.Keys, state.AppliedIndex.Value);
+    }
+
+    private KeyValueState Read(FileStream snapshot, SnapshotReader reader, string activity)
+    {
+        var progress = new ProgressReporter(log, activity, ProgressReporter.Bytes, snapshot.CanSeek ? snapshot.Length : 0);
+        return BackupFile.Read(backup ?? "The downloaded snapshot", snapshot, reader, progress);
     }
 }

@@ -1,0 +1,102 @@
+using System.Security.Cryptography;
+using System.Text;
+using AkkaKv.Core;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Server.Tests.RoundTrip;
+
+/// <summary>Describes everything that clients can read from a store, in lines that are equal if the content is equal.</summary>
+internal static class StoreContent
+{
+    /// <summary>Starts the lines with consumers' seen and active times, which no command can set.</summary>
+    public const string ConsumerTimes = "consumer times";
+
+    private const int FieldsPerCommand = 10_000;
+
+    /// <param name="client">A connection to the store.</param>
+    /// <param name="scripts">The SHA-1 hashes of the scripts to look for, because no command lists them.</param>
+    public static List<string> Read(BinaryClient client, IEnumerable<string> scripts)
+    {
+        List<string> lines =
+        [
+            .. client.Send("FUNCTION", "LIST", "WITHCODE").Items.Select(static library => $"library {library}"),
+            .. scripts.Select(hash => $"script {hash} {client.Send("SCRIPT", "EXISTS", hash)}"),
+        ];
+        for (var database = 0; database < Limits.DatabasesMax; database++)
+        {
+            client.Send("SELECT", $"{database}");
+            foreach (var key in client.Send("KEYS", "*").Items.Select(BinaryClient.TextOf))
+                lines.AddRange(Describe(client, key, $"{database} '{Uri.EscapeDataString(key)}'"));
+        }
+
+        lines.Sort(StringComparer.Ordinal);
+        return lines;
+    }
+
+    private static IEnumerable<string> Describe(BinaryClient client, string key, string name)
+    {
+        var header = client.SendAll([["TYPE", key], ["PEXPIRETIME", key]]);
+        yield return $"key {name} {header[0]} expires {header[1]}";
+        IEnumerable<string> lines = header[0].Text switch
+        {
+            "string" => [$"value {name} {Digest([Flatten(client.Send("GET", key))])}"],
+            "list" => [$"value {name} {Digest(client.Send("LRANGE", key, "0", "-1").Items.Select(Flatten))}"],
+            "set" => [$"value {name} {Digest(client.Send("SMEMBERS", key).Items.Select(Flatten).Order(StringComparer.Ordinal))}"],
+            "zset" => [$"value {name} {Digest(client.Send("ZRANGE", key, "0", "-1", "WITHSCORES").Items.Select(Flatten))}"],
+            "hash" => DescribeHash(client, key, name),
+            _ => DescribeStream(client.Send("XINFO", "STREAM", key, "FULL", "COUNT", "0"), name),
+        };
+        foreach (var line in lines)
+            yield return line;
+    }
+
+    private static IEnumerable<string> DescribeHash(BinaryClient client, string key, string name)
+    {
+        var pairs = Pairs(client.Send("HGETALL", key)).OrderBy(static pair => pair.Name, StringComparer.Ordinal).ToList();
+        yield return $"value {name} {Digest(pairs.SelectMany(static pair => (string[])[pair.Name, Flatten(pair.Value)]))}";
+        var expiries = pairs.Select(static pair => pair.Name).Chunk(FieldsPerCommand)
+            .SelectMany(fields => client.Send(["HPEXPIRETIME", key, "FIELDS", $"{fields.Length}", .. fields]).Items);
+        yield return $"field expiries {name} {Digest(expiries.Select(Flatten))}";
+    }
+
+    private static IEnumerable<string> DescribeStream(RespValue stream, string name)
+    {
+        // The radix-tree fields describe the layout in memory.
+        foreach (var (field, value) in Pairs(stream).Where(static pair => !pair.Name.StartsWith("radix-tree", StringComparison.Ordinal)))
+        {
+            if (field != "groups")
+                yield return $"stream {name} {field} {Summarize(value)}";
+        }
+
+        foreach (var group in Field(stream, "groups").Items)
+        {
+            var groupName = $"{name} {Field(group, "name")}";
+            foreach (var (field, value) in Pairs(group).Where(static pair => pair.Name != "consumers"))
+                yield return $"group {groupName} {field} {Summarize(value)}";
+            foreach (var consumer in Field(group, "consumers").Items)
+            {
+                var consumerName = $"{groupName} {Uri.EscapeDataString(BinaryClient.TextOf(Field(consumer, "name")))}";
+                yield return $"consumer {consumerName} {Summarize(Field(consumer, "pending"))}";
+                yield return $"{ConsumerTimes} {consumerName} {Field(consumer, "seen-time")} {Field(consumer, "active-time")}";
+            }
+        }
+    }
+
+    private static IEnumerable<(string Name, RespValue Value)> Pairs(RespValue map) =>
+        map.Items.Chunk(2).Select(static pair => (BinaryClient.TextOf(pair[0]), pair[1]));
+
+    private static RespValue Field(RespValue map, string name) => Pairs(map).First(pair => pair.Name == name).Value;
+
+    private static string Summarize(RespValue value) => value.Kind == RespKind.Array ? Digest(value.Items.Select(Flatten)) : $"{value}";
+
+    private static string Flatten(RespValue value) =>
+        value.Items.Count == 0 ? BinaryClient.TextOf(value) : string.Concat(value.Items.Select(Flatten).Select(WithLength));
+
+    private static string WithLength(string text) => $"{text.Length}:{text}";
+
+    private static string Digest(IEnumerable<string> elements)
+    {
+        var all = elements.Select(WithLength).ToList();
+        return $"{all.Count} {Convert.ToHexString(SHA256.HashData(Encoding.Latin1.GetBytes(string.Concat(all))), 0, 8)}";
+    }
+}
