@@ -2,34 +2,34 @@ using System.Text;
 
 namespace AkkaKv.Cli;
 
-/// <summary>What surrounds the program, so that tests can stand in for it.</summary>
+/// <summary>The console's streams and environment, which tests replace.</summary>
 internal sealed record CliHost(TextReader Input, TextWriter Output, TextWriter Error)
 {
-    /// <summary>A person types, and can be shown an editor.</summary>
+    /// <summary>Whether both input and output are a terminal, so that the line editor can be used.</summary>
     public bool IsInteractive { get; init; }
 
-    /// <summary>A person reads: replies are shown with their types, and in color where wanted.</summary>
+    /// <summary>Whether output is a terminal. Replies are then shown with their types, and in color unless it is disabled.</summary>
     public bool OutputIsTerminal { get; init; }
 
-    /// <summary>Set by people who want no color anywhere; see no-color.org.</summary>
+    /// <summary>Whether the NO_COLOR variable is set; see no-color.org.</summary>
     public bool NoColor { get; init; }
 
-    /// <summary>The password for servers that ask for one.</summary>
+    /// <summary>The password from the environment; null if none is set.</summary>
     public string? Password { get; init; }
 
-    /// <summary>Where lines are remembered between runs; null when there is no such place.</summary>
+    /// <summary>The file that stores the command history between runs; null if there is no home directory.</summary>
     public string? HistoryFile { get; init; }
 
-    /// <summary>How the bytes of a line are told from its characters.</summary>
+    /// <summary>The encoding that converts an input line back to the bytes to send.</summary>
     public Encoding InputEncoding { get; init; } = Encoding.UTF8;
 
-    /// <summary>Standard input, for what is no text; null for <see cref="Input"/>.</summary>
+    /// <summary>Standard input as bytes; null to read from <see cref="Input"/> instead.</summary>
     public Stream? BinaryInput { get; init; }
 
-    /// <summary>Standard output, for what is no text; null for <see cref="Output"/>.</summary>
+    /// <summary>Standard output as bytes; null to write to <see cref="Output"/> instead.</summary>
     public Stream? BinaryOutput { get; init; }
 
-    /// <summary>Everything that comes in.</summary>
+    /// <summary>Reads standard input to its end.</summary>
     public byte[] ReadAll()
     {
         if (BinaryInput is null)
@@ -40,7 +40,7 @@ internal sealed record CliHost(TextReader Input, TextWriter Output, TextWriter E
         return all.ToArray();
     }
 
-    /// <summary>Writes bytes as they are, and a line feed.</summary>
+    /// <summary>Writes the bytes unchanged, followed by a line feed.</summary>
     public void WriteLine(ReadOnlySpan<byte> bytes)
     {
         if (BinaryOutput is null)
@@ -58,7 +58,7 @@ internal sealed record CliHost(TextReader Input, TextWriter Output, TextWriter E
     public static CliHost OfProcess()
     {
         var home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
-        // A pipe may carry any bytes: each is a character of its own there.
+        // A pipe may carry arbitrary bytes. Latin-1 maps each byte to one character and back.
         var isPiped = Console.IsInputRedirected;
         if (OperatingSystem.IsWindows() && !Console.IsOutputRedirected)
             WindowsConsole.Prepare();

@@ -3,59 +3,59 @@ using System.Globalization;
 
 namespace AkkaKv.Cli;
 
-/// <summary>How replies are shown.</summary>
+/// <summary>The output format of replies.</summary>
 internal enum OutputStyle
 {
-    /// <summary>For people: with types and quotes.</summary>
+    /// <summary>Human-readable, with types and quotes.</summary>
     Human,
 
-    /// <summary>Bytes as they are, a line each.</summary>
+    /// <summary>Unmodified bytes, one value per line.</summary>
     Raw,
 
-    /// <summary>One JSON value a reply.</summary>
+    /// <summary>One JSON value per reply.</summary>
     Json,
 
-    /// <summary>Values in quotes with commas between, one line a reply.</summary>
+    /// <summary>Quoted, comma-separated values, one line per reply.</summary>
     Csv,
 }
 
-/// <summary>What the command line says.</summary>
+/// <summary>The parsed command line of the console.</summary>
 internal sealed record CliOptions
 {
     private static readonly string[] WithValue =
         ["--servers", "-s", "-p", "-u", "-a", "--user", "-n", "-r", "-i", "--cacert", "--cert", "--key"];
 
-    /// <summary>Tried in their order.</summary>
+    /// <summary>The servers to try, in order.</summary>
     public ImmutableArray<ServerAddress> Servers { get; init; } = ServerAddress.Local;
 
-    /// <summary>Null for the natural one: human on a terminal, raw in a pipe.</summary>
+    /// <summary>The output format; null for the default, which is human-readable on a terminal and raw in a pipe.</summary>
     public OutputStyle? Style { get; init; }
 
     public bool NoColor { get; init; }
 
-    /// <summary>Null for that of the variable AKKAKV_AUTH.</summary>
+    /// <summary>The password; null to use the variable AKKAKV_AUTH.</summary>
     public string? Password { get; init; }
 
     public string User { get; init; } = Credentials.DefaultUser;
 
-    /// <summary>The database to begin in.</summary>
+    /// <summary>The database to select after connecting.</summary>
     public string Database { get; init; } = "0";
 
-    /// <summary>Null for plain TCP.</summary>
+    /// <summary>The TLS settings; null for plain TCP.</summary>
     public Tls? Tls { get; init; }
 
-    /// <summary>How often the command is run; negative for ever.</summary>
+    /// <summary>The number of times to run the command; a negative number repeats it forever.</summary>
     public int Times { get; init; } = 1;
 
-    /// <summary>Between two runs of the command.</summary>
+    /// <summary>The delay between two runs of the command.</summary>
     public TimeSpan Interval { get; init; }
 
-    /// <summary>The command's last argument is all that comes from standard input, as it is.</summary>
+    /// <summary>Whether all of standard input is appended to the command as its last argument.</summary>
     public bool TakesInput { get; init; }
 
     public bool ShowsHelp { get; init; }
 
-    /// <summary>The command to run; empty for the console.</summary>
+    /// <summary>The command to run; empty to read commands from standard input.</summary>
     public ImmutableArray<string> Command { get; init; } = [];
 
     public const string Usage = """
@@ -81,8 +81,8 @@ internal sealed record CliOptions
         Servers are looked after by verbs: akkakv --help.
         """;
 
-    /// <summary>Reads the arguments; what follows the first word that is no option belongs to the command.</summary>
-    /// <param name="error">What is wrong, when the result is null.</param>
+    /// <summary>Parses the command line. The command starts at the first argument that is not an option.</summary>
+    /// <param name="error">The error message when the result is null.</param>
     public static CliOptions? Parse(IReadOnlyList<string> arguments, out string error)
     {
         var options = new CliOptions();

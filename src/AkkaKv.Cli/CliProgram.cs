@@ -2,16 +2,16 @@ using System.Text;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The client console, from its arguments to its exit code.</summary>
+/// <summary>Runs the client console: parses the arguments, runs the commands and returns the exit code.</summary>
 internal static class CliProgram
 {
-    /// <summary>Everything went well, as far as the last command is concerned.</summary>
+    /// <summary>The exit code when no command failed, or when an interactive session ends.</summary>
     public const int Success = 0;
 
-    /// <summary>The server answered with an error.</summary>
+    /// <summary>The exit code when a server replied with an error.</summary>
     public const int ErrorReply = 1;
 
-    /// <summary>No server answered, or the arguments are wrong.</summary>
+    /// <summary>The exit code when no server replied, or the arguments are invalid.</summary>
     public const int NoServer = 2;
 
     public static int Run(IReadOnlyList<string> arguments, CliHost host)

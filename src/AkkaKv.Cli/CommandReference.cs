@@ -3,14 +3,16 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Cli;
 
-/// <summary>What the server said of its commands (COMMAND DOCS): for completion, hints and help.</summary>
+/// <summary>The server's command documentation (COMMAND DOCS), used for completion, hints and help.</summary>
 internal sealed class CommandReference
 {
     private readonly SortedDictionary<string, (string Syntax, string Summary, string Group)> _commands = new(StringComparer.Ordinal);
 
     public bool IsEmpty => _commands.Count == 0;
 
-    /// <summary>Takes in a reply to COMMAND DOCS; anything else is ignored. Subcommands are known as <c>xgroup create</c>.</summary>
+    /// <summary>
+    /// Loads a COMMAND DOCS reply, and ignores any other reply. Subcommands are stored under names such as <c>xgroup create</c>.
+    /// </summary>
     public void Learn(RespValue docs)
     {
         for (var i = 0; i + 1 < docs.Items.Count; i += 2)
@@ -24,7 +26,7 @@ internal sealed class CommandReference
         }
     }
 
-    /// <summary>Commands that begin with what was typed, in its case.</summary>
+    /// <summary>Returns the commands that start with the typed text, in the same letter case.</summary>
     public IReadOnlyList<string> Complete(string typed)
     {
         var isUpper = typed.Length > 0 && char.IsAsciiLetterUpper(typed[0]);
@@ -37,7 +39,7 @@ internal sealed class CommandReference
         ];
     }
 
-    /// <summary>The arguments that may still follow what was typed; empty when nothing is known.</summary>
+    /// <summary>Returns the arguments that may follow the typed text; empty if the command is unknown or complete.</summary>
     public string Hint(string typed)
     {
         var words = typed.Split(' ', StringSplitOptions.RemoveEmptyEntries);
@@ -54,7 +56,7 @@ internal sealed class CommandReference
         return (typed.EndsWith(' ') ? "" : " ") + string.Join(' ', expected.Skip(given));
     }
 
-    /// <summary>Everything by group, or one command.</summary>
+    /// <summary>Returns the help for one command, or a list of all commands by group if <paramref name="name"/> is null.</summary>
     public string Help(string? name)
     {
         if (name is not null)

@@ -6,19 +6,18 @@ using AkkaKv.Resp;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// A connection to one of several servers. When that server goes away, the next command goes to another one. A command that was
-/// sent and not answered is sent again only if it changes nothing. The login and the selected database carry over to that server; a
-/// transaction is lost.
+/// A client connection that fails over between servers. After a server is lost, the next command goes to another one. A command that got no
+/// reply is retried only if it is read-only. The login and the selected database carry over to the new server; a transaction does not.
 /// </summary>
 public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? password = null) : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PauseAfterLoss = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Who does not say hello in this time stands still.</summary>
+    /// <summary>A server that does not reply to HELLO within this time is considered hung.</summary>
     private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Commands that are safe to ask a second server after the first one went away in between.</summary>
+    /// <summary>Read-only commands, which are safe to retry on another server after a connection is lost.</summary>
     private static readonly HashSet<string> Reads = new(StringComparer.OrdinalIgnoreCase)
     {
         "get", "mget", "strlen", "getrange", "exists", "type", "ttl", "pttl", "expiretime", "pexpiretime", "dbsize", "keys", "scan",
@@ -32,8 +31,8 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     private Stream? _stream;
 
     /// <summary>
-    /// Completes when there is something to read, or the server has hung up. That is for TLS alone, in which more is said than one side has
-    /// to say to the other: the socket does not tell.
+    /// A zero-byte read that completes when data arrives or the server disconnects. Used only with TLS, where polling the socket cannot
+    /// distinguish application data from TLS control records.
     /// </summary>
     private Task<int>? _arrival;
     private ReplyReader _reader = new();
@@ -42,7 +41,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     private int _end;
     private int _next;
 
-    /// <summary>Keys are watched or commands queued at this server, which no other one knows of.</summary>
+    /// <summary>Whether the current server has watched keys or queued commands for this connection. That state cannot fail over.</summary>
     private bool _isInTransaction;
     private volatile bool _isListening;
     private ServerAddress? _lost;
@@ -50,23 +49,23 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     /// <summary>The credentials of the last successful AUTH or HELLO command. They override those of the addresses.</summary>
     private Credentials? _login;
 
-    /// <summary>The server in use; null before the first one and after it was lost.</summary>
+    /// <summary>The current server; null before the first connection and after a connection is lost.</summary>
     public ServerAddress? Server { get; private set; }
 
     /// <summary>A server that sends no reply for this long counts as lost.</summary>
     public TimeSpan ReplyTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The database that was chosen.</summary>
+    /// <summary>The selected database.</summary>
     public string Database { get; set; } = "0";
 
-    /// <summary>Whose password it is.</summary>
+    /// <summary>The user that the constructor's password belongs to.</summary>
     public string User { get; init; } = "default";
 
-    /// <summary>Told about each move to another server: words for a person.</summary>
+    /// <summary>Receives a human-readable message after each failover.</summary>
     public Action<string> Notify { get; set; } = static _ => { };
 
-    /// <summary>The same for words.</summary>
-    /// <exception cref="ServerLostException">No server answers, or it is unknown whether the command was executed.</exception>
+    /// <summary>Sends a command given as strings, and waits for its reply.</summary>
+    /// <exception cref="ServerLostException">No server is reachable, or it is unknown whether the command was executed.</exception>
     public RespValue Ask(params ReadOnlySpan<string> command)
     {
         var words = new ReadOnlyMemory<byte>[command.Length];
@@ -75,8 +74,11 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
         return Ask(words);
     }
 
-    /// <summary>Sends commands all at once, and waits for their replies: so many that both sides have room for them.</summary>
-    /// <exception cref="ServerLostException">No server answers, or it is unknown which of them were executed.</exception>
+    /// <summary>
+    /// Pipelines the commands and waits for all replies. Nothing is read until all are sent, so the batch must fit the buffers of both
+    /// sides.
+    /// </summary>
+    /// <exception cref="ServerLostException">No server is reachable, or it is unknown which commands were executed.</exception>
     public IReadOnlyList<RespValue> AskAll(IReadOnlyList<ReadOnlyMemory<byte>[]> commands)
     {
         EnsureConnected();
@@ -105,7 +107,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     }
 
     /// <summary>Sends a command and waits for its reply.</summary>
-    /// <exception cref="ServerLostException">No server answers, or it is unknown whether the command was executed.</exception>
+    /// <exception cref="ServerLostException">No server is reachable, or it is unknown whether the command was executed.</exception>
     public RespValue Ask(IReadOnlyList<ReadOnlyMemory<byte>> command)
     {
         var isRead = command.Count > 0 && !_isInTransaction && Reads.Contains(Encoding.Latin1.GetString(command[0].Span));
@@ -134,10 +136,10 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     }
 
     /// <summary>
-    /// Subscribes, and tells of everything that comes, also from the next server when this one goes away. Comes back when the command was
-    /// refused, or another thread ends it.
+    /// Sends a subscription command and passes every message to the callback, resubscribing after a failover. Returns when the server
+    /// replies with an error or another thread calls <see cref="StopListening"/>.
     /// </summary>
-    /// <exception cref="ServerLostException">No server answers.</exception>
+    /// <exception cref="ServerLostException">No server is reachable.</exception>
     public void Listen(IReadOnlyList<ReadOnlyMemory<byte>> command, Action<RespValue> heard)
     {
         _isListening = true;
@@ -165,20 +167,20 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
             }
         }
 
-        // The next command is answered in the ordinary way.
+        // Reconnect for the next command, because this connection is in subscriber mode.
         Close();
         _lost = null;
     }
 
-    /// <summary>Ends <see cref="Listen"/>. Callable from another thread.</summary>
+    /// <summary>Makes <see cref="Listen"/> return. May be called from another thread.</summary>
     public void StopListening()
     {
         _isListening = false;
         _socket?.Dispose();
     }
 
-    /// <summary>Connects if there is no connection: to the first server that answers, after one that was lost.</summary>
-    /// <exception cref="ServerLostException">None answers.</exception>
+    /// <summary>Connects if necessary. The servers are tried in order, starting after the one that was lost.</summary>
+    /// <exception cref="ServerLostException">No server is reachable, or a transaction was lost with the connection.</exception>
     public void EnsureConnected()
     {
         if (_socket is not null && IsAlive())
@@ -188,7 +190,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
             Lose();
         if (_isInTransaction)
         {
-            // The next commands would be executed at once, or although a watched key has changed.
+            // On a new connection the next command would run outside MULTI, or without the protection of WATCH.
             _isInTransaction = false;
             throw new ServerLostException($"{_lost} went away, and the transaction with it: nothing of it was executed, nor was this.");
         }
@@ -283,7 +285,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
             error.StartsWith("ERR unknown command", StringComparison.Ordinal) ? "the server supports neither HELLO nor AUTH" : error);
     }
 
-    /// <summary>Notes what the server knows of this connection now, and another one will not.</summary>
+    /// <summary>Records the session state that a command changed on the server: the database, the login and an open transaction.</summary>
     private void Remember(IReadOnlyList<ReadOnlyMemory<byte>> command, RespValue reply)
     {
         if (reply.IsError || command.Count == 0)
@@ -397,7 +399,9 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
         _end += received;
     }
 
-    /// <summary>True unless the server has hung up meanwhile: noticed before a command is sent, it costs nobody a doubt.</summary>
+    /// <summary>
+    /// Returns false if the server has closed the connection. Detecting that before sending avoids a command with an unknown outcome.
+    /// </summary>
     private bool IsAlive()
     {
         if (_socket!.Poll(0, SelectMode.SelectRead) && _socket.Available == 0)
@@ -415,7 +419,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
         }
     }
 
-    /// <summary>The server went away: the next one is tried first.</summary>
+    /// <summary>Closes the connection to a lost server, and makes the next server the first to try.</summary>
     private void Lose()
     {
         _lost = Server;

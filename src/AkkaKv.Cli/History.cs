@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>The lines typed before, kept in a file. A file that cannot be used costs the memory, never the console.</summary>
+/// <summary>The command history, stored in a file. If the file is inaccessible, the history lasts only for the current run.</summary>
 internal sealed class History
 {
     private const int LinesMax = 1_000;
@@ -22,10 +22,10 @@ internal sealed class History
         }
     }
 
-    /// <summary>From the oldest to the newest.</summary>
+    /// <summary>The lines, oldest first.</summary>
     public IReadOnlyList<string> Lines => _lines;
 
-    /// <summary>Remembers a line, unless it repeats the one before or holds a password.</summary>
+    /// <summary>Adds a line, unless it repeats the previous line or may contain a password.</summary>
     public void Add(string line)
     {
         var isSecret = line.StartsWith("auth ", StringComparison.OrdinalIgnoreCase)
@@ -43,7 +43,7 @@ internal sealed class History
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // Remembered for this run at least.
+            // The line remains in memory for this run.
         }
     }
 }

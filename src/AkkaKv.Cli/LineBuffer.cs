@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Cli;
 
-/// <summary>A line that is being typed: its text, the cursor, and the way through history. Knows no terminal.</summary>
+/// <summary>The line being edited: its text, the cursor and the position in the history. Independent of any terminal.</summary>
 internal sealed class LineBuffer(IReadOnlyList<string> history)
 {
     private int _place = history.Count;
@@ -10,7 +10,7 @@ internal sealed class LineBuffer(IReadOnlyList<string> history)
 
     public string Text { get; private set; } = "";
 
-    /// <summary>Between 0 and the length of the text.</summary>
+    /// <summary>The cursor's offset, from 0 to the length of the text.</summary>
     public int Cursor { get; private set; }
 
     public void Insert(string text)
@@ -52,7 +52,7 @@ internal sealed class LineBuffer(IReadOnlyList<string> history)
         Cursor = 0;
     }
 
-    /// <summary>What a person takes for a letter may have several characters, and stays whole.</summary>
+    /// <summary>Moves the cursor left by one grapheme cluster, which may consist of several characters.</summary>
     public void Left()
     {
         var start = 0;
@@ -77,7 +77,7 @@ internal sealed class LineBuffer(IReadOnlyList<string> history)
             Cursor++;
     }
 
-    /// <summary>The line before in history; what was being typed is kept for the way back.</summary>
+    /// <summary>Shows the previous history line. The unfinished line is saved, and <see cref="Newer"/> returns to it.</summary>
     public void Older()
     {
         if (_place == 0)

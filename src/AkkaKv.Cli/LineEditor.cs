@@ -3,15 +3,15 @@ using System.Text;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Edits a line on a terminal: history, completion, and the arguments that may follow, dimmed behind the cursor. A line longer
-/// than the terminal is wide is shown in part, around the cursor.
+/// Edits a line on a terminal, with history, completion and dimmed argument hints after the cursor. A line that is wider than the terminal
+/// scrolls horizontally with the cursor.
 /// </summary>
 internal sealed class LineEditor(History history, CommandReference reference, bool hasColor)
 {
     private IReadOnlyList<string> _choices = [];
     private int _choice;
 
-    /// <summary>Reads a line; null when the person leaves (Ctrl-D on an empty line).</summary>
+    /// <summary>Reads a line. Returns null on Ctrl-D at an empty line.</summary>
     public string? ReadLine(string prompt)
     {
         var buffer = new LineBuffer(history.Lines);
@@ -40,11 +40,11 @@ internal sealed class LineEditor(History history, CommandReference reference, bo
         }
         finally
         {
-            Console.TreatControlCAsInput = false; // Ctrl-C ends a command that takes too long.
+            Console.TreatControlCAsInput = false; // Ctrl-C must be able to interrupt a slow command.
         }
     }
 
-    /// <summary>What a key does to the line.</summary>
+    /// <summary>Applies a key press to the line.</summary>
     public void Apply(LineBuffer buffer, ConsoleKeyInfo key)
     {
         if (key.Key == ConsoleKey.Tab)
@@ -102,7 +102,7 @@ internal sealed class LineEditor(History history, CommandReference reference, bo
         }
     }
 
-    /// <summary>Completes the command's name; again for the next one that fits.</summary>
+    /// <summary>Completes the command name. Repeated calls cycle through the matches.</summary>
     private void Complete(LineBuffer buffer)
     {
         if (_choices.Count == 0)
@@ -121,7 +121,7 @@ internal sealed class LineEditor(History history, CommandReference reference, bo
 
     private void Draw(string prompt, LineBuffer buffer, bool withHint)
     {
-        var width = Console.WindowWidth > 0 ? Math.Max(20, Console.WindowWidth - 1) : 80; // Some terminals do not say.
+        var width = Console.WindowWidth > 0 ? Math.Max(20, Console.WindowWidth - 1) : 80; // Some terminals report a width of 0.
         var room = Math.Max(10, width - TextWidth.Of(prompt));
         var (first, end) = (0, buffer.Cursor);
         while (TextWidth.Of(buffer.Text.AsSpan(first, buffer.Cursor - first)) >= room)

@@ -6,7 +6,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Shows replies: with types and quotes for people, as they are for pipes, or as JSON.</summary>
+/// <summary>Formats replies in each <see cref="OutputStyle"/>.</summary>
 internal static class ReplyPrinter
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -19,7 +19,7 @@ internal static class ReplyPrinter
         _ => Json(reply),
     };
 
-    /// <summary>What an error means for the person who sent the command; null when the words of the error say it all.</summary>
+    /// <summary>Returns advice for the user about an error reply; null if the error needs no explanation.</summary>
     public static string? Explain(string error) => error.Split(' ')[0] switch
     {
         "LOADING" => "Not executed. This server is starting or catching up; try again soon, or ask another one.",
@@ -68,7 +68,7 @@ internal static class ReplyPrinter
         return text.ToString();
     }
 
-    /// <summary>Bytes as they are; a line each for several.</summary>
+    /// <summary>Returns the unmodified bytes of a reply, with one line per element of an aggregate.</summary>
     public static byte[] Raw(RespValue reply) => reply.Kind switch
     {
         RespKind.Null => [],
@@ -142,7 +142,7 @@ internal static class ReplyPrinter
         }
     }
 
-    /// <summary>In double quotes. Text stays readable in any language; bytes that are no text are shown as <c>\xHH</c>.</summary>
+    /// <summary>Quotes and escapes a string. Valid UTF-8 stays readable; other bytes are shown as <c>\xHH</c>.</summary>
     private static string Quote(ReadOnlySpan<byte> bytes)
     {
         string text;

@@ -3,22 +3,22 @@ using System.Globalization;
 
 namespace AkkaKv.Cli;
 
-/// <summary>A server's address for clients.</summary>
+/// <summary>The client address of a server, with the settings needed to connect to it.</summary>
 public sealed record ServerAddress(string Host, int Port)
 {
-    /// <summary>How it is spoken with; null for plain TCP.</summary>
+    /// <summary>The TLS settings; null for plain TCP.</summary>
     public Tls? Tls { get; init; }
 
-    /// <summary>What each new connection authenticates with; null for no authentication.</summary>
+    /// <summary>The credentials for each new connection; null for no authentication.</summary>
     public Credentials? Credentials { get; init; }
 
     /// <summary>
-    /// Those that <c>cluster</c> starts from the shipped <c>hocon/cluster.conf</c>. Who talks with servers reads no configuration, and so
-    /// runs anywhere.
+    /// The servers that <c>cluster</c> starts with the shipped <c>hocon/cluster.conf</c>. They are listed here so that client subcommands
+    /// need no configuration file.
     /// </summary>
     public static ImmutableArray<ServerAddress> Local { get; } = [new("127.0.0.1", 7001), new("127.0.0.1", 7002), new("127.0.0.1", 7003)];
 
-    /// <summary>Reads a list like <c>127.0.0.1:7001,[::1]:7002</c>.</summary>
+    /// <summary>Parses a list such as <c>127.0.0.1:7001,[::1]:7002</c>.</summary>
     public static bool TryParseList(string list, out ImmutableArray<ServerAddress> servers)
     {
         var found = ImmutableArray.CreateBuilder<ServerAddress>();
@@ -40,7 +40,9 @@ public sealed record ServerAddress(string Host, int Port)
         return servers.Length > 0;
     }
 
-    /// <summary>Reads <c>redis://[[user]:password@]host[:port]</c>. What it does not say is null, and the port Redis's own.</summary>
+    /// <summary>
+    /// Parses <c>redis://[[user]:password@]host[:port]</c>. A missing user or password is null, and the port defaults to 6379.
+    /// </summary>
     public static (ServerAddress Server, string? User, string? Password) Read(Uri uri)
     {
         var login = uri.UserInfo.Split(':', 2);

@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>No server could be reached, or the one that was left before it answered.</summary>
+/// <summary>Thrown when no server is reachable, or the connection is lost before the reply arrives.</summary>
 public sealed class ServerLostException : Exception
 {
     public ServerLostException()
@@ -17,6 +17,6 @@ public sealed class ServerLostException : Exception
     {
     }
 
-    /// <summary>Why the last one that was tried does not answer; null if one did.</summary>
+    /// <summary>The reason why the last connection attempt failed; null if an established connection was lost.</summary>
     public string? Reason { get; init; }
 }

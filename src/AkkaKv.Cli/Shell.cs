@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Runs commands and shows their replies: one, those of a pipe, or a person's.</summary>
+/// <summary>Runs commands and prints their replies: a single command, lines from a pipe, or an interactive session.</summary>
 internal sealed class Shell
 {
     private readonly Connection _connection;
@@ -24,7 +24,7 @@ internal sealed class Shell
         _connection.Notify = text => _host.Error.WriteLine(Dim(text));
     }
 
-    /// <summary>Runs one command; the result is the exit code that belongs to its reply.</summary>
+    /// <summary>Runs one command, and returns the exit code for its reply.</summary>
     public int Execute(IReadOnlyList<ReadOnlyMemory<byte>> command)
     {
         try
@@ -47,7 +47,9 @@ internal sealed class Shell
         }
     }
 
-    /// <summary>Shows what comes. Ctrl-C ends it: back to the prompt where there is one, otherwise with the program.</summary>
+    /// <summary>
+    /// Prints messages as they arrive. Ctrl-C returns to the prompt in an interactive session, and otherwise ends the program.
+    /// </summary>
     private int Listen(IReadOnlyList<ReadOnlyMemory<byte>> command)
     {
         ConsoleCancelEventHandler stop = (_, e) =>
@@ -74,7 +76,7 @@ internal sealed class Shell
         }
     }
 
-    /// <summary>Runs one command a line until the input ends. The result is that of the worst command.</summary>
+    /// <summary>Runs one command per line until the input ends. Returns the highest exit code of any command.</summary>
     public int ReadLines()
     {
         var worst = CliProgram.Success;
@@ -85,13 +87,13 @@ internal sealed class Shell
             else if (command.Count > 0)
                 worst = Math.Max(worst, Execute(command));
             if (worst == CliProgram.NoServer)
-                break; // What follows may depend on what was not executed.
+                break; // Later commands may depend on the one that failed.
         }
 
         return worst;
     }
 
-    /// <summary>Talks with a person until they leave.</summary>
+    /// <summary>Runs an interactive session until the user exits.</summary>
     public int Converse()
     {
         var history = new History(_host.HistoryFile);
@@ -113,7 +115,9 @@ internal sealed class Shell
         return CliProgram.Success;
     }
 
-    /// <summary>Words of the console itself. They never reach a server.</summary>
+    /// <summary>
+    /// Runs the line if it is a built-in command of the console, which is never sent to a server. Returns whether it was one.
+    /// </summary>
     public bool RunOwnWord(string line)
     {
         var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);

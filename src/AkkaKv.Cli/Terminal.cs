@@ -1,6 +1,6 @@
 namespace AkkaKv.Cli;
 
-/// <summary>What a program needs of the console.</summary>
+/// <summary>The entry points of the console for other programs.</summary>
 public static class Terminal
 {
     /// <summary>Runs the console.</summary>

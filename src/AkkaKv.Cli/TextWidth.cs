@@ -3,10 +3,10 @@ using System.Text;
 
 namespace AkkaKv.Cli;
 
-/// <summary>How many cells of a terminal a text takes: those of East Asia and pictures two each, marks on other letters none.</summary>
+/// <summary>Measures text in terminal cells. East Asian wide characters and emoji take two cells, and combining marks take none.</summary>
 internal static class TextWidth
 {
-    /// <summary>First and last of what is wide, in their order (Unicode's annex 11).</summary>
+    /// <summary>The ranges of wide code points, in ascending order (Unicode Standard Annex 11).</summary>
     private static readonly (int First, int Last)[] Wide =
     [
         (0x1100, 0x115F), (0x231A, 0x231B), (0x2E80, 0x303E), (0x3041, 0x4DBF), (0x4E00, 0xA4CF), (0xA960, 0xA97C), (0xAC00, 0xD7A3),

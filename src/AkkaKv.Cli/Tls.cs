@@ -5,23 +5,25 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaKv.Cli;
 
-/// <summary>How a client speaks TLS with a server.</summary>
+/// <summary>The TLS settings of a client.</summary>
 public sealed record Tls
 {
-    /// <summary>A file in PEM with who must have signed the server's certificate; null for whom this machine trusts.</summary>
+    /// <summary>The PEM file with the CA certificates to trust; null to use the system's trust store.</summary>
     public string? AuthorityFile { get; init; }
 
-    /// <summary>The client's own certificate in PEM, for servers that want one; null for none.</summary>
+    /// <summary>The PEM file with the client certificate, for servers that require one; null for none.</summary>
     public string? CertificateFile { get; init; }
 
-    /// <summary>Its private key; null if it is in the same file.</summary>
+    /// <summary>The PEM file with the client's private key; null if the key is in <see cref="CertificateFile"/>.</summary>
     public string? KeyFile { get; init; }
 
-    /// <summary>Makes sure who the server is, and speaks with it in secret from now on.</summary>
-    /// <param name="connection">To the server.</param>
-    /// <param name="host">By which name or address it was reached: its certificate must have it.</param>
-    /// <param name="cancellation">Ends the attempt.</param>
-    /// <exception cref="IOException">It is somebody else, or wants to know more of the client; or a file cannot be used.</exception>
+    /// <summary>Performs the TLS handshake, verifies the server's certificate, and returns the encrypted stream.</summary>
+    /// <param name="connection">The TCP stream to the server.</param>
+    /// <param name="host">The host name or address that the certificate must contain.</param>
+    /// <param name="cancellation">Cancels the handshake.</param>
+    /// <exception cref="IOException">
+    /// The server's certificate is invalid, the server rejected the client, or a file cannot be loaded.
+    /// </exception>
     public async Task<Stream> GreetAsync(Stream connection, string host, CancellationToken cancellation)
     {
         var (secure, wrong) = (new SslStream(connection), SslPolicyErrors.None);
@@ -65,7 +67,7 @@ public sealed record Tls
         if (CertificateFile is null)
             return options;
         var certificate = X509Certificate2.CreateFromPemFile(CertificateFile, KeyFile);
-        if (OperatingSystem.IsWindows()) // It cannot use a key that is nowhere but in memory.
+        if (OperatingSystem.IsWindows()) // Schannel cannot use an ephemeral, in-memory key.
             certificate = X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
 
         // A server that trusts only the root needs the intermediates, which follow the certificate in its file.

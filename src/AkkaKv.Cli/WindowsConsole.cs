@@ -4,7 +4,7 @@ using System.Text;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The console of Windows takes colors, movements of the cursor and all characters like other terminals, once told to.</summary>
+/// <summary>Enables ANSI escape sequences and UTF-8 output in the Windows console.</summary>
 [SupportedOSPlatform("windows")]
 internal static class WindowsConsole
 {
@@ -16,7 +16,7 @@ internal static class WindowsConsole
         Console.OutputEncoding = Encoding.UTF8;
         var output = GetStandardHandle(StandardOutput);
         if (GetMode(output, out var mode) != 0)
-            _ = SetMode(output, mode | VirtualTerminal); // What is older than that shows them as they are.
+            _ = SetMode(output, mode | VirtualTerminal); // Older consoles fail here, and print the sequences literally.
     }
 
     [DllImport("kernel32", EntryPoint = "GetStdHandle")]

@@ -1,11 +1,11 @@
-// A web application that keeps its own data: there is no server to install beside it. Three of them hold the same keys.
+// A web application that embeds AkkaKv, so it needs no separate server. Three instances replicate the same keys.
 //
 //   dotnet run --project src/AkkaKv.Sample -- hocon/cluster.conf 1        (and 2 and 3 in other terminals)
 //   curl -X PUT -d blue http://127.0.0.1:8001/color
 //   curl http://127.0.0.1:8003/color
 //   curl -N http://127.0.0.1:8002/color/changes
 //
-// Clients of Redis can connect, too, for example redis-cli -p 7001.
+// Redis clients can also connect, for example redis-cli -p 7001.
 
 using System.Globalization;
 using System.Text;

@@ -1,38 +1,37 @@
 namespace AkkaKv.Verification;
 
-/// <summary>What a check found.</summary>
+/// <summary>The result of a linearizability check.</summary>
 public enum Verdict
 {
-    /// <summary>There is an order that explains every reply.</summary>
+    /// <summary>Some sequential order explains every reply.</summary>
     Ok,
 
-    /// <summary>There is none.</summary>
+    /// <summary>No sequential order explains every reply.</summary>
     Illegal,
 
-    /// <summary>The search was given up: the history is too concurrent for the budget.</summary>
+    /// <summary>The search exceeded its budget, because the history has too many concurrent operations.</summary>
     Unknown,
 }
 
 /// <summary>
-/// Decides whether the operations on one key could have happened one at a time, each between its invocation and its return
-/// (Herlihy and Wing 1990). Search of Wing and Gong (1993) with the memory of Lowe (2017) of what was tried: a set of
-/// operations that have happened, and the value they leave, is looked at once. Keys are independent of one another
-/// (locality), so a history is checked key by key.
+/// Checks linearizability: whether the operations on a key could have happened one at a time, each between its invocation and its return
+/// (Herlihy and Wing 1990). Uses the search of Wing and Gong (1993) with the memoization of Lowe (2017), which visits each set of
+/// linearized operations and its resulting value once. Linearizability is a local property, so each key is checked separately.
 /// </summary>
 public static class Checker
 {
-    /// <summary>Configurations to remember before giving up: a few hundred MB at worst.</summary>
+    /// <summary>The number of configurations to memoize before giving up. This bounds memory to a few hundred MB.</summary>
     public const int ConfigurationsMax = 2_000_000;
 
-    /// <summary>Checks the operations of one key, whatever their order in the list.</summary>
+    /// <summary>Checks the operations on one key. Their order in the list does not matter.</summary>
     public static Verdict Check(IReadOnlyList<Operation> operations, int configurationsMax = ConfigurationsMax)
     {
-        // A read whose reply is not known says nothing.
+        // A read without a reply constrains nothing.
         var relevant = operations.Where(operation => !(operation.IsUnknown && operation.Kind == OperationKind.Get)).ToList();
         return new Search(relevant, configurationsMax).Run();
     }
 
-    /// <summary>Checks every key of a history; says which keys are not <see cref="Verdict.Ok"/>.</summary>
+    /// <summary>Checks every key of a history, and returns the keys whose verdict is not <see cref="Verdict.Ok"/>.</summary>
     public static IReadOnlyList<(string Key, Verdict Verdict, IReadOnlyList<Operation> Operations)> CheckKeys(
         IEnumerable<Operation> history, int configurationsMax = ConfigurationsMax)
     {
@@ -68,8 +67,8 @@ public static class Checker
         }
 
         /// <summary>
-        /// Walks the events in time. A call may happen now if the model allows it; then the walk starts again without it. Coming to
-        /// the return of an operation that has not happened means that an earlier choice was wrong.
+        /// Scans the events in time order. A call is linearized if the model allows it, and the scan restarts without it. Reaching the
+        /// return of an operation that is not yet linearized means that an earlier choice was wrong, so the search backtracks.
         /// </summary>
         public Verdict Run()
         {
@@ -127,7 +126,7 @@ public static class Checker
             return call.Next;
         }
 
-        // At equal times calls come before returns: operations that touch are concurrent.
+        // At equal times calls sort before returns, so operations whose intervals touch are concurrent.
         private void LinkEvents()
         {
             var events = new List<(long Time, Event Event)>();
@@ -152,7 +151,7 @@ public static class Checker
         }
     }
 
-    /// <summary>A call or a return in the list of what has not happened yet.</summary>
+    /// <summary>A call or a return in the linked list of events that are not yet linearized.</summary>
     private sealed class Event(int operation, bool isReturn)
     {
         public int Operation { get; } = operation;
@@ -165,7 +164,7 @@ public static class Checker
 
         public Event? Next { get; set; }
 
-        /// <summary>Takes call and return out of the list; they keep their neighbours, to be put back in the opposite order.</summary>
+        /// <summary>Unlinks the call and its return. Both retain their own links, so they can be relinked in reverse order.</summary>
         public void Lift()
         {
             Unlink();
@@ -191,7 +190,7 @@ public static class Checker
         }
     }
 
-    /// <summary>Which operations have happened, and the value they left.</summary>
+    /// <summary>A search state: the set of linearized operations and the resulting value.</summary>
     private readonly struct Configuration(ulong[] happened, string? value) : IEquatable<Configuration>
     {
         private readonly ulong[] _happened = happened;

@@ -1,12 +1,12 @@
 namespace AkkaKv.Verification;
 
-/// <summary>What a client of a load does until it is told to stop.</summary>
-/// <param name="servers">A connection of its own to each server.</param>
-/// <param name="number">Tells it from the others, from 0.</param>
-/// <param name="random">Its own.</param>
+/// <summary>The loop that one client of a workload runs until it is stopped.</summary>
+/// <param name="servers">The client's own connection to each server.</param>
+/// <param name="number">The client's zero-based index.</param>
+/// <param name="random">The client's own random number generator.</param>
 internal delegate Task ClientWork(List<KvClient> servers, int number, Random random, CancellationToken stop);
 
-/// <summary>Several clients that work at once.</summary>
+/// <summary>A group of concurrent clients.</summary>
 internal sealed class ClientCrew : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(7);
@@ -29,7 +29,7 @@ internal sealed class ClientCrew : IAsyncDisposable
         })];
     }
 
-    /// <summary>Lets every client finish what it waits for.</summary>
+    /// <summary>Stops the clients after their in-flight commands complete.</summary>
     public async Task StopAsync()
     {
         await _stop.CancelAsync();

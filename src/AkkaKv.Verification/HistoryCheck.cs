@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace AkkaKv.Verification;
 
 /// <summary>
-/// What must hold when a load has ended and every server is well: each key's history can be explained, with a last read of it at
-/// every server as part of the history, and every write of an own key that was acknowledged is at every server.
+/// The final check of a workload on a healthy cluster. Each key's history, including a final read at every server, must be linearizable,
+/// and every acknowledged write to a write-once key must be present at every server.
 /// </summary>
 public static class HistoryCheck
 {
@@ -14,10 +14,11 @@ public static class HistoryCheck
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    /// <param name="servers">All of them, and well.</param>
-    /// <param name="workload">It has stopped.</param>
-    /// <param name="isAlone">Nobody else writes, so the servers must agree on how many keys there are.</param>
-    /// <returns>What does not hold, in words for people; empty when all is well.</returns>
+    /// <summary>Runs the check.</summary>
+    /// <param name="servers">All servers, which must be healthy.</param>
+    /// <param name="workload">The workload, which must have stopped.</param>
+    /// <param name="isAlone">Whether the workload was the only writer, in which case the servers must agree on the number of keys.</param>
+    /// <returns>A description of each violation; empty if there is none.</returns>
     public static async Task<IReadOnlyList<string>> CheckAsync(IReadOnlyList<Target> servers, Workload workload, bool isAlone = true)
     {
         var violations = new List<string>();
@@ -79,8 +80,8 @@ public static class HistoryCheck
     }
 
     /// <summary>
-    /// Asks until there is an answer. A server that could not be reached for a while may have been taken out by the others: it looks ready
-    /// until it hears of that, and joins anew then.
+    /// Retries a read until it succeeds or times out. A server that was unreachable may have been removed by the others. It reports ready
+    /// until it learns that, and then rejoins.
     /// </summary>
     private static async Task<(Outcome Outcome, long Invoked)> ReadAsync(KvClient client, params string[] command)
     {

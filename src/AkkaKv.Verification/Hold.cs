@@ -3,19 +3,17 @@ using System.Globalization;
 
 namespace AkkaKv.Verification;
 
-/// <summary>
-/// A lock in the hands of a client, as far as the client could rely on it. Times are those of <see cref="Stopwatch"/>.
-/// </summary>
-/// <param name="Client">Who had it.</param>
-/// <param name="Lock">The key.</param>
-/// <param name="Fence">A number that was drawn when it was taken, and that grows from holder to holder; null when none was.</param>
-/// <param name="From">When the client learned that it has the lock.</param>
-/// <param name="Until">When it gave the lock back, or could not rely on it any more.</param>
-/// <param name="WasLost">While it could, the lock was somebody else's, or nobody's.</param>
+/// <summary>An interval during which a client could rely on holding a lock. Times are <see cref="Stopwatch"/> timestamps.</summary>
+/// <param name="Client">The holder.</param>
+/// <param name="Lock">The lock's key.</param>
+/// <param name="Fence">The fencing token, which must increase from holder to holder; null if the client requested none.</param>
+/// <param name="From">The time when the client learned that it held the lock.</param>
+/// <param name="Until">The time when the client released the lock or could no longer rely on it.</param>
+/// <param name="WasLost">Whether the lock was free or held by another client while this client still relied on it.</param>
 public sealed record Hold(int Client, string Lock, long? Fence, long From, long Until, bool WasLost = false)
 {
-    /// <summary>Whether nobody ever held a lock that another one held.</summary>
-    /// <returns>What does not hold, in words for people; empty when all is well.</returns>
+    /// <summary>Checks mutual exclusion and the order of fencing tokens.</summary>
+    /// <returns>A description of each violation; empty if there is none.</returns>
     public static IReadOnlyList<string> Check(IEnumerable<Hold> holds)
     {
         var violations = new List<string>();

@@ -5,23 +5,23 @@ using AkkaKv.Resp;
 namespace AkkaKv.Verification;
 
 /// <summary>
-/// What a contested key holds, and with which commands clients fight over it. The checker knows strings, counters and lists; a score in a
-/// sorted set is a counter, and the last entry of a stream is a value that is set.
+/// The data type of a contested key, and the commands that clients run on it. The checker models registers, counters and lists. A score in
+/// a sorted set is checked as a counter, and the last entry of a stream as a register.
 /// </summary>
 public abstract class KeyForm
 {
-    /// <summary>Keys take turns in these.</summary>
+    /// <summary>The types of a workload's contested keys, one per key.</summary>
     public static readonly IReadOnlyList<KeyForm> All =
         [new CounterForm(), new StringForm(), new ListForm(), new ScoreForm(), new StringForm(), new StreamForm()];
 
-    /// <summary>One of its operations that write.</summary>
-    /// <param name="draw">From 0 to 99.</param>
-    /// <param name="wasSeen">Somebody has seen a value there.</param>
+    /// <summary>Chooses a write operation.</summary>
+    /// <param name="draw">A random number from 0 to 99.</param>
+    /// <param name="wasSeen">Whether a client has seen a value in the key.</param>
     public abstract OperationKind Choose(int draw, bool wasSeen);
 
     public abstract string[] Command(Operation operation);
 
-    /// <summary>What a reply says, in the words of the checker.</summary>
+    /// <summary>Converts a reply to the output that <see cref="RegisterModel"/> expects.</summary>
     public virtual string? Output(OperationKind kind, RespValue reply) => kind switch
     {
         OperationKind.Set => null,
@@ -71,7 +71,7 @@ public abstract class KeyForm
         };
     }
 
-    /// <summary>Elements come in at one end and go out at the other.</summary>
+    /// <summary>A FIFO queue: elements are pushed at the tail and popped at the head.</summary>
     private sealed class ListForm : KeyForm
     {
         public override OperationKind Choose(int draw, bool wasSeen) =>

@@ -2,8 +2,8 @@
 namespace AkkaKv.Verification;
 
 /// <summary>
-/// One key and everything that clients did to it. A key is given up before its history becomes too hard to check: an operation
-/// of unknown outcome stays concurrent with everything after it.
+/// The operations that clients ran on one key. A key is retired before its history becomes too expensive to check, because an operation
+/// with an unknown outcome stays concurrent with every later operation.
 /// </summary>
 public sealed class KeyHistory(string name, KeyForm form)
 {
@@ -28,7 +28,7 @@ public sealed class KeyHistory(string name, KeyForm form)
         }
     }
 
-    /// <summary>The value some client saw or wrote last: what a conditional write compares with to have a chance.</summary>
+    /// <summary>The value that a client last read or wrote. Conditional writes compare with it, so that some of them succeed.</summary>
     public string? LastSeen
     {
         get
@@ -50,6 +50,6 @@ public sealed class KeyHistory(string name, KeyForm form)
         }
     }
 
-    /// <summary>Call when all clients have stopped.</summary>
+    /// <summary>The recorded operations. Read them only after all clients have stopped.</summary>
     public IReadOnlyList<Operation> Operations => _operations;
 }

@@ -4,38 +4,39 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Verification;
 
-/// <summary>What is known of a command after it was tried.</summary>
+/// <summary>What a client knows about a command after one attempt.</summary>
 public enum OutcomeKind
 {
-    /// <summary>It was executed; the reply says what came of it.</summary>
+    /// <summary>The command was executed, and the reply holds its result.</summary>
     Done,
 
-    /// <summary>The server says that it was not executed.</summary>
+    /// <summary>The server replied that the command was not executed.</summary>
     Refused,
 
-    /// <summary>It may have been executed, now or later, or not.</summary>
+    /// <summary>The command may have been executed, may be executed later, or may never be.</summary>
     Unknown,
 
-    /// <summary>It was never sent.</summary>
+    /// <summary>The command was never sent.</summary>
     NotSent,
 }
 
-/// <param name="Kind">What is known.</param>
-/// <param name="Reply">The reply, if one came.</param>
-/// <param name="Reason">Words for people, if it was not executed for certain.</param>
+/// <summary>The outcome of one attempt to run a command.</summary>
+/// <param name="Kind">Whether the command was executed.</param>
+/// <param name="Reply">The reply; null if none arrived.</param>
+/// <param name="Reason">The error message; empty if the command succeeded.</param>
 public sealed record Outcome(OutcomeKind Kind, RespValue? Reply, string Reason)
 {
     public bool IsDone => Kind == OutcomeKind.Done;
 
-    /// <summary>The first word of an error: its meaning for programs.</summary>
+    /// <summary>The error's prefix, such as TRYAGAIN.</summary>
     public string Prefix => Reason.Split(' ')[0];
 
     public override string ToString() => IsDone ? $"{Reply}" : $"{Kind}: {Reason}";
 }
 
 /// <summary>
-/// One client of one server with one command under way at a time. It never tries again by itself: what is known of each
-/// attempt is the matter of these tests. After a lost connection the next command makes a new one.
+/// A client of one server, with one command in flight at a time. It never retries, because the checks need the outcome of each attempt.
+/// After a lost connection, the next command reconnects.
 /// </summary>
 public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
 {
@@ -45,7 +46,7 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
     private Stream? _stream;
     private ReplyReader _reader = new();
 
-    /// <summary>The same for a server of which no more is known.</summary>
+    /// <summary>Creates a client that uses neither TLS nor authentication.</summary>
     public KvClient(string host, int port, TimeSpan timeout)
         : this(new Target(0, host, port), timeout)
     {
@@ -76,8 +77,8 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
         }
     }
 
-    /// <summary>Waits until the server closes the connection, if it has not yet. Nothing may be under way.</summary>
-    /// <exception cref="OperationCanceledException">It has not closed it in time.</exception>
+    /// <summary>Waits until the server closes the connection. No command may be in flight.</summary>
+    /// <exception cref="OperationCanceledException">The connection is still open after the timeout.</exception>
     public async Task WaitUntilClosedAsync(TimeSpan patience)
     {
         using var limit = new CancellationTokenSource(patience);
@@ -85,12 +86,12 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
         {
             while (_stream is not null && await _stream.ReadAsync(_input.GetMemory(4096), limit.Token) > 0)
             {
-                // Nobody waits for what it still says.
+                // Discard any remaining data.
             }
         }
         catch (IOException)
         {
-            // Closed as well, if less politely.
+            // A connection reset also counts as closed.
         }
 
         Close();
@@ -104,7 +105,7 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
         return new Outcome(isUncertain ? OutcomeKind.Unknown : OutcomeKind.Refused, error, error.Text);
     }
 
-    // A server that stopped in the meantime has closed the connection: noticed before sending, it makes no outcome unknown.
+    // A server that has stopped has closed the connection. Detecting that before sending avoids an unknown outcome.
     private async Task EnsureConnectedAsync(CancellationToken limit)
     {
         if (_socket is not null && _socket.Poll(0, SelectMode.SelectRead) && _socket.Available == 0)
@@ -118,7 +119,7 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
         if (server.Secure is not null)
             _stream = await server.Secure(_stream, server.Host, limit);
         if (server.AuthCommand is not null)
-            await ExchangeAsync(server.AuthCommand, limit); // Without the right one, each command is refused, and says why.
+            await ExchangeAsync(server.AuthCommand, limit); // If AUTH fails, later commands report NOAUTH.
     }
 
     private async Task<RespValue> ExchangeAsync(string[] command, CancellationToken limit)

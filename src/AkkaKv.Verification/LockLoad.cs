@@ -5,8 +5,8 @@ using System.Globalization;
 namespace AkkaKv.Verification;
 
 /// <summary>
-/// Clients at all servers that take locks from each other, as libraries do it: by SET NX PX or by a script that also draws a number, for a
-/// while, and back by a script that compares and deletes. Some sleep for longer than the lock lives.
+/// Clients at all servers that compete for locks the way lock libraries do. They acquire a lock with SET NX PX, or with a script that also
+/// returns a fencing token, and release it with a compare-and-delete script. Some clients sleep until their lock has expired.
 /// </summary>
 public sealed class LockLoad : IAsyncDisposable
 {
@@ -17,14 +17,14 @@ public sealed class LockLoad : IAsyncDisposable
 
     private const int Locks = 3;
 
-    /// <summary>How long a lock lives when nobody gives it back.</summary>
+    /// <summary>The time to live of a lock that is not released.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromMilliseconds(1_500);
 
     private static readonly TimeSpan PauseBetween = TimeSpan.FromMilliseconds(10);
 
     /// <summary>
-    /// How long its holder relies on it after asking for it. The rest is for clocks that run at different rates, and for what a new leader
-    /// has to guess of the time.
+    /// How long a holder relies on its lock, measured from sending the request. The rest of <see cref="Lifetime"/> is a margin for clock
+    /// drift and for a new leader's estimate of the time.
     /// </summary>
     private static readonly TimeSpan Reliance = TimeSpan.FromMilliseconds(1_000);
 
@@ -32,20 +32,21 @@ public sealed class LockLoad : IAsyncDisposable
     private readonly ConcurrentQueue<Hold> _holds = [];
     private readonly ClientCrew _crew;
 
-    /// <param name="servers">The servers, any of which a client may ask.</param>
-    /// <param name="name">In the names of all keys: no other load on the cluster may have the same.</param>
-    /// <param name="clients">How many work at once.</param>
-    /// <param name="seed">Decides who asks where and when.</param>
+    /// <summary>Starts the clients.</summary>
+    /// <param name="servers">The servers that clients may use.</param>
+    /// <param name="name">The key prefix, which must be unique among the cluster's workloads.</param>
+    /// <param name="clients">The number of concurrent clients.</param>
+    /// <param name="seed">Determines each client's servers, locks and delays.</param>
     public LockLoad(IReadOnlyList<Target> servers, string name, int clients, int seed)
     {
         _name = name;
         _crew = new ClientCrew(servers, clients, seed, RunClientAsync);
     }
 
-    /// <summary>Who had which lock, for <see cref="Hold.Check"/>.</summary>
+    /// <summary>The recorded lock intervals, for <see cref="Hold.Check"/>.</summary>
     public IReadOnlyCollection<Hold> Holds => _holds;
 
-    /// <summary>Lets every client finish what it waits for.</summary>
+    /// <summary>Stops the clients after their in-flight commands complete.</summary>
     public Task StopAsync() => _crew.StopAsync();
 
     public ValueTask DisposeAsync() => _crew.DisposeAsync();
@@ -62,7 +63,7 @@ public sealed class LockLoad : IAsyncDisposable
         }
     }
 
-    /// <summary>Takes a lock if it can be had, keeps it for a while, and gives it back at another server.</summary>
+    /// <summary>Tries to acquire a lock, holds it briefly, and releases it over a second connection, usually to another server.</summary>
     private async Task TakeAsync(KvClient one, KvClient other, int number, string key, string value, Random random)
     {
         var isFenced = random.Next(2) == 0;
@@ -74,7 +75,7 @@ public sealed class LockLoad : IAsyncDisposable
         var from = Stopwatch.GetTimestamp();
         if (!taken.IsDone || taken.Reply!.IsNull || taken.Reply.Text == "0") return;
 
-        // Most are quick, and one in thirty forgets the time.
+        // One holder in thirty sleeps until its lock has expired.
         await Task.Delay(random.Next(30) == 0 ? Lifetime : TimeSpan.FromMilliseconds(random.Next(50)), CancellationToken.None);
         var until = Stopwatch.GetTimestamp();
         var released = await other.AskAsync("EVAL", Release, "1", key, value);

@@ -1,52 +1,50 @@
 namespace AkkaKv.Verification;
 
-/// <summary>What a client asked of one key.</summary>
+/// <summary>The kinds of operation on a single key.</summary>
 public enum OperationKind
 {
-    /// <summary>Output: the value, or null when the key is absent.</summary>
+    /// <summary>Reads the key. Output: the value, or null if the key is absent.</summary>
     Get,
 
     /// <summary>Writes <see cref="Operation.Input"/>.</summary>
     Set,
 
-    /// <summary>Output: "1" when the key was there, "0" when not.</summary>
+    /// <summary>Deletes the key. Output: "1" if it existed, otherwise "0".</summary>
     Delete,
 
-    /// <summary>Adds one to a number, absent counting as 0. Output: the new value.</summary>
+    /// <summary>Adds one to a number; an absent key counts as 0. Output: the new value.</summary>
     Increment,
 
-    /// <summary>Writes <see cref="Operation.Input"/> when the key is absent. Output: "OK", or null when it was not.</summary>
+    /// <summary>Writes <see cref="Operation.Input"/> if the key is absent. Output: "OK", or null if the key existed.</summary>
     SetIfAbsent,
 
     /// <summary>Writes <see cref="Operation.Input"/> when the value is <see cref="Operation.Expected"/>. Output: "OK" or null.</summary>
     SetIfEqual,
 
-    /// <summary>Puts something into a set. Output: "1" when it was not there, "0" when it was.</summary>
+    /// <summary>Adds a member to a set. Output: "1" if it is new, otherwise "0".</summary>
     Add,
 
-    /// <summary>Puts <see cref="Operation.Input"/> at the end of a list. Output: how long that is then.</summary>
+    /// <summary>Appends <see cref="Operation.Input"/> to a list. Output: the new length.</summary>
     Push,
 
-    /// <summary>Takes the first element from a list. Output: the element, or null when there was none.</summary>
+    /// <summary>Removes the first element of a list. Output: the element, or null if the list is empty.</summary>
     Pop,
 }
 
-/// <summary>
-/// One operation of a client on one key. Times come from one clock that never goes back, in any unit.
-/// </summary>
-/// <param name="Client">Who asked; a client has one operation under way at a time.</param>
-/// <param name="Kind">What was asked.</param>
+/// <summary>One operation of a client on one key. All times come from one monotonic clock, in any unit.</summary>
+/// <param name="Client">The client, which has one operation in flight at a time.</param>
+/// <param name="Kind">The kind of operation.</param>
 /// <param name="Key">The key.</param>
-/// <param name="Input">What it writes.</param>
-/// <param name="Expected">What a conditional write compares with.</param>
-/// <param name="Output">What came back; meaningless when the outcome is unknown.</param>
-/// <param name="Invoked">Before this moment it had no effect.</param>
-/// <param name="Returned">After this moment it has had its effect; <see cref="Never"/> when the outcome is unknown.</param>
+/// <param name="Input">The value to write.</param>
+/// <param name="Expected">The value that a conditional write compares with.</param>
+/// <param name="Output">The result; meaningless if the outcome is unknown.</param>
+/// <param name="Invoked">The earliest time at which the operation can take effect.</param>
+/// <param name="Returned">The latest time at which the operation can take effect; <see cref="Never"/> if the outcome is unknown.</param>
 public sealed record Operation(
     int Client, OperationKind Kind, string Key, string? Input, string? Expected, string? Output, long Invoked, long Returned)
 {
     /// <summary>
-    /// The return time of an operation whose outcome was never learned: it may take effect at any later time, or not at all.
+    /// The return time of an operation with an unknown outcome. Such an operation may take effect at any later time, or never.
     /// </summary>
     public const long Never = long.MaxValue;
 

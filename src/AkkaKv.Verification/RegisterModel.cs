@@ -2,22 +2,22 @@ using System.Globalization;
 
 namespace AkkaKv.Verification;
 
-/// <summary>What one key does when operations happen one after the other: the specification that histories are held against.</summary>
+/// <summary>The sequential specification of one key, against which histories are checked.</summary>
 public static class RegisterModel
 {
-    /// <summary>The value of what is in a set.</summary>
+    /// <summary>The value that represents a member that is in its set.</summary>
     public const string Present = "present";
 
-    /// <summary>Stands between the elements of a list: its value is all of them.</summary>
+    /// <summary>The separator of list elements. A list is modeled as one joined string.</summary>
     public const char Separator = ',';
 
-    /// <summary>True for what has an <see cref="Operation.Input"/>.</summary>
+    /// <summary>Returns whether operations of this kind have an <see cref="Operation.Input"/>.</summary>
     public static bool Writes(OperationKind kind) =>
         kind is OperationKind.Set or OperationKind.SetIfAbsent or OperationKind.SetIfEqual or OperationKind.Push;
 
     /// <summary>
-    /// Whether <paramref name="operation"/> may return what it did when the key holds <paramref name="value"/> (null: absent), and
-    /// what the key holds afterwards. An operation of unknown outcome fits every value.
+    /// Returns whether the output of <paramref name="operation"/> is possible when the key holds <paramref name="value"/> (null if absent),
+    /// and computes the key's next value. An operation with an unknown outcome is possible for every value.
     /// </summary>
     public static bool TryStep(string? value, Operation operation, out string? next)
     {

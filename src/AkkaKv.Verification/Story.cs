@@ -2,13 +2,13 @@ using System.Text;
 
 namespace AkkaKv.Verification;
 
-/// <summary>Tells why a history is illegal with as few operations as it can.</summary>
+/// <summary>Reduces a non-linearizable history to a short counterexample.</summary>
 public static class Story
 {
     /// <summary>
-    /// The smallest illegal part that greedy removal finds: first everything that was invoked after the violation is complete goes,
-    /// then each operation without which the rest is still illegal. A write goes only when no remaining reply shows its value, or
-    /// the reader would miss where a value came from.
+    /// Returns a small subset of the history that is still not linearizable. First drops every operation invoked after the violation was
+    /// complete, then greedily drops each operation that the violation does not need. A write is retained while a remaining reply shows its
+    /// value, so that the reader can see where the value came from.
     /// </summary>
     public static IReadOnlyList<Operation> Shortest(IReadOnlyList<Operation> illegal)
     {
@@ -23,7 +23,7 @@ public static class Story
         return story;
     }
 
-    /// <summary>The story, an operation a line in the order of invocation.</summary>
+    /// <summary>Formats the counterexample with one operation per line, in invocation order.</summary>
     public static string Tell(IReadOnlyList<Operation> illegal)
     {
         var story = Shortest(illegal);
@@ -33,7 +33,8 @@ public static class Story
         return text.ToString();
     }
 
-    // What has not returned by a moment is of unknown outcome then; the first moment at which the history is illegal is found by halving.
+    // Binary search for the earliest time at which the history is not linearizable. Operations that have not returned by that time count as
+    // having an unknown outcome.
     private static List<Operation> ShortestPrefix(List<Operation> operations)
     {
         var moments = operations.Where(operation => !operation.IsUnknown).Select(operation => operation.Returned).Order().ToList();

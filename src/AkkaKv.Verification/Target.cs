@@ -1,14 +1,14 @@
 namespace AkkaKv.Verification;
 
-/// <summary>A server that clients can ask.</summary>
-/// <param name="Id">Names it to people.</param>
-/// <param name="Host">Where it is.</param>
-/// <param name="ClientPort">Where clients connect.</param>
+/// <summary>The address at which a workload's clients reach a server.</summary>
+/// <param name="Id">The server's id, for messages.</param>
+/// <param name="Host">The host name or address.</param>
+/// <param name="ClientPort">The RESP port.</param>
 public sealed record Target(int Id, string Host, int ClientPort)
 {
     /// <summary>The AUTH command that starts each connection; null for no authentication.</summary>
     public string[]? AuthCommand { get; init; }
 
-    /// <summary>Makes a connection to this host a secret one; null for plain TCP.</summary>
+    /// <summary>Performs the TLS handshake on a stream to the given host; null for plain TCP.</summary>
     public Func<Stream, string, CancellationToken, Task<Stream>>? Secure { get; init; }
 }

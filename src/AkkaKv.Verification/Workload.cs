@@ -4,8 +4,8 @@ using System.Diagnostics;
 namespace AkkaKv.Verification;
 
 /// <summary>
-/// Several clients at all servers, on few keys, so that they meet. Beside the contested keys each client writes keys of its own,
-/// once: an acknowledged one must be there at the end, whatever happened.
+/// Concurrent clients at all servers that contend for a few keys. Each client also writes write-once keys, and every acknowledged one must
+/// exist at the end, whatever faults occurred.
 /// </summary>
 public sealed class Workload : IAsyncDisposable
 {
@@ -23,10 +23,11 @@ public sealed class Workload : IAsyncDisposable
     private long _done;
     private long _unknown;
 
-    /// <param name="servers">The servers, any of which a client may ask.</param>
-    /// <param name="name">In the names of all keys: no other load on the cluster may have the same.</param>
-    /// <param name="clients">How many work at once.</param>
-    /// <param name="seed">Decides what each client asks for, in which order, and where.</param>
+    /// <summary>Starts the clients.</summary>
+    /// <param name="servers">The servers that clients may use.</param>
+    /// <param name="name">The key prefix, which must be unique among the cluster's workloads.</param>
+    /// <param name="clients">The number of concurrent clients.</param>
+    /// <param name="seed">Determines each client's commands and servers.</param>
     public Workload(IReadOnlyList<Target> servers, string name, int clients, int seed)
     {
         _name = name;
@@ -39,14 +40,14 @@ public sealed class Workload : IAsyncDisposable
 
     public long Unknown => Interlocked.Read(ref _unknown);
 
-    /// <summary>How often each error came, by its first word.</summary>
+    /// <summary>The number of error replies, by error prefix.</summary>
     public IReadOnlyDictionary<string, int> Refusals => _refusals;
 
     public IReadOnlyDictionary<string, string> Acknowledged => _acknowledged;
 
     public IEnumerable<KeyHistory> Histories => _histories;
 
-    /// <summary>Lets every client finish what it waits for.</summary>
+    /// <summary>Stops the clients after their in-flight commands complete.</summary>
     public Task StopAsync() => _crew.StopAsync();
 
     public ValueTask DisposeAsync() => _crew.DisposeAsync();

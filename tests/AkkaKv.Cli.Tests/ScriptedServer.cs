@@ -5,7 +5,10 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>Answers HELLO, then one reply after another; an empty one hangs up instead, and so does the end of the script.</summary>
+/// <summary>
+/// A fake server that replies to HELLO and then sends the scripted replies in order. It disconnects at an empty reply or at the end of the
+/// script.
+/// </summary>
 internal sealed class ScriptedServer : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -49,7 +52,7 @@ internal sealed class ScriptedServer : IDisposable
         }
         catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
         {
-            // The test is over.
+            // The test has disposed the listener.
         }
     }
 

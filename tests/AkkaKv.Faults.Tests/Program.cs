@@ -49,7 +49,7 @@ if (!cluster.HasSmallDisks)
 
 var run = new MixedRun(cluster, seed, int.Parse(options["--clients"], CultureInfo.InvariantCulture), Console.WriteLine);
 
-// Leaving through Environment.Exit lets the cluster take away its processes, networks and disks.
+// Environment.Exit raises ProcessExit, where the cluster removes its processes, network namespaces and mounts.
 void OnSignal(PosixSignalContext signal)
 {
     signal.Cancel = true;

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Libraries.Tests;
 
-/// <summary>Microsoft's caches: what one application keeps, another finds.</summary>
+/// <summary>Tests Microsoft's caches: an entry that one application stores is visible to another.</summary>
 public sealed class CachingTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
@@ -43,12 +43,12 @@ public sealed class CachingTests(ClusterFixture fixture, ITestOutputHelper outpu
         await UntilAsync(async () => await FindAsync(key) == "made");
         await UntilAsync(async () =>
         {
-            // The cache hides from the application that it did not reach a server.
+            // The cache hides connection failures from the application.
             await cache.SetAsync(laterKey, "made later");
             return await FindAsync(laterKey) == "made later";
         });
 
-        // What another application finds that neither remembers nor makes anything itself.
+        // Reads through another application, bypassing its local cache and the value factory.
         async Task<string?> FindAsync(string key) => await another.GetRequiredService<HybridCache>().GetOrCreateAsync(
             key,
             _ => ValueTask.FromResult<string?>(null),

@@ -1,23 +1,23 @@
 using AkkaKv.Faults.Tests.Processes;
 using StackExchange.Redis;
 
-// A library waits most of the time, for the server that died.
+// The tests spend most of their time waiting for a failover, so all classes run in parallel.
 [assembly: CollectionBehavior(MaxParallelThreads = -1)]
 
 namespace AkkaKv.Libraries.Tests;
 
 /// <summary>
-/// One cluster for all libraries. Their classes of tests run side by side, and the server dies for all of them at once: when each class has
-/// a test that waits for it, or has no test left. It stays dead until all these tests are done.
+/// The cluster that all library tests share. The test classes run in parallel, and one server is killed for all of them at once, when each
+/// class either waits for the kill or has finished. The server stays down until all those tests are done.
 /// </summary>
 public sealed class ClusterFixture : IAsyncLifetime
 {
-    /// <summary>Names a Redis that the tests use in the cluster's place: it shows whether a test itself is right.</summary>
+    /// <summary>The variable that names a Redis server to use instead of the cluster, to validate the tests themselves.</summary>
     private const string InsteadVariable = "AKKAKV_TESTS_REDIS";
 
     private static readonly string? Instead = Environment.GetEnvironmentVariable(InsteadVariable);
 
-    /// <summary>Who takes part is a class. In its even phases all servers live; then one dies, and is dead in the odd ones.</summary>
+    /// <summary>Has one participant per test class. All servers run in even phases, and one server is down in odd phases.</summary>
     private static readonly Barrier Classes = new(0, static classes => Task.Run(AllLive(classes) ? KillAsync : StartAgainAsync).Wait());
 
     private static readonly SemaphoreSlim Entrance = new(1);
@@ -27,8 +27,8 @@ public sealed class ClusterFixture : IAsyncLifetime
     private bool _isDead;
 
     /// <summary>
-    /// HOST:PORT of all servers, as a library is told them. The first is the one that leads, and the one that dies: clients that are told
-    /// of several equal servers stay with the first.
+    /// The HOST:PORT of each server. The first is the leader and the one to be killed, because clients that are given several equivalent
+    /// servers use the first.
     /// </summary>
     public static IReadOnlyList<string> Servers { get; private set; } = [];
 
@@ -66,14 +66,14 @@ public sealed class ClusterFixture : IAsyncLifetime
         Entrance.Release();
     }
 
-    /// <summary>kill -9 for the first of <see cref="Servers"/>, when the other classes want that, too.</summary>
+    /// <summary>Waits for the other test classes, then kills the first of <see cref="Servers"/> with SIGKILL.</summary>
     public Task KillServerAsync()
     {
         _isDead = true;
         return ForAllClassesAsync();
     }
 
-    /// <summary>Starts who was killed, if it was, when the other classes have done without it. Does not wait until it is ready.</summary>
+    /// <summary>Waits for the other test classes, then restarts the killed server, if any. Does not wait until it is ready.</summary>
     public Task StartServerAgainAsync()
     {
         if (!_isDead)
@@ -82,10 +82,10 @@ public sealed class ClusterFixture : IAsyncLifetime
         return ForAllClassesAsync();
     }
 
-    /// <summary>Waits until all of them can be talked to.</summary>
+    /// <summary>Waits until all servers are ready.</summary>
     public static Task WaitForAllAsync() => _cluster?.WaitUntilReadyAsync() ?? Task.CompletedTask;
 
-    /// <summary>Keeps the logs of the servers, and tells where they are.</summary>
+    /// <summary>Retains the servers' logs, and returns a message with their location.</summary>
     public static string KeepLogs()
     {
         if (_cluster is null)
@@ -132,7 +132,7 @@ public sealed class ClusterFixture : IAsyncLifetime
 
     private static string Address(ServerProcess server) => $"{server.Host}:{server.ClientPort}";
 
-    /// <summary>One Redis has nobody to take its place: its clients lose their connections instead.</summary>
+    /// <summary>Disconnects all clients. This replaces the kill for a single Redis server, which cannot fail over.</summary>
     private static async Task HangUpAsync()
     {
         await using var redis = await ConnectionMultiplexer.ConnectAsync($"{Instead},allowAdmin=true");

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Libraries.Tests;
 
-/// <summary>The keys with which ASP.NET protects cookies and tokens: all applications must have the same.</summary>
+/// <summary>Tests the key ring that ASP.NET Core uses to protect cookies and tokens, which all applications must share.</summary>
 public sealed class DataProtectionTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
@@ -19,7 +19,7 @@ public sealed class DataProtectionTests(ClusterFixture fixture, ITestOutputHelpe
 
         await UntilDoneAsync(() => Task.Run(() => Assert.Equal("for your eyes only", Protector().Unprotect(letter))));
 
-        // Each time another application, which knows nothing but the keys that it finds.
+        // Each call creates a new application, which must load the key ring from the store.
         IDataProtector Protector()
         {
             var services = new ServiceCollection();

@@ -3,7 +3,9 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Libraries.Tests;
 
-/// <summary>A client of its own making. It knows one server, and waits for it.</summary>
+/// <summary>
+/// Tests FreeRedis, which is not built on StackExchange.Redis. It connects to one server, and waits for that server to return.
+/// </summary>
 public sealed class FreeRedisTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
@@ -43,7 +45,7 @@ public sealed class FreeRedisTests(ClusterFixture fixture, ITestOutputHelper out
 
         await CountThroughKillAsync(() => Task.Run(Increment), () => Task.Run(() => redis.Get<long>(key)), isStartedAgain: true);
 
-        // Where a connection ended instead of an answer, FreeRedis makes up a 0.
+        // FreeRedis returns 0 when the connection closes before the reply.
         long Increment() => redis.Incr(key) is > 0 and var count ? count : throw new IOException("The connection ended.");
     });
 }

@@ -33,7 +33,7 @@ public sealed class FusionCacheTests(ClusterFixture fixture, ITestOutputHelper o
     {
         var services = new ServiceCollection();
         services.AddFusionCache()
-            // It remembers for so long what it has read, and looks again only if it is told to.
+            // With this duration, the local cache reloads an entry only after a backplane notification.
             .WithDefaultEntryOptions(static options => options.SetDuration(TimeSpan.FromHours(1)))
             .WithSerializer(new FusionCacheSystemTextJsonSerializer())
             .WithDistributedCache(new RedisCache(new RedisCacheOptions { Configuration = Configuration }))

@@ -29,8 +29,8 @@ public sealed class HangfireTests(ClusterFixture fixture, ITestOutputHelper outp
 
         await UntilDoneAsync(() => Task.Run(() => client.Schedule(() => Job.Run(jobs), second)));
 
-        // A job that was under way when the server died may have lost its worker or its lock. Hangfire has it on a list, from which it
-        // begins it again in a minute or two: that it is there is enough.
+        // A job that was running when the server died may have lost its worker or its lock. Hangfire retries such jobs from its fetched
+        // list after a minute or two, so being on that list counts as success.
         await UntilAsync(() => Task.Run(() =>
         {
             var left = Enumerable.Range(0, jobs + 1).Except(Job.Done.Keys).ToList();
@@ -40,7 +40,7 @@ public sealed class HangfireTests(ClusterFixture fixture, ITestOutputHelper outp
     });
 }
 
-/// <summary>What the jobs do. Hangfire stores the name of a public method, and its arguments.</summary>
+/// <summary>The job body. Hangfire stores the name of a public method and its arguments.</summary>
 public static class Job
 {
     internal static readonly ConcurrentDictionary<int, bool> Done = [];

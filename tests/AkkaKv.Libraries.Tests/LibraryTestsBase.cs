@@ -6,8 +6,8 @@ using Xunit.Abstractions;
 namespace AkkaKv.Libraries.Tests;
 
 /// <summary>
-/// What the tests of libraries have in common: a library does its work, the server that it talks to dies, and it goes on. Nothing in the
-/// libraries is changed, and nothing is set that an application would not set.
+/// The base class of library tests: a library does its work, its server is killed, and the library must continue. The libraries are
+/// unmodified, and use only settings that an application would use.
 /// </summary>
 public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper output) : IClassFixture<ClusterFixture>
 {
@@ -15,7 +15,7 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
 
     private static int _names;
 
-    /// <summary>All servers, for StackExchange.Redis and what is built on it.</summary>
+    /// <summary>The StackExchange.Redis configuration string for all servers.</summary>
     private protected static string Configuration => $"{string.Join(',', Servers)},connectTimeout=1000,abortConnect=false";
 
     private protected static IReadOnlyList<string> Servers => ClusterFixture.Servers;
@@ -38,7 +38,7 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
         }
     }
 
-    /// <summary>kill -9 for the server that the library talks to, which is also the one that leads.</summary>
+    /// <summary>Kills the server that the library is connected to, which is also the leader.</summary>
     private protected async Task KillServerAsync()
     {
         Note("waits for the server to die");
@@ -46,19 +46,19 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
         Note("the server is dead");
     }
 
-    /// <summary>All tests wait for the slowest one: this tells which it was.</summary>
+    /// <summary>Logs a timestamped line. All tests wait for the slowest one, and these lines identify it.</summary>
     private void Note(string what) => output.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {what}");
 
     private protected static async Task<ConnectionMultiplexer> ConnectAsync(string more = "") =>
         await ConnectionMultiplexer.ConnectAsync(Configuration + more);
 
-    /// <summary>A name that no other test has, nor one that ran before.</summary>
+    /// <summary>Returns a name that is unique across tests and test runs.</summary>
     private protected static string NewName(string prefix = "test") =>
         $"{prefix}-{Environment.ProcessId}-{Interlocked.Increment(ref _names)}";
 
-    /// <summary>Asks again while the answer is an exception or not the expected one, as applications do when a server dies.</summary>
-    /// <param name="ask">The question.</param>
-    /// <param name="patience">How long; null for a minute.</param>
+    /// <summary>Retries while the condition is false or throws, as applications do during a failover.</summary>
+    /// <param name="ask">The condition.</param>
+    /// <param name="patience">The timeout; null for one minute.</param>
     private protected static async Task UntilAsync(Func<Task<bool>> ask, TimeSpan? patience = null)
     {
         var limit = patience ?? Patience;
@@ -73,7 +73,7 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
             }
             catch (Exception e) when (e is not Xunit.Sdk.XunitException && Stopwatch.GetElapsedTime(start) < limit)
             {
-                // The connection broke, or there is none yet.
+                // The connection is lost or not yet established.
             }
 
             await Task.Delay(20);
@@ -87,8 +87,8 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
     });
 
     /// <summary>
-    /// Several clients count while their server is killed. Whatever was answered was counted once; what failed may have been counted, as
-    /// nobody could tell the client, but not twice.
+    /// Increments a counter from several clients while their server is killed. Each acknowledged increment must count exactly once, and
+    /// each failed one at most once.
     /// </summary>
     private protected async Task CountThroughKillAsync(Func<Task<long>> increment, Func<Task<long>> read, bool isStartedAgain = false)
     {

@@ -8,10 +8,10 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Libraries.Tests;
 
-/// <summary>Libraries for locks, which do their work by scripts.</summary>
+/// <summary>Tests lock libraries, which rely on scripts.</summary>
 public sealed class LockTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
-    /// <summary>How long a lock stays with a holder of whom nobody hears again: its release was lost with the server.</summary>
+    /// <summary>How long a lock stays held if its release is lost with the server.</summary>
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(4);
 
     private readonly ITestOutputHelper _output = output;
@@ -43,8 +43,8 @@ public sealed class LockTests(ClusterFixture fixture, ITestOutputHelper output) 
     });
 
     /// <summary>
-    /// A client at each server takes a lock again and again while the leader is killed. The times for which they held it do not overlap,
-    /// and all go on afterwards.
+    /// One client per server repeatedly acquires a lock while the leader is killed. The intervals in which they hold it must not overlap,
+    /// and all clients must make progress afterwards.
     /// </summary>
     private async Task TakeTurnsThroughKillAsync(Func<ConnectionMultiplexer, Func<Task<IAsyncDisposable?>>> create)
     {
@@ -64,7 +64,7 @@ public sealed class LockTests(ClusterFixture fixture, ITestOutputHelper output) 
 
         async Task TakeTurnsAsync(int holder)
         {
-            // Clients stay with the first server that they are told of.
+            // A client uses the first server in its list.
             var servers = string.Join(',', Servers.Skip(holder).Concat(Servers.Take(holder)));
             await using var redis = await ConnectionMultiplexer.ConnectAsync($"{servers},connectTimeout=1000,abortConnect=false");
             var tryAcquire = create(redis);
@@ -81,7 +81,7 @@ public sealed class LockTests(ClusterFixture fixture, ITestOutputHelper output) 
                 var from = Stopwatch.GetTimestamp();
                 await Task.Delay(5);
 
-                // It is promised until it expires, however slow this machine is.
+                // The lock is guaranteed only until it expires, however slow this machine is.
                 var to = Math.Min(Stopwatch.GetTimestamp(), asked + (long)(Expiry.TotalSeconds * Stopwatch.Frequency));
                 if (from < to)
                     history.Enqueue((from, to, holder));

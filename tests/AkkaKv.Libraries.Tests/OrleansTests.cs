@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Libraries.Tests;
 
-/// <summary>Orleans finds its members by what each writes about itself, and keeps what its grains know.</summary>
+/// <summary>Tests Orleans, which stores its membership table and grain state in the cluster.</summary>
 public sealed class OrleansTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
@@ -51,7 +51,7 @@ public interface ICounter : IGrainWithStringKey
 
     Task<long> SumAsync();
 
-    /// <summary>What is asked next is answered from the storage.</summary>
+    /// <summary>Deactivates the grain, so that the next call loads its state from storage.</summary>
     Task ForgetAsync();
 }
 

@@ -4,10 +4,10 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Libraries.Tests;
 
-/// <summary>Applications that are connected to different servers hear each other, and of what the others write.</summary>
+/// <summary>Tests messages and keyspace notifications between applications that are connected to different servers.</summary>
 public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
-    // A lock as Redisson makes it: its holder may take it again, and whoever gives it back says so to those who wait.
+    // A Redisson-style lock: it is reentrant, and releasing it publishes a message to the waiting clients.
     private const string Take = """
         if redis.call('exists', KEYS[1]) == 1 and redis.call('hexists', KEYS[1], ARGV[1]) == 0 then return redis.call('pttl', KEYS[1]) end
         redis.call('hincrby', KEYS[1], ARGV[1], 1)
@@ -40,10 +40,10 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
         {
             var mine = heard[i];
             var messages = await applications[i].GetSubscriber().SubscribeAsync(RedisChannel.Literal(channel));
-            messages.OnMessage(message => mine.Enqueue((int)message.Message)); // One after another; a handler would get them side by side.
+            messages.OnMessage(message => mine.Enqueue((int)message.Message)); // The queue preserves order; handlers run concurrently.
         }
 
-        // The way from one server to another comes about with the first message.
+        // The first message establishes the link between two servers.
         var publisher = applications[^1].GetSubscriber();
         await UntilAsync(async () =>
         {
@@ -72,7 +72,7 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
             var given = await application.GetSubscriber().SubscribeAsync(RedisChannel.Literal(channel));
             for (var turn = 0; turn < turns; turn++)
             {
-                // The lock does not expire while the test runs: only a message says that it is free.
+                // The lock does not expire during the test, so only the message signals that it is free.
                 while (!(await RunAsync(Take, 600_000)).IsNull)
                     Assert.Equal("free", (await given.ReadAsync().AsTask().WaitAsync(Patience)).Message);
                 Assert.Equal(1, Interlocked.Increment(ref holders));

@@ -31,7 +31,7 @@ public sealed class RateLimitingTests(ClusterFixture fixture, ITestOutputHelper 
             });
         }
 
-        // Who was not answered may have been counted.
+        // A request that got no reply may have used a permit.
         Assert.InRange(passed, permits - failed, permits);
     });
 }

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Libraries.Tests;
 
-/// <summary>The client on which nearly all of .NET's libraries are built.</summary>
+/// <summary>Tests StackExchange.Redis, on which most .NET Redis libraries are built.</summary>
 public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutputHelper output, string protocol)
     : LibraryTestsBase(fixture, output)
 {

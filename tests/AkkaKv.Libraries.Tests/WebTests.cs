@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Libraries.Tests;
 
-/// <summary>What ASP.NET applications share when there are several of them.</summary>
+/// <summary>Tests the state that several instances of an ASP.NET Core application share.</summary>
 public sealed class WebTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
@@ -26,12 +26,12 @@ public sealed class WebTests(ClusterFixture fixture, ITestOutputHelper output) :
         var page = await PageAsync(application);
         await UntilAsync(async () =>
         {
-            // It returns before the pages are deleted.
+            // Eviction returns before the pages are deleted.
             await another.Services.GetRequiredService<IOutputCacheStore>().EvictByTagAsync("news", default);
             return await PageAsync(application) != page;
         });
 
-        // While the store is away each application makes its own pages.
+        // While the store is unavailable, each application renders its own pages.
         Task UntilSharedAsync() => UntilAsync(async () => await PageAsync(application) == await PageAsync(another));
 
         Task<string> PageAsync(WebApplication of) => http.GetStringAsync(new Uri($"{of.Urls.First()}/news"));

@@ -3,7 +3,7 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Sample.Tests;
 
-/// <summary>What newcomers copy works.</summary>
+/// <summary>Runs the sample application as a process, because users copy its code.</summary>
 public sealed class SampleTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);

@@ -4,7 +4,7 @@ using Akka.Configuration;
 
 namespace AkkaKv.Tidy.Tests;
 
-/// <summary>Files that no compiler reads can be read.</summary>
+/// <summary>Checks configuration and project files, which the C# compiler does not validate.</summary>
 public sealed class ConfigurationFileTests
 {
     public static TheoryData<string> Hocon => [.. Repository.WithExtension(".conf").Select(file => file.Path)];

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace AkkaKv.Tidy.Tests;
 
 /// <summary>
-/// The core is replayed from a seed: nothing in it may make two runs of one seed differ. Scripts run in the core, on every replica, so the
-/// interpreter keeps the same rules, and some about numbers.
+/// Checks that the core is deterministic, so that a simulation can be replayed from its seed. Scripts run in the core on every replica, so
+/// the Lua interpreter has the same rules, and more for floating-point functions and hash codes.
 /// </summary>
 public sealed class CoreTests
 {

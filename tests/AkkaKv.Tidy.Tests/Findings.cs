@@ -1,6 +1,6 @@
 namespace AkkaKv.Tidy.Tests;
 
-/// <summary>Fails with all findings at once: who tidies up wants the list.</summary>
+/// <summary>Assertions that report all violations at once, so that they can be fixed in one pass.</summary>
 internal static class Findings
 {
     public static void None(string rule, IEnumerable<string> findings)
@@ -9,7 +9,7 @@ internal static class Findings
         Assert.True(all.Count == 0, $"{rule}\n{string.Join('\n', all)}");
     }
 
-    /// <summary>Every line of the files that <paramref name="isBad"/> says is bad.</summary>
+    /// <summary>Asserts that no line of the files matches <paramref name="isBad"/>.</summary>
     public static void NoLine(string rule, IEnumerable<SourceFile> files, Func<string, bool> isBad) =>
         None(
             rule,

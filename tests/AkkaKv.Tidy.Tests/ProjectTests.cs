@@ -4,12 +4,12 @@ using System.Xml.Linq;
 
 namespace AkkaKv.Tidy.Tests;
 
-/// <summary>Which project knows which: dependencies point inward, from what acts to what decides.</summary>
+/// <summary>Checks project references. Dependencies point inward, from the I/O shell to the pure core.</summary>
 public sealed partial class ProjectTests
 {
     private const string Engine = "Akka";
 
-    /// <summary>What a project may reference besides the base library.</summary>
+    /// <summary>The assemblies that each project may reference besides the base class library.</summary>
     private static readonly Dictionary<string, string[]> MayReference = new()
     {
         ["AkkaKv.Core"] = ["AkkaKv.Lua", "AkkaKv.Resp"],
@@ -34,7 +34,9 @@ public sealed partial class ProjectTests
         ["AkkaKv.Sample"] = ["AkkaKv.Hosting", Engine, "Microsoft.AspNetCore", "Microsoft.Extensions"],
     };
 
-    /// <summary>Who may see what is internal: a project's own tests, and those that drive the core step by step, or upgrade it.</summary>
+    /// <summary>
+    /// The allowed InternalsVisibleTo targets: a project's own tests, and the projects that simulate, upgrade or back up its state.
+    /// </summary>
     private static readonly Dictionary<string, string[]> MayLookInside = new()
     {
         ["AkkaKv.Core"] = ["AkkaKv.Core.Tests", "AkkaKv.Faults.Tests", "AkkaKv.Server", "AkkaKv.Simulation"],
@@ -138,7 +140,7 @@ public sealed partial class ProjectTests
     private static bool IsPartOf(string name, string allowed) =>
         name == allowed || (IsFamily(allowed) && name.StartsWith($"{allowed}.", StringComparison.Ordinal));
 
-    /// <summary>The engine and the frameworks are several assemblies under one name.</summary>
+    /// <summary>Returns whether the name also allows assemblies with that prefix, as for Akka.NET and the Microsoft frameworks.</summary>
     private static bool IsFamily(string allowed) => !allowed.StartsWith("AkkaKv", StringComparison.Ordinal);
 
     private static string NameOf(SourceFile project) => Path.GetFileNameWithoutExtension(project.Path);

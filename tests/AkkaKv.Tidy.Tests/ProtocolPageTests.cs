@@ -2,12 +2,14 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Tidy.Tests;
 
-/// <summary>Comments cite the protocol by name, rule R4 or hole H22: whoever reads one must find what it says.</summary>
+/// <summary>
+/// Comments cite the protocol by id, such as rule R4 or hazard H22. Checks that the protocol page defines every cited id.
+/// </summary>
 public sealed partial class ProtocolPageTests
 {
     private const string Page = "docs/protocol.md";
 
-    /// <summary>Names that the page explains: those that begin a heading, or stand alone in bold.</summary>
+    /// <summary>The ids that the page defines: those that start a heading or stand alone in bold.</summary>
     private static HashSet<string> Explained =>
         [.. Repository.Files.Where(static file => file.Path == Page)
             .SelectMany(static file => Explanation().Matches(file.Text)).Select(static match => match.Groups["name"].Value)];

@@ -2,18 +2,18 @@ using System.Text;
 
 namespace AkkaKv.Tidy.Tests;
 
-/// <summary>A file of the repository, by its path from the root with forward slashes.</summary>
+/// <summary>A file of the repository. Its path is relative to the root and uses forward slashes.</summary>
 internal sealed record SourceFile(string Path, byte[] Bytes)
 {
     public string Text => Encoding.UTF8.GetString(Bytes);
 
-    /// <summary>Lines with their numbers, from 1.</summary>
+    /// <summary>The lines with their one-based numbers.</summary>
     public IEnumerable<(int Number, string Line)> Lines => Text.Split('\n').Select((line, i) => (i + 1, line));
 }
 
 /// <summary>
-/// The files that people wrote: everything below the root but what tools make. The root is found from where the test runs, because
-/// the paths that the compiler notes are not real ones in a deterministic build.
+/// All files in the repository except generated ones. The root is found from the test's directory, because a deterministic build does not
+/// record real source paths.
 /// </summary>
 internal static class Repository
 {
@@ -27,7 +27,7 @@ internal static class Repository
     public static IEnumerable<SourceFile> WithExtension(params string[] extensions) =>
         Files.Where(file => extensions.Contains(System.IO.Path.GetExtension(file.Path)));
 
-    /// <summary>C# below a folder.</summary>
+    /// <summary>Returns the C# files under a folder.</summary>
     public static IEnumerable<SourceFile> CSharp(string folder) =>
         WithExtension(".cs").Where(file => file.Path.StartsWith(folder + "/", StringComparison.Ordinal));
 

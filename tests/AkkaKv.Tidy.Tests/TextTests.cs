@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Tidy.Tests;
 
-/// <summary>What every text in the repository looks like, whatever its language.</summary>
+/// <summary>Checks the formatting rules that apply to all text files.</summary>
 public sealed partial class TextTests
 {
     private const int LineLengthMax = 140;
@@ -48,7 +48,7 @@ public sealed partial class TextTests
         "No folders of somebody's machine, and no names of tools that wrote a text.",
         OtherTexts, static line => OfOneMachine().IsMatch(line));
 
-    // This file has to name what it forbids.
+    // Excludes this file, which contains the forbidden patterns.
     private static IEnumerable<SourceFile> OtherTexts =>
         Texts.Where(file => !file.Path.EndsWith("/TextTests.cs", StringComparison.Ordinal));
 

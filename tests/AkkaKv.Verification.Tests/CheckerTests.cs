@@ -91,7 +91,7 @@ public sealed class CheckerTests
         Assert.Equal(Verdict.Unknown, Checker.Check(operations, configurationsMax: 1_000));
     }
 
-    /// <summary>Against a permuter that tries every order: the two always agree, and both verdicts are frequent.</summary>
+    /// <summary>Compares the checker with a brute-force search over all orders. Both verdicts must occur often.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

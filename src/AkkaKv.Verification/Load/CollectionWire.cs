@@ -6,27 +6,30 @@ using AkkaKv.Resp;
 namespace AkkaKv.Verification.Load;
 
 /// <summary>
-/// Commands on collections, as templates of words: <c>name:#</c> becomes the name of the collection that a key belongs to,
-/// <c>key</c> and <c>value</c> what they say, <c>score</c> a number that each write has for itself, one more than the key's last,
-/// <c>chance</c> one that is anywhere else each time, and all other words stay as they are.
+/// Templates for commands on collections. <c>name:#</c> expands to the name of the collection that a key belongs to, <c>key</c> to the key,
+/// <c>value</c> to the value, <c>score</c> to a number that increases by one with each write of the key, and <c>random</c> to a
+/// pseudo-random number. All other tokens are literal.
 /// </summary>
-/// <param name="Put">Writes.</param>
-/// <param name="Get">Reads.</param>
-/// <param name="Elements">Keys that share a collection.</param>
+/// <param name="Put">The write command.</param>
+/// <param name="Get">The read command.</param>
+/// <param name="Elements">The number of keys that share a collection.</param>
 public sealed record CollectionCommands(string Put, string Get, int Elements = CollectionCommands.ElementsUsual)
 {
     public const int ElementsUsual = 1000;
 }
 
-/// <summary>The Redis protocol with such commands. Only the values of single fields are checked, and that nothing is refused.</summary>
+/// <summary>
+/// RESP with <see cref="CollectionCommands"/>. The values returned by GET and HGET are verified; other replies are checked only for errors
+/// and nil.
+/// </summary>
 /// <param name="data">The elements.</param>
-/// <param name="commands">The commands.</param>
+/// <param name="commands">The command templates.</param>
 /// <param name="waitFor">See <see cref="RespWire"/>.</param>
 /// <param name="authCommand">The AUTH command that starts the connection; null for no authentication.</param>
 public sealed class CollectionWire(Dataset data, CollectionCommands commands, int waitFor = 0, string[]? authCommand = null)
     : Wire(data)
 {
-    /// <summary>It has all the digits: no client writes zeroes in front of a number.</summary>
+    /// <summary>The smallest ten-digit number. Scores have a fixed width, and real clients send no leading zeros.</summary>
     private const long ScoreMin = 1_000_000_000;
 
     private const long Scores = 9 * ScoreMin;
@@ -39,11 +42,11 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
 
     private readonly bool _readsValues = commands.Get.Split(' ')[0] is "GET" or "HGET";
 
-    /// <summary>The reply to a write came, and that of its WAIT did not.</summary>
+    /// <summary>Whether a write's reply has arrived and the reply to its WAIT is still pending.</summary>
     private bool _isHalfDone;
     private bool _isWriting;
 
-    /// <summary>The server has not yet taken the password.</summary>
+    /// <summary>Whether the reply to AUTH is still pending.</summary>
     private bool _isStranger = authCommand is not null;
 
     public override int RequestBytesMax => 256 + Data.ValueBytes;
@@ -62,7 +65,7 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
     public override int WriteGet(Span<byte> output, int key)
     {
         _isWriting = false;
-        return Write(output, _get, key, version: 1); // What the fill has written.
+        return Write(output, _get, key, version: 1); // The fill wrote version 1.
     }
 
     public override OperationStatus Read(ReadOnlySpan<byte> input, out int consumed, out ReplyKind kind, out ReadOnlySpan<byte> text)
@@ -130,7 +133,9 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
         Chance,
     }
 
-    /// <summary>A request with gaps for what changes, so that it costs the load generator no more than a GET does.</summary>
+    /// <summary>
+    /// An encoded request with placeholders for the variable parts, so that it costs the load generator no more than a GET.
+    /// </summary>
     private sealed record Template(byte[] Bytes, (Gap Gap, int At)[] Gaps)
     {
         public static Template Of(string command, int valueBytes)

@@ -4,12 +4,12 @@ using System.Diagnostics;
 namespace AkkaKv.Verification.Load;
 
 /// <summary>
-/// The keys of a run and what was written to each, so that every value that is read can be checked. A value says of which run, key
-/// and version it is; what follows is a piece of one pattern that depends on all of them.
+/// The keys of a run and the versions written to them, so that every value read can be verified. A value has a header with its run, key and
+/// version, followed by a slice of a fixed pattern that the key and version select.
 /// </summary>
 public sealed class Dataset
 {
-    /// <summary>Room for what a value says of itself, in bytes.</summary>
+    /// <summary>The size of a value's header, in bytes.</summary>
     public const int ValueBytesMin = 10;
 
     /// <summary>Length of every key in bytes: "key:" and ten digits.</summary>
@@ -37,21 +37,21 @@ public sealed class Dataset
 
     public int ValueBytes { get; }
 
-    /// <summary>Keys below this number were written once at least. A fill goes on from here.</summary>
+    /// <summary>The number of keys, counted from key 0, that were written at least once. The next fill starts at this key.</summary>
     public int Written { get; set; }
 
-    /// <summary>True when every key was written: a read that finds nothing is then wrong.</summary>
+    /// <summary>Whether every key was written, in which case a nil reply is an error.</summary>
     public bool IsFilled => Written == Keys;
 
-    /// <summary>Adds keys; never while a run goes on.</summary>
-    /// <param name="keys">How many there are then.</param>
+    /// <summary>Adds keys. Must not be called during a run.</summary>
+    /// <param name="keys">The new total.</param>
     public void Grow(int keys)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keys, Keys);
         Array.Resize(ref _versions, keys);
     }
 
-    /// <summary>The version for the next write of a key. From then on a read may see it.</summary>
+    /// <summary>Allocates the version for the next write of a key. Reads may return this version from now on.</summary>
     public int NextVersion(int key) => Interlocked.Increment(ref _versions[key]);
 
     public static void WriteKey(Span<byte> target, int key)
@@ -60,7 +60,7 @@ public sealed class Dataset
         WriteDigits(target[(KeyBytes - Digits)..], key);
     }
 
-    /// <summary>Writes the last <see cref="Digits"/> digits of a number that is not negative.</summary>
+    /// <summary>Writes the last <see cref="Digits"/> digits of a non-negative number.</summary>
     internal static void WriteDigits(Span<byte> target, long number)
     {
         for (var i = Digits - 1; i >= 0; i--, number /= 10)
@@ -75,7 +75,9 @@ public sealed class Dataset
         Filler(key, version).CopyTo(target[ValueBytesMin..]);
     }
 
-    /// <summary>True when somebody wrote this value to this key: in this run a version that was begun, or any in an earlier run.</summary>
+    /// <summary>
+    /// Returns whether this value was written to this key: a version that this run has allocated, or any version from an earlier run.
+    /// </summary>
     public bool WasWritten(ReadOnlySpan<byte> value, int key)
     {
         if (value.Length != ValueBytes || BinaryPrimitives.ReadInt32LittleEndian(value[2..]) != key)

@@ -1,16 +1,16 @@
 namespace AkkaKv.Verification.Load;
 
-/// <summary>How keys are drawn.</summary>
+/// <summary>The distribution of requests over keys.</summary>
 public enum Distribution
 {
-    /// <summary>All alike.</summary>
+    /// <summary>All keys are equally likely.</summary>
     Uniform,
 
-    /// <summary>A few often, most seldom: YCSB's zipfian distribution, constant 0.99, popular keys spread over the key space.</summary>
+    /// <summary>YCSB's Zipfian distribution with the constant 0.99. The popular keys are scattered over the key space.</summary>
     Zipfian,
 }
 
-/// <summary>Draws keys, the same ones in every run.</summary>
+/// <summary>Chooses keys from a distribution. The sequence depends only on the seed.</summary>
 internal sealed class KeyChooser
 {
     private const double Theta = 0.99;
@@ -39,7 +39,7 @@ internal sealed class KeyChooser
 
     public int Next() => _distribution == Distribution.Uniform ? Below(_keys) : Zipfian();
 
-    /// <summary>True in so many of a hundred cases.</summary>
+    /// <summary>Returns true with the given probability, in percent.</summary>
     public bool IsAmong(int percent) => percent >= 100 || (percent > 0 && Below(100) < percent);
 
     private int Zipfian()

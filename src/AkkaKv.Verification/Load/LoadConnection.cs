@@ -6,7 +6,7 @@ using System.Text;
 
 namespace AkkaKv.Verification.Load;
 
-/// <summary>One connection of a <see cref="LoadWorker"/>: its requests under way, and bytes that are incomplete or not yet sent.</summary>
+/// <summary>One connection of a <see cref="LoadWorker"/>, with its in-flight requests, incomplete input and unsent output.</summary>
 internal sealed class LoadConnection : IDisposable
 {
     private const int ErrorBytesShown = 160;
@@ -38,23 +38,25 @@ internal sealed class LoadConnection : IDisposable
 
     private record struct Request(long Start, int Key, bool IsPut);
 
-    /// <summary>Its place among the worker's connections.</summary>
+    /// <summary>The index among the worker's connections.</summary>
     public int Number { get; }
 
     public int Handle => _handle;
 
     public int UnderWay { get; private set; }
 
-    /// <summary>Requests that may still be put under way; none while earlier ones wait for room in the socket.</summary>
+    /// <summary>
+    /// The number of further requests that may be sent; 0 while earlier requests wait for space in the socket's send buffer.
+    /// </summary>
     public int Free => _unsentEnd > 0 || IsClosed ? 0 : _requests.Length - UnderWay;
 
     public bool IsClosed { get; private set; }
 
     public void Begin() => Send(_wire.Preface);
 
-    /// <summary>Puts requests under way, with one call of the system.</summary>
-    /// <param name="count">How many, at most <see cref="Free"/>.</param>
-    /// <param name="start">From when on their time counts.</param>
+    /// <summary>Sends requests, with one system call if they fit the worker's buffer.</summary>
+    /// <param name="count">The number of requests, at most <see cref="Free"/>.</param>
+    /// <param name="start">The timestamp from which their latency is measured.</param>
     public void Issue(int count, long start)
     {
         var output = _worker.Output;
@@ -76,11 +78,12 @@ internal sealed class LoadConnection : IDisposable
         Send(output.AsSpan(0, length));
     }
 
-    /// <summary>Reads what has come, and checks and counts each reply.</summary>
-    /// <returns>How many requests were answered.</returns>
+    /// <summary>Reads the available input, and verifies and counts each reply.</summary>
+    /// <returns>The number of completed requests.</returns>
     public int Receive()
     {
-        // Replies that come whole are read in the worker's buffer, which is in the cache. One in pieces gathers in this connection's own.
+        // Complete replies are parsed in the worker's buffer, which stays in the CPU cache. A partial reply accumulates in this
+        // connection's own buffer.
         var input = _unreadBytes == 0 ? _worker.Input : _unread;
         var received = Native.Receive(_handle, input, _unreadBytes);
         if (received <= 0)
@@ -118,7 +121,7 @@ internal sealed class LoadConnection : IDisposable
         return answered;
     }
 
-    /// <summary>Sends what did not fit before.</summary>
+    /// <summary>Sends the output that did not fit into the socket earlier.</summary>
     public void Flush()
     {
         var sent = Native.Send(_handle, _unsent.AsSpan(_unsentStart, _unsentEnd - _unsentStart));
@@ -187,7 +190,7 @@ internal sealed class LoadConnection : IDisposable
         _unsentEnd += rest.Length;
     }
 
-    /// <summary>Moves what is incomplete to the front of this connection's own buffer, and makes room behind it.</summary>
+    /// <summary>Moves an incomplete reply to the start of this connection's buffer, and ensures free space after it.</summary>
     private void Keep(ReadOnlySpan<byte> rest)
     {
         if (!rest.IsEmpty && _unread.Length < rest.Length + RoomBytes)

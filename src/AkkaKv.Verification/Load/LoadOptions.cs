@@ -3,39 +3,43 @@ using System.Net;
 
 namespace AkkaKv.Verification.Load;
 
-/// <summary>One run of the load generator.</summary>
+/// <summary>The options for one run of the load generator.</summary>
 public sealed record LoadOptions
 {
-    /// <summary>Where to; connection after connection goes to the next one.</summary>
+    /// <summary>The servers, to which connections are assigned round-robin.</summary>
     public required ImmutableArray<IPEndPoint> Servers { get; init; }
 
     public int Connections { get; init; } = 64;
 
-    /// <summary>Requests under way on each connection.</summary>
+    /// <summary>The pipeline depth: the number of requests in flight per connection.</summary>
     public int Depth { get; init; } = 1;
 
-    /// <summary>Of a hundred requests so many are writes.</summary>
+    /// <summary>The percentage of requests that are writes.</summary>
     public int PutPercent { get; init; } = 100;
 
     public Distribution Distribution { get; init; }
 
-    /// <summary>Requests before the measurement begins.</summary>
+    /// <summary>How long requests are sent before the measurement starts.</summary>
     public TimeSpan WarmUp { get; init; } = TimeSpan.FromSeconds(2);
 
     public TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Requests a second, due whether or not earlier ones are answered; 0 for a new one for each answer.</summary>
+    /// <summary>
+    /// Requests per second, scheduled regardless of replies (open loop); 0 to send a new request after each reply (closed loop).
+    /// </summary>
     public int Rate { get; init; }
 
-    /// <summary>Threads; each has its share of the connections.</summary>
+    /// <summary>The number of worker threads, which divide the connections among them.</summary>
     public int Threads { get; init; } = 1;
 
-    /// <summary>Writes each key once, in order, and ends with the last; duration and warm-up do not matter.</summary>
+    /// <summary>
+    /// Whether to write each key once, in order, and then stop. A fill ignores <see cref="Duration"/> and <see cref="WarmUp"/>.
+    /// </summary>
     public bool IsFill { get; init; }
 
-    /// <summary>A request that took longer is reported as a stall, with its time.</summary>
+    /// <summary>The latency above which a request is reported as a stall.</summary>
     public TimeSpan StallBound { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Says once a second how it goes; null for silence.</summary>
+    /// <summary>Receives a progress line every second; null for none.</summary>
     public TextWriter? Progress { get; init; }
 }

@@ -4,16 +4,16 @@ using HdrHistogram;
 
 namespace AkkaKv.Verification.Load;
 
-/// <summary>What a run found.</summary>
-/// <param name="Options">The run.</param>
-/// <param name="Keys">Size of the key space.</param>
-/// <param name="ValueBytes">Size of each value.</param>
+/// <summary>The result of a load run.</summary>
+/// <param name="Options">The run's options.</param>
+/// <param name="Keys">The size of the key space.</param>
+/// <param name="ValueBytes">The size of each value.</param>
 /// <param name="Elapsed">The measured time.</param>
-/// <param name="Puts">Latencies of writes in nanoseconds.</param>
-/// <param name="Gets">Latencies of reads in nanoseconds.</param>
-/// <param name="Problems">What went wrong, and how often, in the warm-up too. Errors are not counted as operations.</param>
-/// <param name="Stalls">When requests took longer than the bound.</param>
-/// <param name="Answers">All answers, those of the warm-up and errors included.</param>
+/// <param name="Puts">Write latencies in nanoseconds.</param>
+/// <param name="Gets">Read latencies in nanoseconds.</param>
+/// <param name="Problems">The count of each error, including during warm-up. Errors do not count as operations.</param>
+/// <param name="Stalls">The periods in which requests exceeded <see cref="LoadOptions.StallBound"/>.</param>
+/// <param name="Answers">The number of replies, including errors and those during warm-up.</param>
 public sealed record LoadResult(
     LoadOptions Options,
     int Keys,
@@ -27,7 +27,7 @@ public sealed record LoadResult(
 {
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
-    /// <summary>Latencies of all.</summary>
+    /// <summary>The latencies of reads and writes combined.</summary>
     public LongHistogram All { get; } = Sum([Puts, Gets]);
 
     public double PerSecond => All.TotalCount / Elapsed.TotalSeconds;
@@ -43,7 +43,7 @@ public sealed record LoadResult(
         [.. workers.SelectMany(worker => worker.Stalls).OrderBy(stall => stall.From)],
         workers.Sum(worker => worker.Operations));
 
-    /// <summary>This run and another one of the same kind, as if they had been one.</summary>
+    /// <summary>Merges this result with that of another run with the same options.</summary>
     public LoadResult And(LoadResult other) => new(
         Options,
         Keys,
@@ -55,14 +55,14 @@ public sealed record LoadResult(
         [.. Stalls, .. other.Stalls],
         Answers + other.Answers);
 
-    /// <summary>The time within which so many percent of all were answered, in milliseconds.</summary>
+    /// <summary>Returns a latency percentile of all requests, in milliseconds.</summary>
     public double Milliseconds(double percentile) => Milliseconds(All, percentile);
 
-    /// <summary>A latency in milliseconds.</summary>
+    /// <summary>Returns a latency percentile of the histogram, in milliseconds.</summary>
     public static double Milliseconds(LongHistogram histogram, double percentile) =>
         histogram.TotalCount == 0 ? 0 : histogram.GetValueAtPercentile(percentile) / 1e6;
 
-    /// <summary>The whole result in one line.</summary>
+    /// <summary>Formats the result as one line of JSON.</summary>
     public string ToJson(string name) => JsonSerializer.Serialize(
         new
         {
@@ -82,7 +82,7 @@ public sealed record LoadResult(
         },
         Json);
 
-    /// <summary>A few lines for people.</summary>
+    /// <summary>Formats the result as a short human-readable summary.</summary>
     public string ToText()
     {
         var text = new StringWriter(CultureInfo.InvariantCulture);

@@ -8,10 +8,10 @@ public static class LoadRun
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Runs until the time is over or, for a fill, until all keys are written.</summary>
-    /// <param name="options">How.</param>
-    /// <param name="data">What.</param>
-    /// <param name="wires">Makes the protocol of a connection.</param>
+    /// <summary>Runs for the configured duration or, for a fill, until all keys are written.</summary>
+    /// <param name="options">The run's options.</param>
+    /// <param name="data">The keys and values.</param>
+    /// <param name="wires">Creates the protocol state of one connection.</param>
     public static async Task<LoadResult> RunAsync(LoadOptions options, Dataset data, Func<Wire> wires)
     {
         var workers = new List<LoadWorker>();

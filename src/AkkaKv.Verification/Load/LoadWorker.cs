@@ -59,20 +59,20 @@ internal sealed class LoadWorker : IDisposable
 
     public byte[] Input { get; }
 
-    /// <summary>Latencies in nanoseconds.</summary>
+    /// <summary>Write latencies in nanoseconds.</summary>
     public LongHistogram Puts { get; } = new(SlowestNanoseconds, 3);
 
-    /// <summary>Latencies in nanoseconds.</summary>
+    /// <summary>Read latencies in nanoseconds.</summary>
     public LongHistogram Gets { get; } = new(SlowestNanoseconds, 3);
 
     public Dictionary<string, long> Problems { get; } = [];
 
     public List<Stall> Stalls { get; } = [];
 
-    /// <summary>Answers so far, those of the warm-up included. Read by another thread.</summary>
+    /// <summary>The number of replies so far, including those during warm-up. Read by another thread.</summary>
     public long Operations => Volatile.Read(ref _operations);
 
-    /// <summary>Requests until the time is over, then waits for the answers that are still due.</summary>
+    /// <summary>Sends requests until the run ends, then waits for the outstanding replies.</summary>
     public void Run()
     {
         foreach (var connection in _connections)
@@ -160,7 +160,9 @@ internal sealed class LoadWorker : IDisposable
             IssueWhatIsDue();
     }
 
-    /// <summary>A request's time runs from when it was due, also when no connection was free: clients wait, too.</summary>
+    /// <summary>
+    /// Sends the scheduled requests. Latency counts from the scheduled time even if no connection was free, to avoid coordinated omission.
+    /// </summary>
     private void IssueWhatIsDue()
     {
         var interval = (double)Stopwatch.Frequency * _options.Threads / _options.Rate;
@@ -168,7 +170,7 @@ internal sealed class LoadWorker : IDisposable
         var busy = 0;
         while (busy < _connections.Count && _issued < due)
         {
-            // Each in its turn: several on one connection would reach the server together, which is less work for it.
+            // Use the connections round-robin. Requests on one connection would arrive as a batch, which is cheaper for the server.
             _turn = (_turn + 1) % _connections.Count;
             var connection = _connections[_turn];
             if (connection.Free > 0)
@@ -198,11 +200,11 @@ internal sealed class LoadWorker : IDisposable
     private static long Nanoseconds(long ticks) => (long)(ticks * (1e9 / Stopwatch.Frequency));
 }
 
-/// <summary>A time in which requests were slower than the bound.</summary>
-/// <param name="From">When the first of them was sent, since the beginning of the run.</param>
-/// <param name="To">When the last of them was answered.</param>
-/// <param name="Slowest">The longest wait.</param>
-/// <param name="Requests">How many.</param>
+/// <summary>A period in which requests exceeded the stall threshold.</summary>
+/// <param name="From">The time when the first of them was sent, since the start of the run.</param>
+/// <param name="To">The time when the last of them completed.</param>
+/// <param name="Slowest">The highest latency.</param>
+/// <param name="Requests">The number of slow requests.</param>
 public sealed record Stall(TimeSpan From, TimeSpan To, TimeSpan Slowest, int Requests)
 {
     public Stall With(TimeSpan from, TimeSpan to) => new(

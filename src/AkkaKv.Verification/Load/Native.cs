@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Verification.Load;
 
 /// <summary>
-/// The calls of Linux below .NET's sockets. One thread that waits for all its connections and reads them by itself costs a third of
-/// what asynchronous sockets cost, and what the load generator costs is missing in the servers beside it.
+/// Linux socket and epoll calls. One thread that polls and reads its own connections uses much less CPU than .NET's asynchronous sockets,
+/// and the load generator competes for CPU with the servers on the same machine.
 /// </summary>
 internal static unsafe partial class Native
 {
@@ -14,13 +14,13 @@ internal static unsafe partial class Native
     public const int Again = 11;
     public const int Interrupted = 4;
 
-    // A client that is gone is an error of the call, not a signal that ends the process.
+    // MSG_NOSIGNAL: sending to a closed connection returns an error instead of raising SIGPIPE.
     private const int NoSignal = 0x4000;
 
     private const int Add = 1;
     private const int Modify = 3;
 
-    /// <summary>The kernel packs its event on x64 and aligns it everywhere else.</summary>
+    /// <summary>The size of <c>epoll_event</c>, which is packed on x64 and aligned on other architectures.</summary>
     private static readonly int EventBytes = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 12 : 16;
 
     public static int Receive(int socket, byte[] buffer, int offset)
@@ -35,7 +35,7 @@ internal static unsafe partial class Native
             return (int)Send(socket, start, bytes.Length, NoSignal);
     }
 
-    /// <summary>A set of sockets to wait for. Each is known by a number of the caller's.</summary>
+    /// <summary>An epoll instance. The caller identifies each socket by a number.</summary>
     public sealed class Poll(int eventsMax) : IDisposable
     {
         private readonly int _handle = Create(0);
@@ -43,18 +43,20 @@ internal static unsafe partial class Native
 
         public void Watch(int socket, int number) => Control(Add, socket, number, In);
 
-        /// <summary>Says whether room to send is waited for, too.</summary>
+        /// <summary>Sets whether to also wait for the socket to become writable.</summary>
         public void Change(int socket, int number, bool forOutput) => Control(Modify, socket, number, forOutput ? In | Out : In);
 
-        /// <summary>Waits for at most so many milliseconds.</summary>
-        /// <returns>How many sockets have something to say.</returns>
+        /// <summary>Waits for events, up to a timeout.</summary>
+        /// <returns>The number of ready sockets.</returns>
         public int Wait(int milliseconds)
         {
             fixed (byte* events = _events)
                 return Math.Max(0, Epoll.Wait(_handle, events, eventsMax, milliseconds));
         }
 
-        /// <summary>The number of the socket of an event, and what it is ready for. Errors count as input: reading tells which.</summary>
+        /// <summary>
+        /// Returns the socket number and the ready flags of an event. Callers treat an error as input, because the next read reports it.
+        /// </summary>
         public (int Number, int Ready) Event(int index)
         {
             var at = _events.AsSpan(index * EventBytes);

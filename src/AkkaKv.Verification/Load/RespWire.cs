@@ -5,12 +5,10 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Verification.Load;
 
-/// <summary>
-/// The Redis protocol. Requests are made from a template, in which only digits of the key and the value change.
-/// </summary>
-/// <param name="data">What is written and read.</param>
-/// <param name="waitFor">Replicas that must confirm each write (Redis' WAIT); 0 when the server sees to that by itself.</param>
-/// <param name="isByScript">In the place of a write, a script looks at the key, compares, and removes it: what releases a lock.</param>
+/// <summary>RESP with GET and SET. Requests come from a template in which only the key's digits and the value change.</summary>
+/// <param name="data">The keys and values.</param>
+/// <param name="waitFor">The number of replicas that must acknowledge each write (Redis's WAIT); 0 to send no WAIT.</param>
+/// <param name="isByScript">Whether to replace each write with a compare-and-delete script, like the one that releases a lock.</param>
 public sealed class RespWire(Dataset data, int waitFor = 0, bool isByScript = false) : Wire(data)
 {
     private const string Script = "if redis.call('get', KEYS[1]) ~= ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end";
@@ -65,7 +63,7 @@ public sealed class RespWire(Dataset data, int waitFor = 0, bool isByScript = fa
         switch (reply[0])
         {
             case (byte)'+':
-                // With WAIT the write counts when its replicas have confirmed it, which is the next reply.
+                // With WAIT, the write completes at the next reply, which reports the replicas' acknowledgments.
                 kind = _isWaiting ? ReplyKind.Interlude : ReplyKind.Ok;
                 break;
             case (byte)':':

@@ -2,56 +2,58 @@ using System.Buffers;
 
 namespace AkkaKv.Verification.Load;
 
-/// <summary>What a reply says.</summary>
+/// <summary>The classification of a reply.</summary>
 public enum ReplyKind
 {
-    /// <summary>A write is done.</summary>
+    /// <summary>A write succeeded.</summary>
     Ok,
 
     /// <summary>A read found a value.</summary>
     Value,
 
-    /// <summary>What was asked for is done, or found, and nobody looks any closer.</summary>
+    /// <summary>The request succeeded, and the content of the reply is not verified.</summary>
     Seen,
 
-    /// <summary>A read found nothing.</summary>
+    /// <summary>A read found no value.</summary>
     Nothing,
 
-    /// <summary>The request was refused.</summary>
+    /// <summary>The request failed.</summary>
     Error,
 
-    /// <summary>No reply: something between them that only the wire cares for.</summary>
+    /// <summary>A message that completes no request, such as the reply to AUTH or a control frame.</summary>
     Interlude,
 }
 
-/// <summary>One connection's protocol: how requests are put, and what the replies say. Replies come in the order of requests.</summary>
-/// <param name="data">What is written and read.</param>
+/// <summary>Encodes the requests and parses the replies of one connection. Replies arrive in request order.</summary>
+/// <param name="data">The keys and values.</param>
 public abstract class Wire(Dataset data)
 {
     protected Dataset Data { get; } = data;
 
-    /// <summary>No request is longer, in bytes.</summary>
+    /// <summary>The maximum length of a request, in bytes.</summary>
     public abstract int RequestBytesMax { get; }
 
     /// <summary>Bytes to send before the first request.</summary>
     public virtual ReadOnlySpan<byte> Preface => default;
 
-    /// <summary>Writes a request.</summary>
-    /// <returns>Its length.</returns>
+    /// <summary>Encodes a write request.</summary>
+    /// <returns>Its length in bytes.</returns>
     public abstract int WritePut(Span<byte> output, int key, int version);
 
-    /// <summary>Writes a request.</summary>
-    /// <returns>Its length.</returns>
+    /// <summary>Encodes a read request.</summary>
+    /// <returns>Its length in bytes.</returns>
     public abstract int WriteGet(Span<byte> output, int key);
 
-    /// <summary>Looks at what begins the input. Until a reply is complete each call gets the same bytes with more behind.</summary>
-    /// <param name="input">The bytes received.</param>
+    /// <summary>
+    /// Parses the reply at the start of the input. While the reply is incomplete, each call receives the same bytes with more appended.
+    /// </summary>
+    /// <param name="input">The received bytes.</param>
     /// <param name="consumed">The length of the reply.</param>
-    /// <param name="kind">What it says.</param>
-    /// <param name="text">The value read, or the words of an error.</param>
+    /// <param name="kind">The reply's classification.</param>
+    /// <param name="text">The value that was read, or the error message.</param>
     public abstract OperationStatus Read(ReadOnlySpan<byte> input, out int consumed, out ReplyKind kind, out ReadOnlySpan<byte> text);
 
-    /// <summary>Writes what the wire owes the server by itself. Called again until there is nothing more.</summary>
-    /// <returns>Its length, mostly 0.</returns>
+    /// <summary>Encodes a pending protocol-level message, such as an HTTP/2 window update. Called repeatedly until it returns 0.</summary>
+    /// <returns>Its length in bytes.</returns>
     public virtual int WriteInterlude(Span<byte> output) => 0;
 }

@@ -3,12 +3,11 @@ using AkkaKv.Faults.Tests.Processes;
 
 namespace AkkaKv.Faults.Tests.Clients;
 
-/// <summary>The longest time without a success, of one kind of command at one server.</summary>
+/// <summary>The longest intervals without a successful write and without a successful read.</summary>
 internal readonly record struct Stalls(TimeSpan Write, TimeSpan Read);
 
 /// <summary>
-/// Two lone clients at each server, one writing and one reading, a command every few milliseconds: how long a fault holds up
-/// whom it leaves alive.
+/// Measures how long a fault stalls the surviving servers. One writer and one reader per server each send a command every 20 ms.
 /// </summary>
 internal sealed class StallProbe : IAsyncDisposable
 {
@@ -31,7 +30,7 @@ internal sealed class StallProbe : IAsyncDisposable
         }
     }
 
-    /// <summary>Forgets what was: a fault is about to begin.</summary>
+    /// <summary>Resets the measurements before a fault is injected.</summary>
     public void Restart()
     {
         foreach (var (write, read) in _tracks.Values)
@@ -41,7 +40,7 @@ internal sealed class StallProbe : IAsyncDisposable
         }
     }
 
-    /// <summary>The longest stalls since the restart at the servers that no fault touched.</summary>
+    /// <summary>Returns the longest stalls at the given servers since the last reset.</summary>
     public Stalls Longest(IEnumerable<ServerProcess> untouched)
     {
         var longest = new Stalls(TimeSpan.Zero, TimeSpan.Zero);
@@ -54,7 +53,9 @@ internal sealed class StallProbe : IAsyncDisposable
         return longest;
     }
 
-    /// <summary>Requests since the restart that were refused or whose outcome is not known, at the given servers.</summary>
+    /// <summary>
+    /// Returns the number of requests at the given servers that were refused or had an unknown outcome since the last reset.
+    /// </summary>
     public int Failures(IEnumerable<ServerProcess> servers) =>
         servers.Sum(server => _tracks[server.Id].Write.Failures + _tracks[server.Id].Read.Failures);
 
@@ -78,7 +79,7 @@ internal sealed class StallProbe : IAsyncDisposable
         }
     }
 
-    /// <summary>Successes of one client, and the longest time between two.</summary>
+    /// <summary>Tracks one client's failures and its longest interval between two successes.</summary>
     private sealed class Track
     {
         private readonly Lock _lock = new();
@@ -122,7 +123,7 @@ internal sealed class StallProbe : IAsyncDisposable
             }
         }
 
-        // The wait between two commands is no stall.
+        // The delay between two commands does not count as a stall.
         private void Note()
         {
             var gap = Stopwatch.GetElapsedTime(_last) - Interval;

@@ -1,50 +1,50 @@
 namespace AkkaKv.Faults.Tests.Faults;
 
-/// <summary>What is done to a running cluster.</summary>
+/// <summary>The faults that can be injected into a running cluster.</summary>
 internal enum FaultKind
 {
-    /// <summary>kill -9 of a server that does not lead; it is started again after a while.</summary>
+    /// <summary>Kills a follower with SIGKILL, and restarts it later.</summary>
     KillFollower,
 
-    /// <summary>kill -9 of the server with the leader.</summary>
+    /// <summary>Kills the leader with SIGKILL, and restarts it later.</summary>
     KillLeader,
 
-    /// <summary>kill -9 of all servers at once: a power cut.</summary>
+    /// <summary>Kills all servers at once with SIGKILL.</summary>
     KillAll,
 
-    /// <summary>A server that does not lead stands still for longer than its lease.</summary>
+    /// <summary>Suspends a follower for longer than its lease.</summary>
     PauseFollower,
 
-    /// <summary>The server with the leader stands still for longer than the leases it granted, and wakes as a leader of old.</summary>
+    /// <summary>Suspends the leader for longer than the leases it granted. It resumes believing that it still leads.</summary>
     PauseLeader,
 
-    /// <summary>A server that does not lead stands still for longer than the others wait for it.</summary>
+    /// <summary>Suspends a follower until the others remove it from the cluster.</summary>
     FreezeFollower,
 
-    /// <summary>The server with the leader stands still for longer than the others wait for it.</summary>
+    /// <summary>Suspends the leader until the others remove it from the cluster.</summary>
     FreezeLeader,
 
-    /// <summary>A server is asked to stop and started again.</summary>
+    /// <summary>Stops a server gracefully, and restarts it.</summary>
     Restart,
 
-    /// <summary>A server loses the end of a file while it is down.</summary>
+    /// <summary>Truncates a file of a stopped server.</summary>
     TruncateFile,
 
-    /// <summary>A server finds one bit of a file changed when it starts.</summary>
+    /// <summary>Flips one bit in a file of a stopped server.</summary>
     FlipBit,
 
-    /// <summary>The disk of one server has no room for a while. Needs small disks.</summary>
+    /// <summary>Temporarily fills one server's disk. Requires small disks.</summary>
     FillDisk,
 
-    /// <summary>The server with the leader and the others do not hear each other; clients reach all. Needs a network.</summary>
+    /// <summary>Partitions the leader from the other servers. Clients still reach all servers. Requires network namespaces.</summary>
     IsolateLeader,
 
-    /// <summary>A server that does not lead and the others do not hear each other. Needs a network.</summary>
+    /// <summary>Partitions a follower from the other servers. Requires network namespaces.</summary>
     IsolateFollower,
 
-    /// <summary>Two servers do not hear each other; the third hears both. Needs a network.</summary>
+    /// <summary>Cuts the link between two servers, while the third reaches both. Requires network namespaces.</summary>
     CutPair,
 
-    /// <summary>One server hears another that does not hear it. Needs a network.</summary>
+    /// <summary>Cuts the link between two servers in one direction. Requires network namespaces.</summary>
     CutOneWay,
 }

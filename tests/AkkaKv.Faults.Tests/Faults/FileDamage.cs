@@ -2,19 +2,17 @@ using AkkaKv.Simulation;
 
 namespace AkkaKv.Faults.Tests.Faults;
 
-/// <summary>Damages files of a server that does not run.</summary>
+/// <summary>Damages the files of a stopped server.</summary>
 internal static class FileDamage
 {
-    /// <summary>The log segments and snapshots that hold something.</summary>
+    /// <summary>Returns the log segments and snapshots that contain data.</summary>
     public static IReadOnlyList<string> Files(string directory) =>
         [.. Directory.GetFiles(directory, "*.wal").Concat(Directory.GetFiles(directory, "*.kv"))
             .Where(file => WrittenLength(file) > 0).Order(StringComparer.Ordinal)];
 
-    /// <summary>
-    /// Flips a bit of a byte that was written. Zero bytes are left alone: files are filled up with them, and nobody reads those.
-    /// </summary>
-    /// <param name="part">Where: 0 is the beginning, 1 the end of what was written.</param>
-    /// <returns>The offset.</returns>
+    /// <summary>Flips a bit in a written byte. Zero bytes are skipped, because they may be padding that is never read.</summary>
+    /// <param name="part">The relative position: 0 is the start and 1 the end of the written data.</param>
+    /// <returns>The byte's offset.</returns>
     public static long FlipBit(string file, double part, int bit)
     {
         var bytes = File.ReadAllBytes(file);
@@ -27,7 +25,7 @@ internal static class FileDamage
         return offset;
     }
 
-    /// <summary>Cuts off the end of a file, some of what was written included.</summary>
+    /// <summary>Truncates a file within its written data.</summary>
     /// <returns>The new length.</returns>
     public static long Truncate(string file, Prng random)
     {
@@ -37,6 +35,6 @@ internal static class FileDamage
         return length;
     }
 
-    /// <summary>Bytes up to the last that is not zero.</summary>
+    /// <summary>Returns the length of a file without its trailing zero bytes.</summary>
     private static long WrittenLength(string file) => File.ReadAllBytes(file).AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
 }

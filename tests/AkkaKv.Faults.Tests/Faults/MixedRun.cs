@@ -7,7 +7,7 @@ using AkkaKv.Simulation;
 
 namespace AkkaKv.Faults.Tests.Faults;
 
-/// <summary>What came of the faults of one kind.</summary>
+/// <summary>The measurements for one kind of fault.</summary>
 internal sealed class FaultRecord
 {
     public List<TimeSpan> WriteStalls { get; } = [];
@@ -16,13 +16,13 @@ internal sealed class FaultRecord
 
     public List<TimeSpan> Durations { get; } = [];
 
-    /// <summary>Requests of the probes at untouched servers that were refused, or of which nothing is known.</summary>
+    /// <summary>The number of probe requests at unaffected servers that were refused or had an unknown outcome.</summary>
     public int Failures { get; set; }
 }
 
 /// <summary>
-/// Clients, probes and faults together, in rounds: after each the cluster is left alone and everything that happened is checked
-/// and forgotten, so that a run may take days.
+/// Runs workloads, probes and faults in rounds. After each round the cluster is healed, and the history is checked and discarded, so that a
+/// run can last for days.
 /// </summary>
 internal sealed class MixedRun(TestCluster cluster, ulong seed, int clients, Action<string> say)
 {
@@ -36,15 +36,15 @@ internal sealed class MixedRun(TestCluster cluster, ulong seed, int clients, Act
     private long _holds;
     private int _rounds;
 
-    /// <summary>What must not be: lost or impossible replies, servers that do not come back.</summary>
+    /// <summary>The violations found: lost writes, non-linearizable replies, and servers that did not recover.</summary>
     public List<string> Violations { get; } = [];
 
-    /// <summary>How often clients took a lock.</summary>
+    /// <summary>The number of times that clients acquired a lock.</summary>
     public long Holds => _holds;
 
-    /// <summary>Runs until the time is over, or something is violated.</summary>
-    /// <param name="only">The faults to do in turn; null for all that are possible, in any order.</param>
-    /// <param name="strikes">How many faults at most.</param>
+    /// <summary>Runs until the duration has elapsed or a violation is found.</summary>
+    /// <param name="only">The faults to inject, in rotation; null for all available faults in random order.</param>
+    /// <param name="strikes">The maximum number of faults.</param>
     public async Task RunAsync(TimeSpan duration, IReadOnlyList<FaultKind>? only = null, int strikes = int.MaxValue)
     {
         var start = Stopwatch.GetTimestamp();
@@ -100,7 +100,7 @@ internal sealed class MixedRun(TestCluster cluster, ulong seed, int clients, Act
 
     private async Task StrikeAsync(Nemesis nemesis, StallProbe probe, FaultKind kind)
     {
-        // Writes and reads flow before the fault, so that what follows is its doing.
+        // Let traffic return to normal first, so that any stall is caused by this fault.
         await Task.Delay(TimeSpan.FromMilliseconds(700 + _random.Next(800)));
         probe.Restart();
         var start = Stopwatch.GetTimestamp();
@@ -132,7 +132,7 @@ internal sealed class MixedRun(TestCluster cluster, ulong seed, int clients, Act
         try
         {
             await cluster.HealAsync();
-            await Task.Delay(LockLoad.Lifetime); // Those that nobody gave back go, and the servers are asked how many keys there are.
+            await Task.Delay(LockLoad.Lifetime); // Let unreleased locks expire before the key counts are compared.
             Violations.AddRange(await HistoryCheck.CheckAsync(cluster.Targets(), workload));
         }
         catch (TimeoutException e)

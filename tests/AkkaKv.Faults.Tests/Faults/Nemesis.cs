@@ -4,10 +4,7 @@ using AkkaKv.Simulation;
 
 namespace AkkaKv.Faults.Tests.Faults;
 
-/// <summary>
-/// Does one fault after the other to a cluster, chosen by a seed. It undoes each, and then the cluster must be well again without
-/// further help.
-/// </summary>
+/// <summary>Injects faults one at a time, chosen by a seed. After each fault is undone, the cluster must recover by itself.</summary>
 internal sealed class Nemesis(TestCluster cluster, Prng random)
 {
     private const int ExitDamaged = 3;
@@ -20,17 +17,17 @@ internal sealed class Nemesis(TestCluster cluster, Prng random)
     private static readonly FaultKind[] OfNetworks =
         [FaultKind.IsolateLeader, FaultKind.IsolateFollower, FaultKind.CutPair, FaultKind.CutOneWay];
 
-    /// <summary>The faults that this cluster can be done on this machine.</summary>
+    /// <summary>The faults that are available for this cluster on this machine.</summary>
     public IReadOnlyList<FaultKind> Possible { get; } =
         [.. Enum.GetValues<FaultKind>()
             .Where(kind => cluster.Network is not null || !OfNetworks.Contains(kind))
             .Where(kind => cluster.HasSmallDisks || kind != FaultKind.FillDisk)];
 
-    /// <summary>Chooses a fault.</summary>
+    /// <summary>Chooses a random available fault.</summary>
     public FaultKind Choose() => Possible[random.Next(Possible.Count)];
 
-    /// <summary>Does a fault, undoes it, and waits until every server is ready.</summary>
-    /// <returns>The servers that were left alone, at which stalls mean something.</returns>
+    /// <summary>Injects a fault, undoes it, and waits until every server is ready.</summary>
+    /// <returns>The unaffected servers, at which stalls are measured.</returns>
     public async Task<IReadOnlyList<ServerProcess>> StrikeAsync(FaultKind kind)
     {
         var leader = await cluster.LeaderAsync();
@@ -102,7 +99,10 @@ internal sealed class Nemesis(TestCluster cluster, Prng random)
         await PauseAsync(100, 1_000);
     }
 
-    /// <summary>The server starts all the same, or says what is damaged and can be filled again by the others.</summary>
+    /// <summary>
+    /// Damages a file. The server must either start normally, or report the damage and recover from the others with
+    /// <c>--discard-damaged</c>.
+    /// </summary>
     private async Task DamageAsync(FaultKind kind, ServerProcess victim)
     {
         victim.Kill();
@@ -124,13 +124,15 @@ internal sealed class Nemesis(TestCluster cluster, Prng random)
             victim.Start(discardDamaged: true);
             await victim.WaitUntilReadyAsync(TestCluster.Patience);
 
-            // As an operator does who has looked at it: a small disk holds few of them.
+            // Delete the quarantined files as an operator would, because a small disk holds only a few copies.
             foreach (var setAside in Directory.GetDirectories(victim.DataDirectory, "damaged-*"))
                 Directory.Delete(setAside, recursive: true);
         }
     }
 
-    /// <summary>Clients write until the server notices that there is no room; a server that stops over it is started again.</summary>
+    /// <summary>
+    /// Fills the disk and writes until a write fails. If the server exits because of the full disk, it is restarted later.
+    /// </summary>
     private async Task FillDiskAsync(ServerProcess victim)
     {
         var filler = SmallDisk.Fill(victim.DataDirectory);
@@ -150,7 +152,8 @@ internal sealed class Nemesis(TestCluster cluster, Prng random)
         }
     }
 
-    /// <returns>The other server that feels it; the victim itself when all do.</returns>
+    /// <summary>Cuts network links of the victim.</summary>
+    /// <returns>The other affected server, or the victim if it is isolated from all.</returns>
     private ServerProcess Cut(FaultKind kind, ServerProcess victim)
     {
         var network = cluster.Network!;

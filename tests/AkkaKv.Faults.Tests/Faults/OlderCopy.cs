@@ -1,6 +1,6 @@
 namespace AkkaKv.Faults.Tests.Faults;
 
-/// <summary>What a server that does not run has on its disk, to be put back when it has more: as from a backup.</summary>
+/// <summary>A copy of a stopped server's files, which is restored later to simulate a rollback of its disk.</summary>
 internal sealed class OlderCopy : IDisposable
 {
     private readonly string _directory;
@@ -12,7 +12,7 @@ internal sealed class OlderCopy : IDisposable
         CopyFiles(directory, _copy);
     }
 
-    /// <summary>Replaces everything that the server has by now. It must not run.</summary>
+    /// <summary>Replaces the server's current files with the copy. The server must be stopped.</summary>
     public void PutBack()
     {
         foreach (var file in Directory.GetFiles(_directory))

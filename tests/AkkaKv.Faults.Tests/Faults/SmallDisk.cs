@@ -1,13 +1,13 @@
 namespace AkkaKv.Faults.Tests.Faults;
 
-/// <summary>A disk without room; disposing gives the room back.</summary>
+/// <summary>Fills a disk with a file. Disposing deletes the file.</summary>
 internal sealed class SmallDisk : IDisposable
 {
     private readonly string _file;
 
     private SmallDisk(string file) => _file = file;
 
-    /// <summary>Fills the disk that a directory is on. It must be a small one.</summary>
+    /// <summary>Fills the file system that contains the directory. Use only on a small tmpfs.</summary>
     public static SmallDisk Fill(string directory)
     {
         var disk = new SmallDisk(Path.Combine(directory, "filler"));
@@ -15,7 +15,7 @@ internal sealed class SmallDisk : IDisposable
         return disk;
     }
 
-    /// <summary>Takes what has become free since.</summary>
+    /// <summary>Fills any space that has become free.</summary>
     public void FillUp()
     {
         var block = new byte[256 * 1024];
@@ -27,7 +27,7 @@ internal sealed class SmallDisk : IDisposable
         }
         catch (IOException)
         {
-            // This was the aim.
+            // The disk is full, as intended.
         }
     }
 

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Faults.Tests.Processes;
 
-/// <summary>What the tests ask of the operating system: signals, and tools that may not be there.</summary>
+/// <summary>The operating system services that the tests use: signals, and external tools that may not be installed.</summary>
 internal static partial class Machine
 {
     public const int SigKill = 9;
@@ -13,7 +13,9 @@ internal static partial class Machine
 
     public static bool IsRoot => Environment.UserName == "root";
 
-    /// <summary>Stops a process and waits until it has: each of its threads stops when it runs next.</summary>
+    /// <summary>
+    /// Suspends a process and waits until all its threads have stopped. Each thread stops only when it is next scheduled.
+    /// </summary>
     public static void Freeze(int process)
     {
         Signal(process, SigStop);
@@ -21,19 +23,19 @@ internal static partial class Machine
             Thread.Sleep(1);
     }
 
-    /// <summary>Sends a signal to a process that this program started.</summary>
-    /// <returns>False when the process is gone.</returns>
+    /// <summary>Sends a signal to a child process.</summary>
+    /// <returns>False if the process no longer exists.</returns>
     public static bool Signal(int process, int signal) => Kill(process, signal) == 0;
 
-    /// <summary>Runs a tool to its end.</summary>
-    /// <returns>Whether it is there and succeeded, and what it said.</returns>
+    /// <summary>Runs an external tool and waits for it to exit.</summary>
+    /// <returns>Whether the tool exists and succeeded, and its output.</returns>
     public static (bool Succeeded, string Output) Try(string tool, params string[] arguments)
     {
         try
         {
             using var process = Process.Start(new ProcessStartInfo(tool, arguments)
             {
-                // A child that shares none of the standard streams cannot make the runtime touch the terminal.
+                // Redirect all standard streams, so that the runtime does not reconfigure the terminal for the child.
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
@@ -58,7 +60,7 @@ internal static partial class Machine
         }
         catch (IOException)
         {
-            return false; // It has ended.
+            return false; // The process has exited.
         }
     }
 

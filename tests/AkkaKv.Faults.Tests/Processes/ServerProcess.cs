@@ -3,19 +3,19 @@ using System.Diagnostics;
 
 namespace AkkaKv.Faults.Tests.Processes;
 
-/// <summary>One server: a process of the program that is shipped, with its data directory and its log.</summary>
+/// <summary>One server, run as a child process of the real server program, with its data directory and log file.</summary>
 internal sealed class ServerProcess : IDisposable
 {
-    /// <summary>Set for children: one whose standard input ends has lost its parent, and stops.</summary>
+    /// <summary>Makes a server stop when its standard input closes, so that it does not outlive the test process.</summary>
     private const string SupervisedVariable = "AKKAKV_SUPERVISED";
 
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(1) };
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>How long a server may take to hear that the others have taken it out.</summary>
+    /// <summary>The maximum time for a server to learn that the others have removed it from the cluster.</summary>
     private static readonly TimeSpan NewsMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>When others last took out the server at an address that was silent for too long.</summary>
+    /// <summary>The time when each cluster address was last removed for being unreachable.</summary>
     private static readonly ConcurrentDictionary<string, long> TakenOut = new();
 
     private readonly string _configFile;
@@ -26,12 +26,13 @@ internal sealed class ServerProcess : IDisposable
     private Process? _process;
     private long _joined;
 
-    /// <param name="id">Its number in the configuration.</param>
-    /// <param name="host">The address to which it binds.</param>
-    /// <param name="ports">Cluster, client and HTTP port.</param>
-    /// <param name="configFile">The configuration of all servers.</param>
-    /// <param name="directory">Holds the data directory and the log of the process.</param>
-    /// <param name="networkNamespace">The network in which it lives, or null for that of this process.</param>
+    /// <summary>Prepares a server without starting it.</summary>
+    /// <param name="id">The server's id in the configuration.</param>
+    /// <param name="host">The address to bind to.</param>
+    /// <param name="ports">The cluster, client and HTTP ports.</param>
+    /// <param name="configFile">The cluster's configuration file.</param>
+    /// <param name="directory">The parent of the data directory and the log file.</param>
+    /// <param name="networkNamespace">The server's network namespace; null for that of this process.</param>
     public ServerProcess(int id, string host, ReadOnlySpan<int> ports, string configFile, string directory, string? networkNamespace)
     {
         Id = id;
@@ -65,13 +66,13 @@ internal sealed class ServerProcess : IDisposable
 
     public bool IsFrozen { get; private set; }
 
-    /// <summary>An assembly whose StartupHook the runtime calls before the server's own program, when that starts; null for none.</summary>
+    /// <summary>The assembly whose StartupHook runs before the server's entry point; null for none.</summary>
     public string? Hook { get; set; }
 
-    /// <summary>How the last process ended; null while it runs.</summary>
+    /// <summary>The exit code of the last process; null while it runs.</summary>
     public int? ExitCode => _process is { HasExited: true } ended ? ended.ExitCode : null;
 
-    /// <summary>What the last process wrote to standard error.</summary>
+    /// <summary>The standard error output of the last process.</summary>
     public string Errors
     {
         get
@@ -81,7 +82,7 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
-    /// <summary>True when <see cref="IsRunning"/> should be: the process was started and nobody here ended it.</summary>
+    /// <summary>Whether the process is expected to be running: it was started, and the test has not stopped it.</summary>
     public bool ShouldRun { get; private set; }
 
     public void Start(bool discardDamaged = false)
@@ -103,7 +104,7 @@ internal sealed class ServerProcess : IDisposable
         Volatile.Write(ref _joined, Stopwatch.GetTimestamp());
     }
 
-    /// <summary>kill -9: the process gets no chance to say or to write anything.</summary>
+    /// <summary>Kills the process with SIGKILL, so that it cannot send or write anything more.</summary>
     public void Kill()
     {
         ShouldRun = false;
@@ -114,7 +115,7 @@ internal sealed class ServerProcess : IDisposable
         _process.WaitForExit();
     }
 
-    /// <summary>Stops the process from running at all, with its connections open.</summary>
+    /// <summary>Suspends the process with SIGSTOP. Its connections stay open.</summary>
     public void Freeze()
     {
         Note("frozen");
@@ -131,8 +132,8 @@ internal sealed class ServerProcess : IDisposable
         Machine.Signal(_process.Id, Machine.SigCont);
     }
 
-    /// <summary>Asks the process to stop and waits until it has.</summary>
-    /// <returns>Its exit code.</returns>
+    /// <summary>Sends SIGTERM and waits for the process to exit.</summary>
+    /// <returns>The exit code.</returns>
     public async Task<int> StopAsync(TimeSpan limit)
     {
         ShouldRun = false;
@@ -141,7 +142,8 @@ internal sealed class ServerProcess : IDisposable
         return await WaitForExitAsync(limit);
     }
 
-    /// <exception cref="TimeoutException">It still runs.</exception>
+    /// <summary>Waits for the process to exit, and returns its exit code.</summary>
+    /// <exception cref="TimeoutException">The process is still running.</exception>
     public async Task<int> WaitForExitAsync(TimeSpan limit)
     {
         using var cancellation = new CancellationTokenSource(limit);
@@ -160,10 +162,10 @@ internal sealed class ServerProcess : IDisposable
     }
 
     /// <summary>
-    /// Waits until it serves reads and writes. One that was taken out by the others looks ready, too, until it hears of that and joins
-    /// anew: that is waited for as well.
+    /// Waits until the server serves reads and writes. A server that the others have removed reports ready until it learns that, so this
+    /// also waits for it to rejoin.
     /// </summary>
-    /// <exception cref="TimeoutException">It does not, or has ended.</exception>
+    /// <exception cref="TimeoutException">The server did not become ready, or has exited.</exception>
     public async Task WaitUntilReadyAsync(TimeSpan limit)
     {
         var start = Stopwatch.GetTimestamp();
@@ -182,11 +184,11 @@ internal sealed class ServerProcess : IDisposable
 
     public async Task<bool> IsReadyAsync() => await FetchAsync("readyz") is not null;
 
-    /// <summary>Whether the leader runs on this server, as far as it knows.</summary>
+    /// <summary>Returns whether this server believes that it is the leader.</summary>
     public async Task<bool> IsLeaderAsync() =>
         await FetchAsync("metrics") is { } metrics && metrics.Contains("\nakkakv_leader 1\n", StringComparison.Ordinal);
 
-    /// <summary>Puts a line of the test into the log of the server, between those of the server itself.</summary>
+    /// <summary>Adds a line from the test to the server's log file.</summary>
     public void Note(string line) => Keep($"---- {DateTime.UtcNow:HH:mm:ss.fff} {line}", isError: false);
 
     public void Dispose()

@@ -3,16 +3,16 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Faults.Tests.Processes;
 
-/// <summary>What a cluster under test is given.</summary>
-/// <param name="Network">Each server in a network namespace of its own, if the machine allows it.</param>
-/// <param name="SmallDisks">So many servers, the last ones, on a small tmpfs of their own, if the machine allows it.</param>
-/// <param name="Setting">A line more in the servers' configuration.</param>
-/// <param name="Hook">See <see cref="ServerProcess.Hook"/>; for the first server.</param>
+/// <summary>The options of a <see cref="TestCluster"/>.</summary>
+/// <param name="Network">Whether each server gets its own network namespace, if the machine allows it.</param>
+/// <param name="SmallDisks">The number of servers, counted from the last, that get a small tmpfs, if the machine allows it.</param>
+/// <param name="Setting">An extra line for the servers' configuration.</param>
+/// <param name="Hook">The <see cref="ServerProcess.Hook"/> of the first server.</param>
 internal sealed record TestClusterOptions(bool Network = false, int SmallDisks = 0, string Setting = "", string? Hook = null);
 
 /// <summary>
-/// Three real servers, each a process, in a folder of their own. Whatever happens, disposing ends the processes and takes away
-/// the network and the disks; the folder stays when something failed, because the logs of the servers are in it.
+/// Three real server processes in a temporary directory. Disposing always ends the processes and removes the network and the mounts. After
+/// a failure the directory is retained, because it contains the servers' logs.
 /// </summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    /// <summary>Room for a few segments and a snapshot: the disk fills quickly when somebody wants it to.</summary>
+    /// <summary>Enough for a few log segments and a snapshot, and small enough to fill quickly.</summary>
     private const string DiskSize = "size=96m";
 
     private readonly Lock _cleaning = new();
@@ -53,21 +53,21 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public IReadOnlyList<ServerProcess> Servers { get; }
 
-    /// <summary>Configuration, data and logs.</summary>
+    /// <summary>The directory with the configuration, data and logs.</summary>
     public string Folder { get; }
 
-    /// <summary>Null when the servers are in networks that can be cut.</summary>
+    /// <summary>The network that can be partitioned; null if the servers use the loopback interface.</summary>
     public TestNetwork? Network => _network;
 
-    /// <summary>Why there is no <see cref="Network"/> although one was asked for.</summary>
+    /// <summary>The reason why <see cref="Network"/> is null.</summary>
     public string NoNetworkBecause { get; } = "it was not asked for";
 
     public bool HasSmallDisks => _mounts.Count > 0;
 
-    /// <summary>Why there are no small disks although they were asked for.</summary>
+    /// <summary>The reason why there are no small disks.</summary>
     public string NoSmallDisksBecause { get; } = "they were not asked for";
 
-    /// <summary>Keeps the folder when the cluster is disposed.</summary>
+    /// <summary>Whether to retain <see cref="Folder"/> when the cluster is disposed.</summary>
     public bool HasFailed { get; set; }
 
     /// <summary>Starts all servers and waits until each is ready.</summary>
@@ -88,7 +88,7 @@ internal sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>The server with the leader, once all ready servers agree that there is one.</summary>
+    /// <summary>Waits for a server that is ready and reports that it is the leader, and returns it.</summary>
     public async Task<ServerProcess> LeaderAsync()
     {
         using var limit = new CancellationTokenSource(Patience);
@@ -108,7 +108,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public IEnumerable<ServerProcess> Others(ServerProcess server) => Servers.Where(other => other != server);
 
-    /// <summary>Undoes every fault that this harness causes, starts who does not run, and waits until all are ready.</summary>
+    /// <summary>Heals the network, resumes or starts every server, and waits until all are ready.</summary>
     public async Task HealAsync()
     {
         _network?.Heal();
@@ -157,7 +157,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     private string Configuration(string setting)
     {
-        // A small disk has to have room for a store that was set aside, or two, beside the one in use.
+        // A small disk must hold one or two quarantined stores besides the active one.
         var text = new StringBuilder("akkakv {\n  max-value-size = 1MiB\n  log-segment-size = 8MiB\n  log-kept = 8MiB\n")
             .Append($"  snapshot-after = 4MiB\n  {setting}\n");
         if (_network is not null)

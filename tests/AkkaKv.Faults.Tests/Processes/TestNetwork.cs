@@ -1,9 +1,9 @@
 namespace AkkaKv.Faults.Tests.Processes;
 
 /// <summary>
-/// A network of network namespaces around one bridge: a server in each, this process on the bridge. A direction between two
-/// servers is cut by giving the sender a wrong hardware address for the receiver: its packets go out and reach nobody, and
-/// neither side is told. The test's own clients reach every server all the time, which is what shows stale reads.
+/// One network namespace per server, connected by a bridge that this process is also on. A link is cut in one direction by giving the
+/// sender a wrong MAC address for the receiver, so packets are dropped silently. The test's clients can always reach every server, which
+/// exposes stale reads.
 /// </summary>
 internal sealed class TestNetwork : IDisposable
 {
@@ -15,8 +15,8 @@ internal sealed class TestNetwork : IDisposable
 
     private TestNetwork(int servers) => _servers = servers;
 
-    /// <summary>Builds the network.</summary>
-    /// <returns>Null where the machine does not allow it, with the reason.</returns>
+    /// <summary>Creates the network.</summary>
+    /// <returns>Null, with a reason, if the machine does not allow it.</returns>
     public static TestNetwork? TryCreate(int servers, out string reason)
     {
         reason = "";
@@ -44,16 +44,16 @@ internal sealed class TestNetwork : IDisposable
 
     public string Address(int server) => $"{_subnet}.{server}";
 
-    /// <summary>What <paramref name="from"/> sends to <paramref name="to"/> arrives nowhere.</summary>
+    /// <summary>Drops all packets from server <paramref name="from"/> to server <paramref name="to"/>.</summary>
     public void Cut(int from, int to) =>
         Ip($"-n {Namespace(from)} neigh replace {Address(to)} lladdr {Nobody} dev eth0 nud permanent");
 
-    /// <summary>Heals every direction.</summary>
+    /// <summary>Restores every link.</summary>
     public void Heal()
     {
         for (var from = 1; from <= _servers; from++)
         {
-            // Flushing leaves permanent entries alone, so each is deleted by name; most are not there.
+            // `neigh flush` skips permanent entries, so each one is deleted explicitly. Most do not exist.
             for (var to = 1; to <= _servers; to++)
                 Machine.Try("ip", $"-n {Namespace(from)} neigh del {Address(to)} dev eth0".Split(' '));
         }

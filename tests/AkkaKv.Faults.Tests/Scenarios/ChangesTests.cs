@@ -6,7 +6,7 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 
 public sealed class ChangesTests(ClusterFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
-    /// <summary>The elements in the changes must be the list itself: nothing is missing, doubled or in another order.</summary>
+    /// <summary>The elements in the change stream must equal the list: none missing, duplicated or reordered.</summary>
     [Fact]
     public Task Who_follows_the_changes_misses_none_and_gets_none_twice_when_his_server_dies() => PlayAsync(async () =>
     {

@@ -7,8 +7,8 @@ using Xunit.Abstractions;
 namespace AkkaKv.Faults.Tests.Scenarios;
 
 /// <summary>
-/// One cluster for all scenarios: each finds it well, and it is healed after each. Where the machine allows it, its network can be
-/// cut and the disks of two servers are small; the first keeps its data on a real disk.
+/// The cluster that all scenarios share. It is healed before and after each scenario. If the machine allows it, its network can be
+/// partitioned and two servers have small disks; the first server always uses a real disk.
 /// </summary>
 public sealed class ClusterFixture : IAsyncLifetime
 {
@@ -19,18 +19,20 @@ public sealed class ClusterFixture : IAsyncLifetime
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 }
 
-/// <summary>Scenarios on one cluster.</summary>
+/// <summary>The xUnit collection of the scenarios that share one cluster.</summary>
 [CollectionDefinition(Name)]
 public sealed class ClusterGroup : ICollectionFixture<ClusterFixture>
 {
     public const string Name = "cluster";
 }
 
-/// <summary>What scenarios have in common.</summary>
+/// <summary>The base class of fault scenarios.</summary>
 [Collection(ClusterGroup.Name)]
 public abstract class ScenarioBase(ClusterFixture fixture, ITestOutputHelper output)
 {
-    /// <summary>Longer than the request-timeout of the servers: they answer first, if only that they cannot.</summary>
+    /// <summary>
+    /// Longer than the servers' <c>request-timeout</c>, so that a client receives the server's error instead of timing out.
+    /// </summary>
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(15);
 
     private static int _keys;
@@ -39,7 +41,7 @@ public abstract class ScenarioBase(ClusterFixture fixture, ITestOutputHelper out
 
     private protected ITestOutputHelper Output => output;
 
-    /// <summary>Runs a scenario; when it fails, the logs of the servers are kept and named.</summary>
+    /// <summary>Runs a scenario. On failure, retains the servers' logs and prints their location.</summary>
     private protected async Task PlayAsync(Func<Task> scenario)
     {
         try
@@ -56,7 +58,7 @@ public abstract class ScenarioBase(ClusterFixture fixture, ITestOutputHelper out
         }
     }
 
-    /// <summary>Says why a scenario is not played on this machine, where it is not.</summary>
+    /// <summary>Returns whether a prerequisite is available on this machine, and prints the reason if it is not.</summary>
     private protected bool Needs(bool isThere, string what, string because)
     {
         if (!isThere)
@@ -66,7 +68,7 @@ public abstract class ScenarioBase(ClusterFixture fixture, ITestOutputHelper out
 
     private protected static KvClient Connect(ServerProcess server) => new(server.Host, server.ClientPort, ClientTimeout);
 
-    /// <summary>A key that no other scenario has.</summary>
+    /// <summary>Returns a key that no other scenario uses.</summary>
     private protected static string NewKey() => $"scenario-{Interlocked.Increment(ref _keys)}";
 
     private protected static async Task SetAsync(ServerProcess server, string key, string value)
@@ -90,7 +92,7 @@ public abstract class ScenarioBase(ClusterFixture fixture, ITestOutputHelper out
             await AssertValueAsync(server, key, value);
     }
 
-    /// <summary>Asserts that every reply of a load can be explained and that nothing that it was promised is lost.</summary>
+    /// <summary>Asserts that the workload's history is linearizable and that no acknowledged write is lost.</summary>
     private protected async Task AssertSoundAsync(Workload workload)
     {
         await workload.StopAsync();

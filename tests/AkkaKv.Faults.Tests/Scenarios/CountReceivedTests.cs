@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
-/// <summary>The servers as <c>count-received = on</c> makes them: a lease holder acknowledges what its disk does not have yet.</summary>
+/// <summary>Tests <c>count-received = on</c>, with which a lease holder acknowledges entries before they reach its disk.</summary>
 [Collection(ClusterGroup.Name)]
 public sealed class CountReceivedTests(ITestOutputHelper output)
 {

@@ -69,7 +69,7 @@ public sealed class CrashTests(ClusterFixture fixture, ITestOutputHelper output)
         foreach (var server in Cluster.Others(alone))
             server.Kill();
 
-        // Until it knows that it is alone it may put a write into its log, and then it cannot say any more that it did not.
+        // Until the server notices that it has lost its quorum, it may append a write to its log, and the outcome is then unknown.
         while (await alone.IsReadyAsync())
             await Task.Delay(10);
         using var writer = Connect(alone);
@@ -87,7 +87,7 @@ public sealed class CrashTests(ClusterFixture fixture, ITestOutputHelper output)
         await AssertEverywhereAsync(key, "again");
     });
 
-    /// <summary>Two that live are a majority, whoever they are and however they came to live.</summary>
+    /// <summary>Any two running servers are a majority, whether they survived or were restarted.</summary>
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 1)]
@@ -113,7 +113,7 @@ public sealed class CrashTests(ClusterFixture fixture, ITestOutputHelper output)
         await AssertEverywhereAsync(key, "after");
     });
 
-    /// <summary>Whichever server does not come back from a power cut, the others do not need it to found their cluster.</summary>
+    /// <summary>After all servers crash, any two can form the cluster again without the third.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(3)]

@@ -34,7 +34,7 @@ public sealed partial class DamageTests(ClusterFixture fixture, ITestOutputHelpe
         await AssertEverywhereAsync(keys[0], "again");
     });
 
-    /// <summary>Hole H33: nothing is wrong with the files but their age, so nobody can tell but a leader who knew them younger.</summary>
+    /// <summary>Hazard H33: the files are valid but outdated. Only a leader that has seen later acknowledgments can detect that.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -49,7 +49,7 @@ public sealed partial class DamageTests(ClusterFixture fixture, ITestOutputHelpe
         Assert.Contains(Reason, ended.Errors, StringComparison.Ordinal);
         Assert.Contains(ended.DataDirectory, ended.Errors, StringComparison.Ordinal);
 
-        // Whoever starts it again without having read that gets the same answer, with no leader asked.
+        // The server records the failure, so it exits with the same error on restart, without contacting the leader.
         ended.Start();
         Assert.Equal(ExitDamaged, await ended.WaitForExitAsync(TestCluster.Patience));
         Assert.Contains(Reason, ended.Errors, StringComparison.Ordinal);
@@ -64,8 +64,10 @@ public sealed partial class DamageTests(ClusterFixture fixture, ITestOutputHelpe
         await AssertEverywhereAsync(key, "after");
     });
 
-    /// <summary>Under a server that does not lead, once the leader knows that it acknowledged more than the copy has.</summary>
-    /// <returns>The server, which has ended; null if the leader went meanwhile, and what it knew with it.</returns>
+    /// <summary>Rolls back a follower's files after the leader has seen it acknowledge more than the copy contains.</summary>
+    /// <returns>
+    /// The follower, which has exited; null if the leader changed in the meantime, so that the rollback was not detectable.
+    /// </returns>
     private async Task<ServerProcess?> PutOlderCopyBackAsync(bool isOlderThanTheEpoch)
     {
         var leader = await Cluster.LeaderAsync();
@@ -108,7 +110,9 @@ public sealed partial class DamageTests(ClusterFixture fixture, ITestOutputHelpe
         return null;
     }
 
-    /// <summary>The epoch, the last index in the log of <paramref name="leader"/>, and how far it knows the disk of another.</summary>
+    /// <summary>
+    /// Returns the epoch, the last log index of <paramref name="leader"/>, and its match index for <paramref name="other"/>.
+    /// </summary>
     private static async Task<(string Epoch, long Last, long Acknowledged)> AskAsync(ServerProcess leader, ServerProcess other)
     {
         using var client = Connect(leader);

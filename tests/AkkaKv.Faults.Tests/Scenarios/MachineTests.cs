@@ -5,7 +5,9 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
-/// <summary>Networks that are cut and disks that are full: where the machine allows it, which takes root and the tool ip.</summary>
+/// <summary>
+/// Tests network partitions and full disks. These require root and the <c>ip</c> tool; without them the scenarios return early.
+/// </summary>
 public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
     [Fact]
@@ -33,8 +35,8 @@ public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper outpu
     });
 
     /// <summary>
-    /// Nobody answers it, so it may well found a cluster of its own. Replication finds its way all the same; whether the others are one
-    /// cluster with it shows when their leader dies.
+    /// A server that reaches no peer may form its own Akka.NET cluster. Replication works regardless, so the test kills the leader to show
+    /// that the clusters have merged.
     /// </summary>
     [Fact]
     public Task A_server_that_started_while_it_was_cut_off_belongs_to_the_majority_later() => PlayAsync(async () =>
@@ -46,7 +48,7 @@ public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper outpu
         lonely.Kill();
         CutOff(lonely);
         lonely.Start();
-        await Task.Delay(TimeSpan.FromSeconds(5)); // Long enough for whatever it does when nobody answers.
+        await Task.Delay(TimeSpan.FromSeconds(5)); // Long enough for the server's join attempts to time out.
         Assert.False(await lonely.IsReadyAsync());
         await Cluster.HealAsync();
 
@@ -58,8 +60,8 @@ public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper outpu
     });
 
     /// <summary>
-    /// Others fill the disks of two servers, clients write until nothing more is taken, and the third server dies, with the leader or
-    /// without: only those with full disks are left.
+    /// Fills the disks of two servers, writes until writes are refused, and kills the third server, whether or not it leads. Only servers
+    /// with full disks remain.
     /// </summary>
     [Fact]
     public Task On_full_disks_a_cluster_elects_reads_deletes_and_has_room_again_by_itself() => PlayAsync(async () =>
@@ -95,8 +97,8 @@ public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper outpu
         }
     }
 
-    /// <summary>What is written while the disks have just filled up may end in any way.</summary>
-    /// <returns>How many keys there may be.</returns>
+    /// <summary>Writes until the reply is MISCONF. Writes just after the disks fill up may have any outcome.</summary>
+    /// <returns>The number of keys that may exist.</returns>
     private static async Task<int> WriteUntilRefusedAsync(ServerProcess server)
     {
         using var client = Connect(server);

@@ -18,14 +18,14 @@ public sealed class PauseTests(ClusterFixture fixture, ITestOutputHelper output)
         await SetAsync(others[0], key, "new");
         await AssertValueAsync(others[1], key, "new");
 
-        // Asked while it sleeps: its answer is the first thing that it does.
+        // Send the read while the server is suspended, so that it is the first request handled after it resumes.
         using var client = Connect(frozen);
         var asked = client.AskAsync("GET", key);
         frozen.Thaw();
         var read = await asked;
         Assert.True(!read.IsDone || read.Reply!.Text == "new", $"GET at the server that woke: {read}");
 
-        // The others have taken it out. It joins anew when it hears of that, and until then may well look ready.
+        // The others have removed the server. It rejoins when it learns that, and may report ready until then.
         await client.WaitUntilClosedAsync(TestCluster.Patience);
         await Cluster.WaitUntilReadyAsync();
         await AssertEverywhereAsync(key, "new");

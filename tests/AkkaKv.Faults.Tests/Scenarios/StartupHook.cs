@@ -4,8 +4,8 @@ using AkkaKv.Core.State;
 using Operation = AkkaKv.Core.Operations.Operation;
 
 /// <summary>
-/// Makes a server one of the next version, which knows a command more. The runtime calls it before the server's own program, where
-/// DOTNET_STARTUP_HOOKS names this assembly; it looks for exactly this name.
+/// Turns a server into a simulated next version with one extra command. The runtime calls this class before the server's entry point when
+/// DOTNET_STARTUP_HOOKS names this assembly, and requires exactly this class name.
 /// </summary>
 internal static class StartupHook
 {

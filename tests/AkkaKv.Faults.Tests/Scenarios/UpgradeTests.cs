@@ -2,7 +2,7 @@ using AkkaKv.Faults.Tests.Processes;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
-/// <summary>Rule R22 with real servers. They start six times: that is what takes its time.</summary>
+/// <summary>Tests rule R22 with real servers. Most of the time goes into starting servers.</summary>
 public sealed class UpgradeTests
 {
     private static readonly string NextVersion = typeof(StartupHook).Assembly.Location;
@@ -16,7 +16,7 @@ public sealed class UpgradeTests
         var first = await cluster.LeaderAsync();
         await CheckMixedAsync(cluster, "first");
 
-        // The oldest member leads, so each start gives the lead to another one, until it has been with both versions.
+        // The oldest member leads, so restarting the leader moves the leadership. Repeat until the other version leads.
         ServerProcess second;
         do
         {
@@ -47,7 +47,7 @@ public sealed class UpgradeTests
         Assert.Equal("3", (await AskAsync(upgraded, "GET", "k")).Reply?.Text);
     }
 
-    /// <summary>All servers take what both versions know, and none what only one of them does.</summary>
+    /// <summary>Asserts that all servers accept a command that both versions know, and that none accepts the new command.</summary>
     private static async Task CheckMixedAsync(TestCluster cluster, string value)
     {
         foreach (var server in cluster.Servers)
