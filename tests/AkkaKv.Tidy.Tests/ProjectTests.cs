@@ -39,7 +39,7 @@ public sealed partial class ProjectTests
     /// </summary>
     private static readonly Dictionary<string, string[]> MayLookInside = new()
     {
-        ["AkkaKv.Core"] = ["AkkaKv.Core.Tests", "AkkaKv.Faults.Tests", "AkkaKv.Server", "AkkaKv.Simulation"],
+        ["AkkaKv.Core"] = ["AkkaKv.Core.Tests", "AkkaKv.Faults.Tests", "AkkaKv.Server", "AkkaKv.Server.Tests", "AkkaKv.Simulation"],
         ["AkkaKv.Lua"] = ["AkkaKv.Lua.Tests"],
         ["AkkaKv.Polling"] = ["AkkaKv.Polling.Tests"],
         ["AkkaKv.Storage"] = ["AkkaKv.Storage.Tests"],

@@ -1,0 +1,152 @@
+using System.Collections.Immutable;
+using System.Text;
+using AkkaKv.Cli;
+using AkkaKv.Core;
+using AkkaKv.Core.State;
+using AkkaKv.Server.Commands;
+using AkkaKv.Server.Commands.Transfer;
+
+namespace AkkaKv.Server.Tests.Processes;
+
+/// <summary>Restores where they meet other features: failover, the memory limit, users and the clients that are connected.</summary>
+[Collection(nameof(RealProcesses))]
+public sealed class RestoreTests : IAsyncLifetime, IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly List<ServerProgram> _programs = [];
+    private ImmutableArray<ServerAddress> _servers;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        foreach (var program in _programs)
+            await program.DisposeAsync();
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_restore_continues_when_its_server_is_the_leader_and_is_killed_halfway()
+    {
+        const int Keys = 20_000;
+        await StartAsync(servers: 3);
+        var leader = Enumerable.Range(0, 3).Single(i => Ask(i, "INFO", "all").Contains("state:leader", StringComparison.Ordinal));
+        var survivor = (leader + 1) % 3;
+        Ask(survivor, "SET", "old", "1");
+
+        using var staging = StagingClient.Begin([_servers[leader], .. _servers.RemoveAt(leader)], replaceExisting: true);
+        for (var i = 0; i < Keys; i++)
+        {
+            staging.Add(0, Item.Create(Encoding.ASCII.GetBytes($"key{i}"), null, 0, new byte[200], null, LogIndex.Zero, Item.NoExpiry));
+            staging.Execute(0, ["INCR"u8.ToArray(), "counter"u8.ToArray()]);
+            if (i != Keys / 2)
+                continue;
+            await _programs[leader].DisposeAsync();
+            _programs.RemoveAt(leader);
+        }
+
+        Assert.Equal("1", Ask(survivor, "DBSIZE"));
+        Assert.Equal(Keys + 1, staging.Commit());
+        Assert.Equal(($"{Keys}", "0"), (Ask(survivor, "GET", "counter"), Ask(survivor, "EXISTS", "old")));
+    }
+
+    [Fact]
+    public async Task A_restore_that_does_not_fit_is_refused_and_evicts_nothing()
+    {
+        await StartAsync(servers: 1, "akkakv { max-memory = 8MiB, max-memory-policy = allkeys-lru }");
+        for (var i = 0; i < 50; i++)
+            Ask(0, "SET", $"key{i}", new string('x', 100_000));
+        var file = Backup();
+
+        var refusal = Assert.Throws<IOException>(() => Restore(file));
+        Assert.Contains("FLUSHALL", refusal.Message, StringComparison.Ordinal);
+
+        // The servers enforce the limit too, for an import of unknown size.
+        using (var staging = StagingClient.Begin(_servers, replaceExisting: true))
+        {
+            var value = new byte[6_000_000];
+            refusal = Assert.Throws<IOException>(() => staging.Add(0, Item.Create("k"u8, null, 0, value, null, default, Item.NoExpiry)));
+            Assert.Contains("max-memory", refusal.Message, StringComparison.Ordinal);
+        }
+
+        Assert.Equal("50", Ask(0, "DBSIZE"));
+        Ask(0, "FLUSHALL");
+        Assert.Contains("50 keys", Restore(file), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Users_are_restored_only_on_request()
+    {
+        await StartAsync(servers: 1);
+        Ask(0, "ACL", "SETUSER", "revoked", "on", ">password", "+@all");
+        var file = Backup();
+        Ask(0, "ACL", "DELUSER", "revoked");
+
+        Assert.Contains("--users", Restore(file), StringComparison.Ordinal);
+        Assert.StartsWith("WRONGPASS", Ask(0, "AUTH", "revoked", "password"), StringComparison.Ordinal);
+
+        Restore(file, restoresUsers: true);
+        Assert.Equal("OK", Ask(0, "AUTH", "revoked", "password"));
+    }
+
+    [Fact]
+    public async Task Connected_clients_notice_that_all_data_was_replaced()
+    {
+        await StartAsync(servers: 1);
+        Ask(0, "RPUSH", "jobs", "restored");
+        Ask(0, "SET", "watched", "1");
+        var file = Backup();
+        Ask(0, "DEL", "jobs");
+        using var client = Terminal.Connect(_servers);
+        client.Ask("WATCH", "watched");
+        var before = client.Ask("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
+        using var worker = Terminal.Connect(_servers);
+        var blocked = Task.Run(() => worker.Ask("BLPOP", "jobs", "0"));
+        await _programs[0].EventuallyAsync(
+            () => Task.FromResult(Ask(0, "INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal)), "BLPOP blocks");
+
+        Restore(file);
+
+        Assert.Equal("restored", (await blocked).Items[1].Text);
+        client.Ask("MULTI");
+        client.Ask("SET", "watched", "2");
+        Assert.True(client.Ask("EXEC").IsNull);
+        Assert.StartsWith("GONE", Ask(0, "XREAD", "STREAMS", "akkakv:changes", before), StringComparison.Ordinal);
+        var after = client.Ask("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
+        client.Ask("SET", "later", "1");
+        var changes = client.Ask("XREAD", "BLOCK", "0", "STREAMS", "akkakv:changes", after);
+        Assert.Contains("later", changes.ToString(), StringComparison.Ordinal);
+    }
+
+    private async Task StartAsync(int servers, string settings = "")
+    {
+        var (config, ports) = _folder.Configure(servers);
+        await File.AppendAllTextAsync(config, settings);
+        _servers = [.. Enumerable.Range(0, servers).Select(i => new ServerAddress("127.0.0.1", ports[(3 * i) + 1]))];
+        for (var id = 1; id <= servers; id++)
+            _programs.Add(new ServerProgram("--config", config, "--server", $"{id}", "--data", _folder.At($"{id}")));
+        foreach (var (program, server) in _programs.Zip(_servers))
+            await program.EventuallyAsync(async () => await RedisClient.AskAsync(server.Port, "STAGE END 1") == "+OK", "it serves");
+    }
+
+    private string Ask(int server, params string[] command)
+    {
+        using var connection = Terminal.Connect([_servers[server]]);
+        var reply = connection.Ask(command);
+        return reply.Kind == Resp.RespKind.Integer ? $"{reply.Integer}" : reply.Text;
+    }
+
+    private string Backup()
+    {
+        Assert.Equal(ExitCode.Stopped, BackupCommand.Run(_servers, _folder.At("backup"), TextWriter.Null));
+        return _folder.At("backup");
+    }
+
+    private string Restore(string file, bool restoresUsers = false)
+    {
+        using var output = new StringWriter();
+        Assert.Equal(ExitCode.Stopped, new RestoreCommand(_servers, replacesData: true, restoresUsers, output).Run(file));
+        return output.ToString();
+    }
+}
