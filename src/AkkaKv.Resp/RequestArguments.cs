@@ -30,6 +30,9 @@ public readonly ref struct RequestArguments
     /// <summary>The request that begins at an argument of this one.</summary>
     public RequestArguments From(int index) => new(_data, _ranges[index..]);
 
+    /// <summary>A range of the arguments, as a request of its own.</summary>
+    public RequestArguments Slice(int index, int count) => new(_data, _ranges.Slice(index, count));
+
     /// <summary>Some of the arguments, as if the client had sent no others.</summary>
     /// <param name="areWanted">Says so of each.</param>
     public RequestArguments Where(ReadOnlySpan<bool> areWanted)

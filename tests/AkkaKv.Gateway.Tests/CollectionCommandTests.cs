@@ -116,7 +116,7 @@ public sealed class CollectionCommandTests : IDisposable
         Run(
             "GEOADD g 13.361389 38.115556 a 15.087269 37.502669 b => 2",
             "GEODIST g a b km => 166.2742",
-            "GEOPOS g a => [[13.36138933897018433, 38.11555639549629859]]",
+            "GEOPOS g a => [[13.361389338970184, 38.1155563954963]]",
             "GEORADIUS g 15 37 200 km COUNT 1 WITHDIST => [[b, 56.4413]]",
             "GEORADIUS g 15 37 200 km STORE to => 2",
             "COMMAND GETKEYS GEORADIUS g 15 37 200 km STORE to => [g, to]",

@@ -15,6 +15,7 @@ public sealed class CommandTableTests
         ["put: (unknown)"] = "an etcd user's name for SET",
         ["delex: (unknown)"] = "Redis 8.4 has it: clients release locks by it",
         ["delifeq: (unknown)"] = "Valkey 9 has it",
+        ["increx: (unknown)"] = "Redis 8.8 has it",
         ["digest: (unknown)"] = "Redis 8.4 has it",
         ["msetex: (unknown)"] = "Redis 8.4 has it",
         ["backup: (unknown)"] = "a backup is a file in Redis",

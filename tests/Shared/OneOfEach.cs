@@ -19,6 +19,7 @@ internal static class OneOfEach
         "SETBIT key 7 1", "GETBIT key 7", "BITCOUNT key 0 -1 BIT", "BITPOS key 1 0", "BITOP AND key other value",
         "BITFIELD key OVERFLOW SAT INCRBY u8 #1 5 GET i5 3", "BITFIELD_RO key GET u8 0",
         "LCS key other IDX MINMATCHLEN 4 WITHMATCHLEN", "PFADD key value other", "PFCOUNT key other", "PFMERGE key other",
+        "INCREX key BYINT 2 UBOUND 9 EX 5 ENX",
         "DIGEST key", "DELIFEQ key value", "DUMP key", "RESTORE key 5 \0\u00C0\n\u0006\0\u00F8r?\u00C5\u00FB\u00FB_( REPLACE",
         "TRANSACTION 1 \u0006\u0001\u0003key other 5 3", "MOVE key 3", "SWAPDB 0 3",
         "HSET key field value", "HMSET key field value", "HSETNX key field value", "HDEL key field", "HINCRBY key field 1",

@@ -13,12 +13,20 @@ internal struct Chances(long seed)
 
     private ulong _state = (ulong)seed;
 
-    /// <summary>What is wrong with the count of a command that asks for some elements; null when it is good, or left out.</summary>
+    /// <summary>Validates the optional count. A negative count is the length of the reply, so it has a bound.</summary>
     public static string? CheckCount(RequestArguments arguments, int at) =>
         arguments.Count <= at ? null
         : !RespNumber.TryParse(arguments[at], out var count) ? Errors.NotAnInteger
-        : count is < -int.MaxValue / 2 or > int.MaxValue / 2 ? Errors.OutOfRange
+        : count == long.MinValue ? Errors.OutOfSymmetricRange
+        : count < -int.MaxValue / 2 ? Errors.OutOfRange
         : null;
+
+    /// <summary>Validates <c>key [count [option]]</c>, where the option adds values or scores to the reply.</summary>
+    public static string? CheckCountWith(RequestArguments arguments, ReadOnlySpan<byte> option) =>
+        CheckCount(arguments, 2) ?? (arguments.Count < 4 ? null
+            : arguments.Count > 4 || !arguments.Is(3, option) ? Errors.Syntax
+            : RespNumber.TryParse(arguments[2], out var count) && count > long.MaxValue / 2 ? Errors.OutOfRange
+            : null);
 
     /// <summary>True if a command wants very many elements.</summary>
     public static bool IsLargeCount(RequestArguments arguments, int at) =>

@@ -45,7 +45,7 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
         {
             if (!IsWanted(ref x, options, collection, place)) continue;
             x.Reply.Bulk(Names.At(place));
-            if (hasValues) WriteValue(x.Reply, place);
+            if (hasValues) WriteValue(ref x, place);
         }
     }
 
@@ -54,7 +54,7 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
     /// <summary>True if an element is not gone.</summary>
     protected virtual bool IsHere(T collection, in Place place) => true;
 
-    protected virtual void WriteValue(ReplyWriter reply, in Place place) => reply.Bulk(place.Value);
+    protected virtual void WriteValue(ref Execution x, in Place place) => x.Reply.Bulk(place.Value);
 
     private bool IsWanted(ref Execution x, in ScanOptions options, T collection, in Place place) =>
         options.IsWanted(ref x, Names.At(place)) && IsHere(collection, place);

@@ -14,7 +14,7 @@ internal static class Elements
     private const int FramingBytesMax = 7;
 
     /// <summary>Writes the value of the element that stands at a place.</summary>
-    public delegate void ValueWriter(ReplyWriter reply, in Place place);
+    public delegate void ValueWriter(ref Execution x, in Place place);
 
     /// <summary>The value at a place, or nil when no element stands there.</summary>
     public static void ValueOf(this ReplyWriter reply, in Place place)
@@ -74,7 +74,7 @@ internal static class Elements
         var chosen = count > 0 ? chances.Distinct(Math.Min(count, size), size) : null;
         count = chosen?.Length ?? -count;
         var hasValues = x.Count == 4;
-        writeValue ??= ValueOf;
+        writeValue ??= static (ref x, in place) => x.Reply.ValueOf(place);
         if (hasValues) x.Reply.Pairs((int)count);
         else x.Reply.Array((int)count);
         for (var i = 0; i < count && !x.IsReplyTooLarge; i++)
@@ -84,7 +84,7 @@ internal static class Elements
             var place = elements.At(places?[number] ?? number);
             if (hasValues) x.Reply.Pair();
             x.Reply.Bulk(Names.At(place));
-            if (hasValues) writeValue(x.Reply, place);
+            if (hasValues) writeValue(ref x, place);
         }
     }
 

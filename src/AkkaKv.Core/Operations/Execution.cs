@@ -83,6 +83,9 @@ internal ref partial struct Execution
     /// <summary>The level whose command behaviour applies. A read outside the log is not replicated, so it uses the newest.</summary>
     public readonly int RulesLevel => IsInLog ? Level : FeatureLevel.Current;
 
+    /// <summary>True if the command must behave as it was released, see <c>Operations/Legacy</c>.</summary>
+    public readonly bool IsLegacy => RulesLevel < FeatureLevel.V3;
+
     /// <summary>Who may do what. In the log.</summary>
     public UserList? Users { get; set; }
 

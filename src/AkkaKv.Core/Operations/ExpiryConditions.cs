@@ -28,6 +28,9 @@ internal readonly struct ExpiryConditions
         IfEarlier = 8,
     }
 
+    /// <summary>The number of different conditions.</summary>
+    public int Count => int.PopCount((int)_words);
+
     /// <summary>Reads the arguments from a place up to an end.</summary>
     /// <returns>What is wrong with them; null when nothing is.</returns>
     public static string? Read(RequestArguments arguments, int start, int end, out ExpiryConditions conditions)
@@ -49,6 +52,8 @@ internal readonly struct ExpiryConditions
         conditions = new ExpiryConditions(words);
         return null;
     }
+
+    public ExpiryConditions With(ExpiryConditions other) => new(_words | other._words);
 
     public bool Hold(long current, long expireAt) =>
         (!_words.HasFlag(Words.IfNone) || current == Item.NoExpiry)

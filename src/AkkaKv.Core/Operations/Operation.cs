@@ -191,7 +191,7 @@ public abstract class Operation : Declaration
     /// </summary>
     internal void Apply(ref Execution x)
     {
-        if (_legacy is not null && x.RulesLevel >= FeatureLevel.V3 && Check(x.Arguments) is { } error) x.Reply.Error(error);
+        if (_legacy is { MayAcceptMore: true } && !x.IsLegacy && Check(x.Arguments) is { } error) x.Reply.Error(error);
         else RunAt(x.RulesLevel, ref x);
     }
 

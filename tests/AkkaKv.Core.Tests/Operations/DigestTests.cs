@@ -40,11 +40,11 @@ public sealed class DigestTests
     }
 
     [Theory]
-    [InlineData("SET k v IFDEQ b6acb9d84a38ff7", "ERR digest must be exactly 16 hexadecimal characters")]
-    [InlineData("SET k v IFDNE b6acb9d84a38ff7g", "ERR digest must be exactly 16 hexadecimal characters")]
+    [InlineData("SET k v IFDEQ b6acb9d84a38ff7", "ERR must be exactly 16 hexadecimal characters")]
+    [InlineData("SET k v IFDNE b6acb9d84a38ff7g", "ERR must be exactly 16 hexadecimal characters")]
     [InlineData("SET k v IFDNE", "ERR syntax error")]
     [InlineData("SET k v IFEQ a IFDEQ b6acb9d84a38ff74", "ERR syntax error")]
-    [InlineData("DELEX k NX v", "ERR syntax error")]
+    [InlineData("DELEX k NX v", "ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE")]
     public void Conditions_that_make_no_sense_are_refused(string command, string error) =>
         Assert.Equal(error, CommandsInTests.ObjectionTo(command.Split(' ')));
 }

@@ -167,15 +167,15 @@ public sealed class FieldExpiryTests
     [InlineData("HEXPIRE h 9223372036854775807 FIELDS 1 a", "ERR invalid expire time in 'hexpire' command")]
     [InlineData("HPEXPIREAT h 70368744177664 FIELDS 1 a", "ERR invalid expire time in 'hpexpireat' command")]
     [InlineData("HGETEX h EX 70368744177 FIELDS 1 a", "ERR invalid expire time in 'hgetex' command")]
-    [InlineData("HEXPIRE h 1 a FIELDS 1 a", "ERR Unsupported option a")]
-    [InlineData("HEXPIRE h 1 FIELD 1 a", "ERR Unsupported option FIELD")]
-    [InlineData("HEXPIRE h 1 FIELDS 2 a", "ERR The `numfields` parameter must match the number of arguments")]
-    [InlineData("HTTL h FIELDS 0 a", "ERR Parameter `numFields` should be greater than 0")]
+    [InlineData("HEXPIRE h 1 a FIELDS 1 a", "ERR unknown argument: a")]
+    [InlineData("HEXPIRE h 1 FIELD 1 a", "ERR unknown argument: FIELD")]
+    [InlineData("HEXPIRE h 1 FIELDS 2 a", "ERR wrong number of arguments")]
+    [InlineData("HTTL h FIELDS 0 a", "ERR Number of fields must be a positive integer")]
     [InlineData("HTTL h FIELD 1 a", "ERR Mandatory argument FIELDS is missing or not at the right position")]
-    [InlineData("HSETEX h FNX FXX FIELDS 1 a 1", "ERR syntax error")]
+    [InlineData("HSETEX h FNX FXX FIELDS 1 a 1", "ERR Only one of FXX or FNX arguments can be specified")]
     [InlineData("HSETEX h EX -1 FIELDS 1 a 1", "ERR invalid expire time, must be >= 0")]
-    [InlineData("HSETEX h FIELDS 9223372036854775807 a 1", "ERR The `numfields` parameter must match the number of arguments")]
-    [InlineData("HGETEX h EX 5 PERSIST FIELDS 1 a", "ERR Mandatory argument FIELDS is missing or not at the right position")]
+    [InlineData("HSETEX h FIELDS 9223372036854775807 a 1", "ERR invalid number of fields")]
+    [InlineData("HGETEX h EX 5 PERSIST FIELDS 1 a", "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified")]
     public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>
         Assert.Equal(error, Conversation.Objection(command));
 

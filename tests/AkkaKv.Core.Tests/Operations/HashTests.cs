@@ -113,7 +113,8 @@ public sealed class HashTests
     [InlineData("HINCRBYFLOAT h f x", "ERR value is not a valid float")]
     [InlineData("HRANDFIELD h x", "ERR value is not an integer or out of range")]
     [InlineData("HRANDFIELD h 1 VALUES", "ERR syntax error")]
-    [InlineData("HRANDFIELD h -9223372036854775808", "ERR value is out of range")]
+    [InlineData("HRANDFIELD h -9223372036854775808",
+        "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807")]
     [InlineData("HSCAN h x", "ERR invalid cursor")]
     [InlineData("HSCAN h 0 COUNT 0", "ERR syntax error")]
     [InlineData("HSCAN h 0 TYPE x", "ERR syntax error")]

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
 
@@ -35,12 +36,70 @@ public sealed class LegacyCommandTests
         Assert.Equal("$1\r\na\r\n", TestLog.Text(reply.Written.Span));
     }
 
-    private static string InTransaction(TestLog log, string command) => log.Run(writer => Transaction.Begin(writer, Encode(command), 0));
+    [Theory]
+    [InlineData("HEXPIRE h 100 FIELDS 1 a NX")]
+    [InlineData("ZUNIONSTORE to 1 z AGGREGATE COUNT")]
+    [InlineData("INCREX k")]
+    public void Leader_refuses_new_syntax_below_level_3(string command)
+    {
+        var request = new TestLog().RequestBytes(session: 1, sequence: 1, low: 1, writer => writer.Add(command.Split(' ')));
+
+        Assert.False(RequestCodec.Validate(request.Span, new OperationReader(), FeatureLevel.V2));
+        Assert.True(RequestCodec.Validate(request.Span, new OperationReader(), FeatureLevel.V3));
+    }
+
+    [Fact]
+    public void Script_gets_the_validation_errors_of_its_level()
+    {
+        const string Script = "return redis.pcall('HEXPIRE', 'h', 100, 'FIELDS', 1, 'a', 'NX')";
+
+        Assert.StartsWith("-ERR The `numfields`", TestLog.AtLevel(FeatureLevel.V2).Do("EVAL", Script, "1", "h"), StringComparison.Ordinal);
+        Assert.Equal("[-2]", TestLog.AtLevel(FeatureLevel.V3).Do("EVAL", Script, "1", "h"));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.V2, true)]
+    [InlineData(FeatureLevel.V3, false)]
+    public void Requests_of_one_entry_share_their_random_numbers_only_below_level_3(int level, bool areEqual)
+    {
+        var log = TestLog.AtLevel(level);
+        string[] members = [.. Enumerable.Range(0, 10_000).Select(number => $"m{number}")];
+        log.Do(["SADD", "a", .. members]);
+        log.Do(["SADD", "b", .. members]);
+
+        var numbers = InOneEntry(log, sequence: 100, "EVAL return(math.random(2000000000)) 0", "EVAL return(math.random(2000000000)) 0");
+        var popped = InOneEntry(log, sequence: 200, "SPOP a 3", "SPOP b 3");
+
+        Assert.Equal(areEqual, numbers[0] == numbers[1]);
+        Assert.Equal(areEqual, popped[0] == popped[1]);
+    }
+
+    internal static string InTransaction(TestLog log, string command) => log.Run(writer => Transaction.Begin(writer, Encode(command), 0));
+
+    /// <summary>Applies each command as a request of its own, as if different clients had sent them together.</summary>
+    private static List<string> InOneEntry(TestLog log, long sequence, params string[] commands)
+    {
+        var payload = commands.SelectMany((command, i) =>
+            log.RequestBytes(log.Session, sequence + i, sequence, writer => writer.Add(command.Split(' '))).ToArray());
+        var entry = log.NextEntry(payload.ToArray());
+        var results = new Results();
+        log.State.MarkPending(entry);
+        log.State.Apply(entry, results);
+        return results.Texts;
+    }
 
     private static OperationWriter Encode(string command)
     {
         var writer = new OperationWriter();
         writer.Add(command.Split(' '));
         return writer;
+    }
+
+    private sealed class Results : IResultSink
+    {
+        public List<string> Texts { get; } = [];
+
+        public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work) =>
+            Texts.Add(TestLog.ResultsText(results.Span));
     }
 }

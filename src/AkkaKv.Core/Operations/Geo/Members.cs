@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.SortedSets;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -86,7 +87,7 @@ internal sealed class GeoPos() : Operation(
         x.Reply.Array(x.Count - 2);
         for (var i = 2; i < x.Count; i++)
         {
-            if (set.TryGetScore(x[i], out var score)) x.Reply.Coordinates(Coordinates.Of(score));
+            if (set.TryGetScore(x[i], out var score)) x.Coordinates(Coordinates.Of(score));
             else x.Reply.NullArray();
         }
     }
@@ -99,19 +100,14 @@ internal static class GeoReplies
     public static void Distance(this ReplyWriter reply, double distance) =>
         reply.Bulk((Math.Round(distance * 10_000) / 10_000).ToString("F4", CultureInfo.InvariantCulture));
 
-    public static void Coordinates(this ReplyWriter reply, Coordinates coordinates)
+    public static void Coordinates(this ref Execution x, Coordinates coordinates)
     {
-        reply.Array(2);
-        reply.Degrees(coordinates.Longitude);
-        reply.Degrees(coordinates.Latitude);
-    }
-
-    /// <summary>Up to 17 digits behind the point, more than a double has: Redis shows them.</summary>
-    private static void Degrees(this ReplyWriter reply, double degrees)
-    {
-        Span<byte> text = stackalloc byte[32];
-        Invariant.Holds(degrees.TryFormat(text, out var length, "F17", CultureInfo.InvariantCulture));
-        reply.Double(text[..length].TrimEnd((byte)'0').TrimEnd((byte)'.'));
+        x.Reply.Array(2);
+        foreach (var degrees in (ReadOnlySpan<double>)[coordinates.Longitude, coordinates.Latitude])
+        {
+            if (x.IsLegacy) LegacyGeo.WriteDegrees(x.Reply, degrees);
+            else x.Reply.Double(degrees);
+        }
     }
 }
 

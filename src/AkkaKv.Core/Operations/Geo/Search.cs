@@ -105,7 +105,7 @@ internal abstract class SearchOperation(int code, string line, string summary, S
             x.Reply.Bulk(Ranking.NameAt(place));
             if (options.HasDistances) x.Reply.Distance(distance / options.Unit);
             if (options.HasHashes) x.Reply.Integer((long)SortedSetValue.ScoreAt(place));
-            if (options.HasCoordinates) x.Reply.Coordinates(Coordinates.Of(SortedSetValue.ScoreAt(place)));
+            if (options.HasCoordinates) x.Coordinates(Coordinates.Of(SortedSetValue.ScoreAt(place)));
         }
     }
 

@@ -26,22 +26,18 @@ internal abstract class FieldExpiry(int code, string line, string summary, bool 
 {
     private protected override string EventName => "hexpire";
 
-    public sealed override string? Check(RequestArguments arguments)
-    {
-        if (ExpiryOption.Read(arguments[2], isSeconds, isAbsolute, Name, out _, isOfField: true) is { } error) return error;
-        var at = FieldsAt(arguments);
-        return ExpiryConditions.Read(arguments, 3, at, out _) ?? FieldList.Read(arguments, at, 1, out _);
-    }
+    public sealed override string? Check(RequestArguments arguments) => CheckTime(arguments) ?? FieldOptions.OfExpire(arguments).Error;
+
+    public string? CheckTime(RequestArguments arguments) =>
+        ExpiryOption.Read(arguments[2], isSeconds, isAbsolute, Name, out _, isOfField: true);
 
     internal sealed override void Run(ref Execution x)
     {
-        var at = FieldsAt(x.Arguments);
-        ExpiryConditions.Read(x.Arguments, 3, at, out var conditions);
-        FieldList.Read(x.Arguments, at, 1, out var fields);
+        var options = FieldOptions.OfExpire(x.Arguments);
         if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
         var time = isSeconds ? x.Integer(2) * 1000 : x.Integer(2);
         var expireAt = (isAbsolute ? Expiry.At(time) : Expiry.After(time)).Resolve(x.Now);
-        var named = x.Arguments.From(fields.First);
+        var named = options.FieldsIn(x.Arguments);
         var firsts = FieldList.Firsts(named);
         var areChanged = new bool[named.Count];
         x.Reply.Array(named.Count);
@@ -50,7 +46,7 @@ internal abstract class FieldExpiry(int code, string line, string summary, bool 
             var wasChanged = areChanged[firsts[i]]; // By this command, when it came to the same field before.
             var current = wasChanged ? expireAt : hash.ExpiryOf(named[i]);
             var isHere = current > x.ExpiryTime && hash.Fields.Find(named[i]).IsFound;
-            var holds = isHere && conditions.Hold(current, expireAt);
+            var holds = isHere && options.Conditions.Hold(current, expireAt);
             x.Reply.Integer(!isHere ? -2 : !holds ? 0 : expireAt > x.ExpiryTime ? 1 : 2);
             areChanged[i] = holds && firsts[i] == i;
         }
@@ -58,9 +54,6 @@ internal abstract class FieldExpiry(int code, string line, string summary, bool 
         if (expireAt <= x.ExpiryTime) x.Event = "hdel";
         x.Write(target, hash.Expire(named.Where(areChanged), step: 1, expireAt), areChanged.Count(true));
     }
-
-    /// <summary>One condition may stand in front of FIELDS.</summary>
-    private static int FieldsAt(RequestArguments arguments) => arguments.Is(3, "FIELDS"u8) ? 3 : 4;
 }
 
 /// <summary>Answers for each field: -2 if it is not there, -1 if it had no expiry, 1 if it has none any more.</summary>
@@ -68,7 +61,7 @@ internal sealed class HPersist() : Operation(
     164, "hash", "HPERSIST key FIELDS numfields field [field ...]", "Takes the expiry from fields.",
     CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
 {
-    public override string? Check(RequestArguments arguments) => FieldList.Read(arguments, 2, 1, out _);
+    public override string? Check(RequestArguments arguments) => FieldList.Check(arguments);
 
     internal override void Run(ref Execution x)
     {
@@ -103,7 +96,7 @@ internal abstract class FieldTime(int code, string name, string summary, bool is
     code, "hash", name + " key FIELDS numfields field [field ...]", summary,
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances | (isLeft ? CommandFlags.Varies : 0), KeyPlaces.One)
 {
-    public sealed override string? Check(RequestArguments arguments) => FieldList.Read(arguments, 2, 1, out _);
+    public sealed override string? Check(RequestArguments arguments) => FieldList.Check(arguments);
 
     internal sealed override void Run(ref Execution x)
     {

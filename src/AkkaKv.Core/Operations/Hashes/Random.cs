@@ -8,10 +8,7 @@ internal sealed class HRandField() : Operation(
     148, "hash", "HRANDFIELD key [count [WITHVALUES]]", "Returns some fields of a hash.",
     CommandFlags.ReadOnly | CommandFlags.Varies | CommandFlags.TakesLong, KeyPlaces.One)
 {
-    public override string? Check(RequestArguments arguments) =>
-        arguments.Count > 4 || (arguments.Count == 4 && !arguments.Is(3, "WITHVALUES"u8))
-            ? Errors.Syntax
-            : Chances.CheckCount(arguments, 2);
+    public override string? Check(RequestArguments arguments) => Chances.CheckCountWith(arguments, "WITHVALUES"u8);
 
     public override bool AsksForMuch(RequestArguments arguments) => Chances.IsLargeCount(arguments, 2);
 

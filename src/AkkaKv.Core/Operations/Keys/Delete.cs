@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations.Strings;
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Keys;
@@ -33,13 +34,19 @@ internal sealed class DelEx() : Operation(
     {
         2 => null,
         4 when Comparison.Find(arguments, 2) is not SetCondition.Always and var condition => Comparison.Check(arguments, 2, condition),
-        _ => Errors.Syntax,
+        4 => "ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE",
+        _ => Errors.WrongNumberOfArguments(Name),
     };
 
     internal override void Run(ref Execution x)
     {
         var item = x.Find(x[1]);
-        if (x.Count > 2 && !x.IsString(item)) return;
+        if (x.Count > 2 && item is { Type: not ItemType.String })
+        {
+            x.Reply.Error("ERR Key should be of string type if conditions are specified");
+            return;
+        }
+
         var removes = item is not null && (x.Count == 2 || Comparison.Holds(ref x, Comparison.Find(x.Arguments, 2), 3, item));
         if (removes) x.Remove(item!);
         x.Reply.Integer(removes ? 1 : 0);

@@ -12,8 +12,23 @@ internal abstract class LegacyCommand
     public static LegacyCommand? For(string name) => name switch
     {
         "getrange" or "substr" => new LegacyGetRange(),
+        "set" or "put" => new LegacySet(),
+        "delex" => new LegacyDelEx(),
+        "lcs" => new LegacyLcs(),
+        "hexpire" or "hpexpire" or "hexpireat" or "hpexpireat" => new LegacyFieldExpiry(),
+        "hgetex" => new LegacyHGetEx(),
+        "hsetex" => new LegacyHSetEx(),
+        "hgetdel" or "hpersist" or "httl" or "hpttl" or "hexpiretime" or "hpexpiretime" => new LegacyFieldList(),
+        "srandmember" or "hrandfield" or "zrandmember" => new LegacyRandomCount(),
+        "sintercard" => new LegacySInterCard(),
+        "zunion" or "zinter" or "zunionstore" or "zinterstore" => new LegacyAggregate(),
+        "xreadgroup" => new LegacyXReadGroup(),
+        "xautoclaim" => new LegacyXAutoClaim(),
         _ => null,
     };
+
+    /// <summary>False if the corrected command accepts every request that this one accepts: it need not check them again.</summary>
+    public virtual bool MayAcceptMore => true;
 
     /// <summary>Replaces <see cref="Operation.Check"/> of the corrected command.</summary>
     public virtual string? Check(Operation corrected, RequestArguments arguments) => corrected.Check(arguments);

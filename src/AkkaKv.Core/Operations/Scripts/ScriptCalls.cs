@@ -160,7 +160,8 @@ internal sealed class ScriptCalls
             var size = isText ? text!.Length : RespDouble.CharsMax;
             if (_data.Length - length < size) Array.Resize(ref _data, checked(length + Math.Max(size, _data.Length)));
             if (isText) text!.Span.CopyTo(_data.AsSpan(length));
-            else if (value.TryGetNumber(out var number) && !double.IsNaN(number)) size = RespDouble.Format(number, _data.AsSpan(length));
+            else if (value.TryGetNumber(out var number) && !double.IsNaN(number))
+                size = DoubleText.Format(number, Loan.RulesLevel, _data.AsSpan(length)).Length;
             else if (value.Type == LuaType.Number) size = Write("nan"u8, length);
             else return false;
             _places[i] = new ArgumentRange(length, size);

@@ -108,7 +108,7 @@ internal static class ScriptReplies
         }
         else if (table[DoubleField].TryGetNumber(out var number))
         {
-            reply.Double(number);
+            DoubleText.Write(reply, number, ((ScriptCalls)call.Host!).Loan.RulesLevel);
         }
         else if (table[BigNumberField].TryGetString(out var large))
         {

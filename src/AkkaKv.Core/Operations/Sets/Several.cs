@@ -55,16 +55,19 @@ internal sealed class SInterCard() : Operation(
     {
         if (!RespNumber.TryParse(arguments[1], out var keys) || keys <= 0) return "ERR numkeys should be greater than 0";
         if (keys > arguments.Count - 2) return "ERR Number of keys can't be greater than number of args";
-        var end = 2 + (int)keys;
-        if (end == arguments.Count) return null;
-        if (end + 2 != arguments.Count || !arguments.Is(end, "LIMIT"u8)) return Errors.Syntax;
-        return RespNumber.TryParse(arguments[end + 1], out var limit) && limit >= 0 ? null : "ERR LIMIT can't be negative";
+        for (var i = 2 + (int)keys; i < arguments.Count; i += 2)
+        {
+            if (i + 1 == arguments.Count || !arguments.Is(i, "LIMIT"u8)) return Errors.Syntax;
+            if (!RespNumber.TryParse(arguments[i + 1], out var limit) || limit < 0) return "ERR LIMIT can't be negative";
+        }
+
+        return null;
     }
 
     internal override void Run(ref Execution x)
     {
         var end = 2 + (int)x.Integer(1);
-        var limit = end == x.Count || x.Integer(end + 1) == 0 ? long.MaxValue : x.Integer(end + 1);
+        var limit = end == x.Count || x.Integer(x.Count - 1) == 0 ? long.MaxValue : x.Integer(x.Count - 1);
         if (x.TryCombine(2, end, SetOperation.Intersection, out var result, limit)) x.Reply.Integer(result.Count);
     }
 }

@@ -47,7 +47,7 @@ internal sealed class ZAdd() : Operation(
         if (options.Increments) x.Event = ZIncrBy.ItsEvent;
         x.Write(target, adding.Complete(), adding.Changes);
         if (!options.Increments) x.Reply.Integer(options.CountsChanges ? adding.Changes : adding.Added);
-        else if (isPut) x.Reply.Double(score);
+        else if (isPut) x.Score(score);
         else x.Reply.Null();
     }
 }
@@ -70,7 +70,7 @@ internal sealed class ZIncrBy() : Operation(
         var member = set.Ranking.PlaceOf(x[3]);
         if (!AddOptions.Increment.TryDecide(ref x, member, ref score, out _, out var isChange)) return;
         if (isChange) x.Write(target, set.Put(ref member, x[3], score, writer), 1);
-        x.Reply.Double(score);
+        x.Score(score);
     }
 }
 

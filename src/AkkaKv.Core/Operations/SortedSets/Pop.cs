@@ -26,7 +26,7 @@ internal abstract class PopOperation(int code, string name, string summary, bool
             var place = set.Ranking.Order.At(stretch.Start);
             x.Reply.Array(2);
             x.Reply.Bulk(Ranking.NameAt(place));
-            x.Reply.Double(SortedSetValue.ScoreAt(place));
+            x.Score(SortedSetValue.ScoreAt(place));
         }
         else
         {

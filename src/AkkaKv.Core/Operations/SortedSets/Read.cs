@@ -19,7 +19,7 @@ internal sealed class ZScore() : Operation(
 {
     internal override void Run(ref Execution x)
     {
-        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.Reply.ScoreOf(set, x[2]);
+        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.ScoreOf(set, x[2]);
     }
 }
 
@@ -31,7 +31,7 @@ internal sealed class ZMScore() : Operation(
     {
         if (!x.TryFind<SortedSetValue>(x[1], out var set)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count; i++) x.Reply.ScoreOf(set, x[i]);
+        for (var i = 2; i < x.Count; i++) x.ScoreOf(set, x[i]);
     }
 }
 
@@ -61,7 +61,7 @@ internal abstract class RankOperation(int code, string name, string summary, boo
 
         if (x.Count == 4) x.Reply.Array(2);
         x.Reply.Integer(isReversed ? set.Count - 1 - rank : rank);
-        if (x.Count == 4) x.Reply.ScoreOf(set, x[2]);
+        if (x.Count == 4) x.ScoreOf(set, x[2]);
     }
 }
 
@@ -70,10 +70,7 @@ internal sealed class ZRandMember() : Operation(
     208, "sorted-set", "ZRANDMEMBER key [count [WITHSCORES]]", "Returns some members of a sorted set.",
     CommandFlags.ReadOnly | CommandFlags.Varies | CommandFlags.TakesLong, KeyPlaces.One)
 {
-    public override string? Check(RequestArguments arguments) =>
-        arguments.Count > 4 || (arguments.Count == 4 && !arguments.Is(3, "WITHSCORES"u8))
-            ? Errors.Syntax
-            : Chances.CheckCount(arguments, 2);
+    public override string? Check(RequestArguments arguments) => Chances.CheckCountWith(arguments, "WITHSCORES"u8);
 
     internal override void Run(ref Execution x)
     {
@@ -86,10 +83,10 @@ internal sealed class ZScan() : ElementScan<SortedSetValue>(
     "NOSCORES")
 {
     /// <summary>A text in both versions of the protocol.</summary>
-    protected override void WriteValue(ReplyWriter reply, in Place place)
+    protected override void WriteValue(ref Execution x, in Place place)
     {
         Span<byte> text = stackalloc byte[RespDouble.CharsMax];
-        reply.Bulk(text[..RespDouble.Format(SortedSetValue.ScoreOfElement(place), text)]);
+        x.Reply.Bulk(DoubleText.Format(SortedSetValue.ScoreOfElement(place), x.RulesLevel, text));
     }
 }
 
@@ -97,14 +94,14 @@ internal sealed class ZScan() : ElementScan<SortedSetValue>(
 internal static class SortedSetReplies
 {
     /// <summary>The score of a member, or nil when it is not there.</summary>
-    public static void ScoreOf(this ReplyWriter reply, SortedSetValue set, ReadOnlySpan<byte> member)
+    public static void ScoreOf(this ref Execution x, SortedSetValue set, scoped ReadOnlySpan<byte> member)
     {
-        if (set.TryGetScore(member, out var score)) reply.Double(score);
-        else reply.Null();
+        if (set.TryGetScore(member, out var score)) x.Score(score);
+        else x.Reply.Null();
     }
 
     /// <summary>The score of the member that stands at a place among the elements.</summary>
-    public static void ScoreAt(ReplyWriter reply, in Place place) => reply.Double(SortedSetValue.ScoreOfElement(place));
+    public static void ScoreAt(ref Execution x, in Place place) => x.Score(SortedSetValue.ScoreOfElement(place));
 
     /// <summary>Answers the members of a stretch in their order, or in the opposite one.</summary>
     /// <param name="isNested">Each stands with its score in an array of its own also in RESP2.</param>
@@ -126,7 +123,7 @@ internal static class SortedSetReplies
             if (isNested) x.Reply.Array(2);
             else if (hasScores) x.Reply.Pair();
             x.Reply.Bulk(Ranking.NameAt(place));
-            if (hasScores) x.Reply.Double(SortedSetValue.ScoreAt(place));
+            if (hasScores) x.Score(SortedSetValue.ScoreAt(place));
             if (isReversed) place.MovePrevious();
             else place.MoveNext();
         }

@@ -6,22 +6,22 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.SortedSets;
 
 internal sealed class ZUnion() : SeveralRead(
-    225, "ZUNION", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX]", "Returns what is in any of several sorted sets.",
+    225, "ZUNION", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Returns what is in any of several sorted sets.",
     Combination.Union);
 
 internal sealed class ZInter() : SeveralRead(
-    226, "ZINTER", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX]", "Returns what is in all of several sorted sets.",
+    226, "ZINTER", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Returns what is in all of several sorted sets.",
     Combination.Intersection);
 
 internal sealed class ZDiff() : SeveralRead(
     227, "ZDIFF", "", "Returns what is in the first of several sorted sets alone.", Combination.Difference);
 
 internal sealed class ZUnionStore() : SeveralStore(
-    228, "ZUNIONSTORE", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX]", "Stores what is in any of several sorted sets.",
+    228, "ZUNIONSTORE", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Stores what is in any of several sorted sets.",
     Combination.Union);
 
 internal sealed class ZInterStore() : SeveralStore(
-    229, "ZINTERSTORE", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX]", "Stores what is in all of several sorted sets.",
+    229, "ZINTERSTORE", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Stores what is in all of several sorted sets.",
     Combination.Intersection);
 
 internal sealed class ZDiffStore() : SeveralStore(
@@ -100,7 +100,10 @@ file static class Combining
                 return false;
             }
 
-            sets[i] = new WeightedSet((item as CollectionItem)?.Elements ?? default, options.WeightOf(x.Arguments, i));
+            sets[i] = new WeightedSet((item as CollectionItem)?.Elements ?? default, options.WeightOf(x.Arguments, i))
+            {
+                IgnoresScores = options.Aggregate == Aggregate.Count,
+            };
         }
 
         // What all have is in the smallest, and Redis adds scores in this order.

@@ -27,6 +27,9 @@ internal struct SeveralOptions
 
     public Aggregate Aggregate { get; private set; }
 
+    /// <summary>AGGREGATE COUNT occurs before any error, even if a later AGGREGATE replaces it.</summary>
+    public bool MentionsCount { get; private set; }
+
     public bool HasScores { get; private set; }
 
     /// <summary>Enough members.</summary>
@@ -79,6 +82,7 @@ internal struct SeveralOptions
             if (arguments.Is(i + 1, "SUM"u8)) Aggregate = Aggregate.Sum;
             else if (arguments.Is(i + 1, "MIN"u8)) Aggregate = Aggregate.Min;
             else if (arguments.Is(i + 1, "MAX"u8)) Aggregate = Aggregate.Max;
+            else if (arguments.Is(i + 1, "COUNT"u8)) (Aggregate, MentionsCount) = (Aggregate.Count, true);
             else Error = Errors.Syntax;
         }
         else if (combination == Combination.Count && rest >= 1 && arguments.Is(i, "LIMIT"u8))

@@ -36,7 +36,7 @@ internal abstract class PopOrWait(int code, string name, string summary, bool is
             x.Reply.Array(3);
             x.Reply.Bulk(x[i]);
             x.Reply.Bulk(Ranking.NameAt(place));
-            x.Reply.Double(SortedSetValue.ScoreAt(place));
+            x.Score(SortedSetValue.ScoreAt(place));
             return;
         }
 

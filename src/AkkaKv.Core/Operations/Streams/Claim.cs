@@ -138,10 +138,12 @@ internal sealed class XAutoClaim() : ClaimOperation(
     327, "XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]",
     "Gives a consumer what others have left pending for long.")
 {
+    public const string InvalidCount = "ERR COUNT must be > 0";
+
+    public const long CountMax = long.MaxValue / StreamId.Bytes;
+
     /// <summary>Entries that are looked at for each one that is wanted.</summary>
     private const int LooksOfClaim = 10;
-    private const long CountMax = long.MaxValue / StreamId.Bytes;
-
     public override string? Check(RequestArguments arguments) => Options.Read(arguments, out _);
 
     internal override void Run(ref Execution x)
@@ -200,8 +202,7 @@ internal sealed class XAutoClaim() : ClaimOperation(
                 }
                 else if (arguments.Is(i, "COUNT"u8) && i + 1 < arguments.Count)
                 {
-                    if (!RespNumber.TryParse(arguments[++i], out var count)) return Errors.NotAnInteger;
-                    if (count is < 1 or > CountMax) return "ERR COUNT must be > 0";
+                    if (!RespNumber.TryParse(arguments[++i], out var count) || count is < 1 or > CountMax) return InvalidCount;
                     options = options with { Count = count };
                 }
                 else

@@ -44,31 +44,45 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
         group = edit.Apply();
     }
 
-    /// <summary>Delivers what is pending for anybody, if that was so many milliseconds ago.</summary>
-    public void Claim(ref StreamGroup group, long idleMin, long countMax, long now, ref Allowance allowance)
+    /// <summary>Finds the entries that have been pending for at least so long, the longest idle first.</summary>
+    private static List<(StreamId Id, PendingEntry Entry)> FindIdle(in StreamGroup group, long idleMin, long now, ref Allowance allowance)
     {
-        var place = default(Place);
-        using var edit = EditOf(group, group.PendingCount);
+        var idle = new List<(StreamId Id, PendingEntry Entry)>();
         foreach (var (id, entry) in group.ListPending(StreamId.Zero))
         {
-            if (Count == countMax || !allowance.Look()) break;
-            if (now - entry.Time < idleMin) continue;
-            stream.Find(id, ref place);
-            if (!allowance.Take(place)) break;
-            if (!place.IsFound)
-            {
-                edit.Remove(id, entry); // It was deleted meanwhile.
-                continue;
-            }
+            if (!allowance.Look()) break;
+            if (now - entry.Time >= idleMin) idle.Add((id, entry));
+        }
 
-            _entries.Add((id, now - entry.Time, entry.Deliveries));
-            edit.Put(id, new PendingEntry(consumer.Number, now, entry.Deliveries + 1));
+        idle.Sort(static (left, right) => (left.Entry.Time, left.Id.Value).CompareTo((right.Entry.Time, right.Id.Value)));
+        return idle;
+    }
+
+    /// <summary>Delivers what has been pending for any consumer for at least so many milliseconds.</summary>
+    public void Claim(ref StreamGroup group, long idleMin, long countMax, long now, ref Allowance allowance)
+    {
+        var idle = FindIdle(group, idleMin, now, ref allowance);
+        var place = default(Place);
+        using var edit = EditOf(group, Math.Min(idle.Count, countMax));
+        foreach (var (id, entry) in idle)
+        {
+            stream.Find(id, ref place);
+            if (!place.IsFound) continue; // It stays pending until it is acknowledged, as in Redis.
+            if (Count == countMax || !allowance.Take(place)) break;
+            Claim(edit, id, entry, now);
         }
 
         group = edit.Apply();
     }
 
-    private static PendingEdit EditOf(in StreamGroup group, long entriesMax) => new(group, Math.Min(entriesMax, Limits.DeliveriesMax));
+    /// <summary>Delivers one pending entry, which now belongs to the consumer.</summary>
+    public void Claim(PendingEdit edit, StreamId id, in PendingEntry entry, long now)
+    {
+        _entries.Add((id, now - entry.Time, entry.Deliveries));
+        edit.Put(id, new PendingEntry(consumer.Number, now, entry.Deliveries + 1));
+    }
+
+    public static PendingEdit EditOf(in StreamGroup group, long entriesMax) => new(group, Math.Min(entriesMax, Limits.DeliveriesMax));
 
     public void WriteTo(ReplyWriter reply)
     {

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -67,7 +68,12 @@ internal sealed class XReadGroup() : Operation(
             var consumer = x.Consumer(ref group, options.Group + 1, out var isFirst);
             var delivery = new Delivery(stream, consumer, isNew && options.Claim is not null);
             if (!isNew) delivery.DeliverAgain(ref group, x.Id(i + options.Streams), options.Count, x.Now, ref allowance);
-            if (isNew && options.Claim is { } idle) delivery.Claim(ref group, idle, options.Count, x.Now, ref allowance);
+            if (isNew && options.Claim is { } idle)
+            {
+                if (x.IsLegacy) LegacyStreams.Claim(delivery, stream, ref group, idle, options.Count, x.Now, ref allowance);
+                else delivery.Claim(ref group, idle, options.Count, x.Now, ref allowance);
+            }
+
             if (isNew) delivery.DeliverNew(ref group, options.Count, options.IsAcknowledged, x.Now, ref allowance);
 
             // Who waits tries often: when he finds nothing, he must not wake the others by a change of the key.

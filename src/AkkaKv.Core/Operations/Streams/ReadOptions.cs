@@ -9,6 +9,8 @@ namespace AkkaKv.Core.Operations.Streams;
 /// </summary>
 internal struct ReadOptions
 {
+    public const string InvalidIdleTime = "ERR min-idle-time is not an integer or out of range";
+
     private const string OnlyNewOfGroup =
         "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
 
@@ -61,7 +63,7 @@ internal struct ReadOptions
             }
             else if (isOfGroup && arguments.Is(i, "CLAIM"u8) && left > 0)
             {
-                if (!RespNumber.TryParse(arguments[++i], out var idle)) return "ERR min-idle-time is not an integer";
+                if (!RespNumber.TryParse(arguments[++i], out var idle)) return InvalidIdleTime;
                 if (idle < 0) return "ERR min-idle-time must be a positive integer";
                 options.Claim = idle;
             }

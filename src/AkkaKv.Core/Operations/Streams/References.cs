@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
@@ -35,7 +36,7 @@ internal sealed class XDelEx() : DeletionOperation(
     protected override int Delete(ref StreamValue stream, ref long written, in Execution x, StreamId id, References references)
     {
         var place = stream.Find(id);
-        if (references == References.Respected && place.IsFound && stream.IsNeeded(id)) return 2;
+        if (references == References.Respected && IsReferenced(x, stream, id)) return 2;
         if (place.IsFound) stream = stream.Delete(place);
         if (references == References.Removed) stream = stream.Forget(id);
         written++;
@@ -55,7 +56,7 @@ internal sealed class XAckDel() : DeletionOperation(
         stream = stream.WithGroups(group.Remove(id, entry).All);
         written += 3;
         var place = stream.Find(id);
-        if (references == References.Respected && place.IsFound && stream.IsNeeded(id)) return 2;
+        if (references == References.Respected && IsReferenced(x, stream, id)) return 2;
         if (place.IsFound) stream = stream.Delete(place);
         if (references == References.Removed) stream = stream.Forget(id);
         return 1;
@@ -87,6 +88,10 @@ internal abstract class DeletionOperation(int code, string line, int optionsAt, 
     /// <summary>Does what is to be done with one id.</summary>
     /// <param name="written">How many elements were changed so far.</param>
     protected abstract int Delete(ref StreamValue stream, ref long written, in Execution x, StreamId id, References references);
+
+    /// <summary>As in Redis, an entry that no longer exists is still referenced while a group has not acknowledged it.</summary>
+    protected static bool IsReferenced(in Execution x, StreamValue stream, StreamId id) =>
+        x.IsLegacy ? LegacyStreams.IsReferenced(stream, id) : stream.IsNeeded(id);
 
     private string? Read(RequestArguments arguments, out References references, out int first, out int count)
     {

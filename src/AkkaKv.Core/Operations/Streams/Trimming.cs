@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
@@ -74,9 +75,35 @@ internal struct Trimming
 
         if (_references == References.Removed && !x.TryVisit(Elements.WorkOfLookup * stream.ConsumerCount)) return false;
         x.Visit(removed / EntriesOfLook);
+        if (_references == References.Removed)
+            stream = x.IsLegacy ? LegacyStreams.RemoveReferences(stream, removed) : RemoveReferences(ref x, stream, removed);
         stream = stream.Trim(removed);
-        if (_references == References.Removed) stream = stream.ForgetTrimmed();
         return true;
+    }
+
+    /// <summary>Removes the first entries of a stream from all pending lists. Entries that were deleted earlier stay pending.</summary>
+    private static StreamValue RemoveReferences(ref Execution x, StreamValue stream, long count)
+    {
+        var (first, last) = (stream.FirstId, StreamValue.IdAt(stream.Elements.At(count - 1)));
+        var groups = stream.Record.Groups;
+        foreach (var group in StreamGroup.In(groups))
+        {
+            // One range removal is much cheaper than many single ones, and few of the entries in the range have been deleted.
+            var rest = (group with { All = groups }).RemovePending(first, last);
+            if (rest.TryFindPending(last, out var lastEntry)) rest = rest.Remove(last, lastEntry);
+            var place = default(Place);
+            foreach (var (id, entry) in group.ListPending(first))
+            {
+                if (id >= last) break;
+                stream.Find(id, ref place);
+                x.Visit(place.IsFound ? 1 : Elements.WorkOfLookup);
+                if (!place.IsFound) rest = rest.Put(id, entry);
+            }
+
+            groups = rest.All;
+        }
+
+        return stream.WithGroups(groups);
     }
 
     /// <summary>Takes away up to so many entries that no group needs any more, of the first ones.</summary>

@@ -14,7 +14,7 @@ internal sealed class BitCount() : Operation(
     {
         if (!x.TryFindString(x[1], out var item)) return;
         var value = item is null ? default : item.Value;
-        var (first, last) = BitRange.Read(ref x, 2, value.Length);
+        var (first, last) = BitRange.Read(ref x, 2, value.Length, clampsReversed: false);
         x.Reply.Integer(first > last ? 0 : Count(value, first, last));
     }
 
@@ -54,7 +54,7 @@ internal sealed class BitPos() : Operation(
         }
 
         var value = item.Value;
-        var (first, last) = BitRange.Read(ref x, 3, value.Length);
+        var (first, last) = BitRange.Read(ref x, 3, value.Length, clampsReversed: !x.IsLegacy);
         var place = first > last ? -1 : Find(value, isSet, first, last);
         x.Reply.Integer(place < 0 && first <= last && !isSet && x.Count < 5 ? value.Length * 8L : place);
     }
@@ -99,12 +99,13 @@ file static class BitRange
     }
 
     /// <summary>The first and the last bit, and counts what is between them; the first is greater when nothing is.</summary>
-    public static (long First, long Last) Read(ref Execution x, int at, int valueBytes)
+    /// <param name="clampsReversed">Negative offsets are clamped before they are compared, as in BITPOS of Redis.</param>
+    public static (long First, long Last) Read(ref Execution x, int at, int valueBytes, bool clampsReversed)
     {
         var unit = x.Count == at + 3 && x.Arguments.Is(at + 2, "BIT"u8) ? 1 : 8;
         var length = valueBytes * 8L / unit;
         var (start, end) = (x.Count > at ? x.Integer(at) : 0, x.Count > at + 1 ? x.Integer(at + 1) : -1);
-        if (start < 0 && end < 0 && start > end) return (1, 0);
+        if (!clampsReversed && start < 0 && start > end) return (1, 0);
         start = Math.Max(0, start < 0 ? start + length : start);
         end = Math.Min(length - 1, Math.Max(0, end < 0 ? end + length : end));
         if (start > end) return (1, 0);

@@ -29,6 +29,8 @@ internal static class Comparison
 {
     public const byte DigestDigits = 16;
 
+    public const string InvalidDigest = "ERR must be exactly 16 hexadecimal characters";
+
     /// <summary>The one that stands at a place; <see cref="SetCondition.Always"/> when none does.</summary>
     public static SetCondition Find(RequestArguments arguments, int i) =>
         arguments.Is(i, "IFEQ"u8) ? SetCondition.IfEqual
@@ -41,7 +43,7 @@ internal static class Comparison
     public static string? Check(RequestArguments arguments, int i, SetCondition condition) =>
         i + 1 == arguments.Count ? Errors.Syntax
         : condition < SetCondition.IfDigestEqual || TryParse(arguments[i + 1], out _) ? null
-        : "ERR digest must be exactly 16 hexadecimal characters";
+        : InvalidDigest;
 
     /// <summary>True if a value is as a condition asks; an absent one differs from every other.</summary>
     public static bool Holds(ref Execution x, SetCondition condition, int comparand, Item? item)

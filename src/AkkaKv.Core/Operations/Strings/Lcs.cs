@@ -1,3 +1,4 @@
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Strings;
@@ -15,7 +16,13 @@ internal sealed class Lcs() : Operation(
     internal override void Run(ref Execution x)
     {
         var options = Options.Read(x.Arguments);
-        if (!x.TryFindString(x[1], out var firstItem) || !x.TryFindString(x[2], out var secondItem)) return;
+        var (firstItem, secondItem) = (x.Find(x[1]), x.Find(x[2]));
+        if (firstItem is { Type: not ItemType.String } || secondItem is { Type: not ItemType.String })
+        {
+            x.Reply.Error("ERR The specified keys must contain string values");
+            return;
+        }
+
         var first = firstItem is null ? default : firstItem.Value;
         var second = secondItem is null ? default : secondItem.Value;
         if (!x.TryVisit(CommonSubsequence.WorkOf(first.Length, second.Length))) return;

@@ -8,6 +8,9 @@ internal enum Aggregate
     Sum,
     Min,
     Max,
+
+    /// <summary>The sum of the weights of the sets that contain the member.</summary>
+    Count,
 }
 
 /// <summary>One of several sets, sorted or not, of which a sorted set is made.</summary>
@@ -15,10 +18,13 @@ internal enum Aggregate
 /// <param name="Weight">What its scores are multiplied by.</param>
 internal readonly record struct WeightedSet(Tree Elements, double Weight)
 {
+    /// <summary>Every element counts as 1, as in a plain set.</summary>
+    public bool IgnoresScores { get; init; }
+
     /// <summary>What the element at a place counts for: nothing where infinity is multiplied by nothing.</summary>
     public double ScoreAt(in Place place)
     {
-        var score = Weight * SortedSetValue.ScoreOfElement(place);
+        var score = IgnoresScores ? Weight : Weight * SortedSetValue.ScoreOfElement(place);
         return double.IsNaN(score) ? 0 : score;
     }
 }

@@ -211,12 +211,12 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
     public StreamGroup Remove(StreamId id, in PendingEntry entry) =>
         this with { All = Find(FindOwned(All, entry.Consumer, id).Remove(), id).Remove() };
 
-    /// <summary>Without what is pending in front of an id.</summary>
-    public StreamGroup RemovePendingBefore(StreamId id)
+    /// <summary>Removes the pending entries from <paramref name="first"/> up to, but excluding, <paramref name="end"/>.</summary>
+    public StreamGroup RemovePending(StreamId first, StreamId end)
     {
-        var group = this with { All = PendingFrom(StreamId.Zero).RemoveTo(PendingFrom(id)) };
+        var group = this with { All = PendingFrom(first).RemoveTo(PendingFrom(end)) };
         foreach (var consumer in ListConsumers())
-            group = group with { All = group.OwnedFrom(consumer.Number, StreamId.Zero).RemoveTo(group.OwnedFrom(consumer.Number, id)) };
+            group = group with { All = group.OwnedFrom(consumer.Number, first).RemoveTo(group.OwnedFrom(consumer.Number, end)) };
         return group;
     }
 

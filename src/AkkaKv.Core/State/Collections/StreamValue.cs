@@ -106,15 +106,6 @@ internal readonly record struct StreamValue(Tree Elements, StreamRecord Record) 
         return WithGroups(groups);
     }
 
-    /// <summary>Without anything pending in front of the first entry.</summary>
-    public StreamValue ForgetTrimmed()
-    {
-        var first = Elements.IsEmpty ? Record.Last.Next : FirstId;
-        var groups = Record.Groups;
-        foreach (var group in StreamGroup.In(groups)) groups = (group with { All = groups }).RemovePendingBefore(first).All;
-        return WithGroups(groups);
-    }
-
     /// <summary>Without the first ones.</summary>
     /// <param name="count">How many go, one or more.</param>
     public StreamValue Trim(long count) => this with { Elements = Elements.First.RemoveTo(Elements.At(count)) };

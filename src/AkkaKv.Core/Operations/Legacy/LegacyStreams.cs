@@ -1,0 +1,71 @@
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Operations.Legacy;
+
+/// <summary>How stream commands below level 3 treat entries that are pending but have been deleted.</summary>
+internal static class LegacyStreams
+{
+    /// <summary>DELREF of XTRIM and XADD removes everything pending before the first entry that remains.</summary>
+    public static StreamValue RemoveReferences(StreamValue stream, long trimmed)
+    {
+        var end = trimmed == stream.Count ? stream.Record.Last.Next : StreamValue.IdAt(stream.Elements.At(trimmed));
+        var groups = stream.Record.Groups;
+        foreach (var group in StreamGroup.In(groups)) groups = (group with { All = groups }).RemovePending(StreamId.Zero, end).All;
+        return stream.WithGroups(groups);
+    }
+
+    /// <summary>ACKED of XDELEX and XACKDEL ignores references to an entry that does not exist.</summary>
+    public static bool IsReferenced(StreamValue stream, StreamId id) => stream.Find(id).IsFound && stream.IsNeeded(id);
+
+    /// <summary>CLAIM of XREADGROUP delivers in the order of ids, and removes deleted entries from the pending list.</summary>
+    public static void Claim(
+        Delivery delivery, StreamValue stream, ref StreamGroup group, long idleMin, long countMax, long now, ref Allowance allowance)
+    {
+        var place = default(Place);
+        using var edit = Delivery.EditOf(group, group.PendingCount);
+        foreach (var (id, entry) in group.ListPending(StreamId.Zero))
+        {
+            if (delivery.Count == countMax || !allowance.Look()) break;
+            if (now - entry.Time < idleMin) continue;
+            stream.Find(id, ref place);
+            if (!allowance.Take(place)) break;
+            if (place.IsFound) delivery.Claim(edit, id, entry, now);
+            else edit.Remove(id, entry);
+        }
+
+        group = edit.Apply();
+    }
+}
+
+/// <summary>XREADGROUP has its own wording for a CLAIM time that is not an integer.</summary>
+internal sealed class LegacyXReadGroup : LegacyCommand
+{
+    public override bool MayAcceptMore => false;
+
+    public override string? Check(Operation corrected, RequestArguments arguments) => corrected.Check(arguments) switch
+    {
+        ReadOptions.InvalidIdleTime => "ERR min-idle-time is not an integer",
+        var error => error,
+    };
+}
+
+/// <summary>XAUTOCLAIM replies with the general error for a COUNT that is not an integer.</summary>
+internal sealed class LegacyXAutoClaim : LegacyCommand
+{
+    public override bool MayAcceptMore => false;
+
+    public override string? Check(Operation corrected, RequestArguments arguments)
+    {
+        var error = corrected.Check(arguments);
+        for (var i = 6; error == XAutoClaim.InvalidCount && i < arguments.Count; i++)
+        {
+            if (!arguments.Is(i, "COUNT"u8)) continue;
+            if (!RespNumber.TryParse(arguments[++i], out var count)) return Errors.NotAnInteger;
+            if (count is < 1 or > XAutoClaim.CountMax) break;
+        }
+
+        return error;
+    }
+}
