@@ -1,0 +1,18 @@
+namespace AkkaKv.Differential;
+
+/// <summary>Asks a server which commands it has.</summary>
+internal static class CommandCatalog
+{
+    private static readonly string[] DataCategories =
+        ["string", "bitmap", "hyperloglog", "list", "set", "hash", "sortedset", "geo", "stream", "keyspace"];
+
+    /// <summary>Returns the commands on the data types that AkkaKv supports, named as <see cref="Step.Name"/> names them.</summary>
+    public static HashSet<string> DataCommands(Connection server) =>
+        [.. DataCategories.SelectMany(category => InCategory(server, category)).Where(IsComparable)];
+
+    public static HashSet<string> InCategory(Connection server, string category) =>
+        [.. server.Send("ACL", "CAT", category).Items!.Select(name => name.Text.Replace('|', ' ').ToUpperInvariant())];
+
+    private static bool IsComparable(string name) =>
+        name is not ("OBJECT" or "XGROUP" or "XINFO") && !name.EndsWith(" HELP", StringComparison.Ordinal);
+}

@@ -1,0 +1,68 @@
+using System.CommandLine;
+using System.ComponentModel;
+using System.Net.Sockets;
+using AkkaKv.Differential;
+
+var generator = new Generator();
+var firstSeed = new Option<int>("--seed") { Description = "Seed of the first episode.", DefaultValueFactory = _ => 1 };
+var episodes = new Option<int>("--episodes") { Description = "Number of consecutive seeds to run.", DefaultValueFactory = _ => 2000 };
+var group = new Option<string>("--group") { Description = "Skips the episodes of other command groups." };
+var port = new Option<int>("--port") { Description = "First of four free loopback ports.", DefaultValueFactory = _ => 24_310 };
+var verbose = new Option<bool>("--verbose") { Description = "Prints every command." };
+var redisPath = new Option<string>("--redis")
+{
+    Description = "The redis-server executable, version 8.8.",
+    DefaultValueFactory = _ => Environment.GetEnvironmentVariable("REDIS_SERVER") ?? "redis-server",
+};
+group.AcceptOnlyFromAmong([.. generator.Groups]);
+var root = new RootCommand("Compares AkkaKv with Redis on generated commands.") { firstSeed, episodes, group, redisPath, port, verbose };
+root.SetAction(options =>
+{
+    try
+    {
+        return Run(options);
+    }
+    catch (Exception error) when (error is IOException or SocketException or Win32Exception)
+    {
+        Console.Error.WriteLine(error.Message);
+        return 2;
+    }
+});
+return root.Parse(args).Invoke();
+
+int Run(ParseResult options)
+{
+    using var servers = new Servers();
+    using var redis = servers.StartRedis(options.GetValue(redisPath)!, options.GetValue(port));
+    using var akkaKv = servers.StartAkkaKv(options.GetValue(port) + 1);
+    foreach (var command in (string[])["SET k abc", "RPUSH k a 1", "SADD k 1 2", "SADD k a", "HSET k a 1", "ZADD k 1 a", "XADD k 1-1 a 1"])
+        Values.Dumps.Add(redis.Pipeline([command.Split(' '), ["DUMP", "k"], ["DEL", "k"]])[1].Text);
+
+    var uncovered = CommandCatalog.DataCommands(redis).Union(CommandCatalog.DataCommands(akkaKv))
+        .Except(generator.Names).Except(KnownDifferences.UnsharedCommands).Order(StringComparer.Ordinal).ToList();
+    if (uncovered.Count > 0) Console.WriteLine($"No template in commands.txt: {string.Join(", ", uncovered)}");
+
+    var comparison = new Comparison(redis, akkaKv, CommandCatalog.InCategory(redis, "write"));
+    var report = new Report();
+    var commands = 0;
+    foreach (var seed in Enumerable.Range(options.GetValue(firstSeed), options.GetValue(episodes)))
+    {
+        var episode = generator.Generate(seed);
+        if (options.GetValue(group) is { } only && only != episode.Group) continue;
+        if (options.GetValue(verbose)) Console.WriteLine(string.Join('\n', episode.Steps.Select(Report.Show)));
+        commands += episode.Steps.Count;
+        try
+        {
+            comparison.Run(episode).ForEach(difference => report.Add(seed, difference));
+        }
+        catch (IOException error)
+        {
+            report.Print(Console.Out);
+            throw new IOException($"Seed {seed}: {error.Message}", error);
+        }
+    }
+
+    Console.WriteLine($"{commands} commands generated");
+    report.Print(Console.Out);
+    return report.HasFailed || uncovered.Count > 0 ? 1 : 0;
+}

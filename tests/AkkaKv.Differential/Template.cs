@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace AkkaKv.Differential;
+
+/// <summary>
+/// Generates arguments from a pattern. <c>&lt;pool&gt;</c> is a value of <see cref="Values"/>, <c>(a|b)</c> one alternative, <c>[a]</c>
+/// optional, <c>{a|b}</c> up to three alternatives in any order and with repeats, and <c>&amp;(a|b)</c> all of them in any order.
+/// <c>+(a)</c> repeats a few times, <c>*(a)</c> up to hundreds of times, <c>#(a)</c> a few times after their count, and <c>=(a)</c> as
+/// often as the previous repetition.
+/// </summary>
+internal sealed partial class Template
+{
+    private readonly Action<Draft> _generate;
+
+    public Template(string pattern) => _generate = ParseSequence(new Queue<string>(Token().Matches(pattern).Select(match => match.Value)));
+
+    public List<string> Generate(Random random)
+    {
+        var draft = new Draft(random);
+        _generate(draft);
+        return draft.Arguments;
+    }
+
+    private static Action<Draft> ParseSequence(Queue<string> tokens)
+    {
+        Action<Draft> sequence = _ => { };
+        while (tokens.TryPeek(out var token) && token is not ("|" or ")" or "]" or "}")) sequence += ParseItem(tokens);
+        return sequence;
+    }
+
+    private static Action<Draft> ParseItem(Queue<string> tokens)
+    {
+        var token = tokens.Dequeue();
+        if (token is ['<', .. var pool, '>']) return draft => draft.Arguments.AddRange(Values.Draw(pool, draft.Random));
+        if (token[^1] is not ('(' or '[' or '{')) return draft => draft.Arguments.Add(token);
+
+        List<Action<Draft>> alternatives = [ParseSequence(tokens)];
+        while (tokens.Dequeue() == "|") alternatives.Add(ParseSequence(tokens));
+        if (token == "&(") return draft => alternatives.OrderBy(_ => draft.Random.Next()).ToList().ForEach(item => item(draft));
+        return draft =>
+        {
+            for (var count = Repetitions(token, draft); count > 0; count--) draft.Random.Pick(alternatives)(draft);
+        };
+    }
+
+    private static int Repetitions(string bracket, Draft draft)
+    {
+        var random = draft.Random;
+        if (bracket is "+(" or "#(") draft.LastCount = random.Pick([1, 1, 2, 2, 3, 4]);
+        if (bracket is "#(") draft.Arguments.Add(draft.LastCount.ToString(CultureInfo.InvariantCulture));
+        return bracket switch
+        {
+            "(" => 1,
+            "[" => random.Next(2),
+            "{" => random.Pick([0, 1, 1, 2, 2, 3]),
+            "*(" => random.Next(12) == 0 ? random.Next(100, 700) : random.Next(1, 14),
+            _ => draft.LastCount,
+        };
+    }
+
+    [GeneratedRegex(@"[+*#=&]?\(|[\[\]{}|)]|[^\s\[\]{}|()]+")]
+    private static partial Regex Token();
+
+    private sealed record Draft(Random Random)
+    {
+        public List<string> Arguments { get; } = [];
+
+        public int LastCount { get; set; }
+    }
+}
