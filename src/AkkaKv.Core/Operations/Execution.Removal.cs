@@ -12,6 +12,9 @@ internal ref partial struct Execution
     /// <summary>Returns the hash by which <see cref="Removals"/> knows a key.</summary>
     public readonly ulong HashOf(ReadOnlySpan<byte> key) => _store?.Table.Hash(key) ?? _state!.HashOf(key);
 
+    /// <summary>Returns true if an expiry has taken effect, in the log or in a read of the whole map.</summary>
+    public readonly bool HasExpired(long expireAt) => expireAt <= (_state?.ExpiryTime ?? ExpiryTime);
+
     /// <summary>Removes a key, if it is there.</summary>
     /// <param name="item">What it holds.</param>
     /// <param name="name">What that is in Redis's words, where it is no deletion.</param>

@@ -1,6 +1,7 @@
 using System.Buffers;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -226,6 +227,29 @@ public sealed class StagingTests
         Assert.Equal(new Denial(DeniedThing.Command, "acl|setuser"), users.Find("operator")!.Refusal(commit, withUsers.Arguments));
         Assert.Null(users.Find("operator")!.Refusal(commit, without.Arguments));
         Assert.NotNull(users.Find("app")!.Refusal(commit, without.Arguments));
+    }
+
+    [Fact]
+    public void The_commit_aborts_watchers_and_a_held_field_expiry_does_not()
+    {
+        var stream = Commands("HSET hash a 1 b 2", "HPEXPIREAT hash 5 FIELDS 1 a");
+        _log.Do("STAGE", "BEGIN", "5");
+        Append(0, stream);
+        var absent = Watch();
+        Commit(stream, "HOLD");
+        var held = Watch();
+        Assert.Equal(("nil", "[]"), (Exec(absent), Exec(held)));
+
+        _log.Do("STAGE", "END", "5");
+        Assert.Equal("nil", Exec(held));
+
+        WatchCondition Watch() => WatchCondition.Of(_log.State.Peek("hash"u8), _log.State.AppliedIndex, FeatureLevel.V3);
+
+        string Exec(WatchCondition condition) => _log.Run(writer =>
+        {
+            Transaction.Begin(writer, new OperationWriter(), watched: 1);
+            Transaction.Watch(writer, "hash"u8, condition, database: 0);
+        });
     }
 
     private static KeyValueState Source()

@@ -66,7 +66,7 @@ public readonly record struct WatchCondition(long Version, LogIndex? UnchangedUp
         // The lookup comes first: it removes an expired key, which the history then knows.
         if ((x.Find(key)?.Version.Value ?? Transaction.Absent) != Version) return false;
         if (UnchangedUpTo is not { } index) return true;
-        if (FieldExpiry <= x.ExpiryTime || x.Removals.WasReplacedAfter(x.Database, index)) return false;
+        if (x.HasExpired(FieldExpiry) || x.Removals.WasReplacedAfter(x.Database, index)) return false;
         return Version != Transaction.Absent || !x.Removals.MayHaveExistedAfter(x.Database, x.HashOf(key), index);
     }
 }
