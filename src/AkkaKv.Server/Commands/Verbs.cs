@@ -192,18 +192,27 @@ internal static class Verbs
 
     private static Command Import()
     {
-        var (servers, force) = (new ServersOption(), Force());
-        var source = new Argument<string>("SOURCE") { Description = "A file like dump.rdb, or redis://[user:password@]host[:port]." };
+        var (servers, force, sourceOptions) = (new ServersOption(), Force(), new SourceOptions());
+        var source = new Argument<string>("SOURCE")
+        {
+            Description = "A dump.rdb, an appendonly.aof, an appendonlydir, or redis[s]://[user:password@]host[:port].",
+        };
         var follow = new Option<bool>("--follow")
         {
-            Description = "Go on with every change of the running server, until Ctrl-C: nothing is missing when clients move.",
+            Description = "Replicate every change of the running source until Ctrl-C, so that nothing is missing when clients move.",
         };
-        var command = new Command("import", "Takes over what a Redis or a Valkey has, from its file or while it runs.")
+        var command = new Command("import", "Imports the data of Redis or Valkey, from its files or while it runs. All or nothing.")
         {
             source, force, follow,
         };
-        command.SetAction((parsed, _) => Task.Run(() => new ImportCommand(
-            servers.Read(parsed), parsed.GetValue(force), Console.Out).Run(parsed.GetValue(source)!, parsed.GetValue(follow))));
+        sourceOptions.AddTo(command);
+        command.SetAction((parsed, cancellation) => Task.Run(() =>
+        {
+            var (import, from) = (new ImportCommand(servers.Read(parsed), parsed.GetValue(force), Console.Out), parsed.GetValue(source)!);
+            return !SourceAddress.IsUrl(from) ? import.ImportFiles(from)
+                : parsed.GetValue(follow) ? import.Follow(sourceOptions.Read(parsed, from), cancellation)
+                : import.ImportLive(sourceOptions.Read(parsed, from));
+        }));
         return servers.AddTo(command);
     }
 

@@ -21,7 +21,9 @@ internal sealed class Restore() : Operation(
     "Creates a key from what DUMP returned.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Dangerous | CommandFlags.Grows, KeyPlaces.One)
 {
-    public override string? Check(RequestArguments arguments) => Options.Read(arguments).Error ?? DumpFormat.Check(arguments[3]);
+    public override string? Check(RequestArguments arguments) => CheckOptions(arguments) ?? DumpFormat.Check(arguments[3]);
+
+    internal static string? CheckOptions(RequestArguments arguments) => Options.Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {

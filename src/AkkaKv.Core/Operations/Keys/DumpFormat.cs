@@ -44,14 +44,15 @@ internal static class DumpFormat
     }
 
     /// <summary>What is wrong with bytes that a client sent; null when they can be restored.</summary>
-    public static string? Check(ReadOnlySpan<byte> dump)
+    public static string? Check(ReadOnlySpan<byte> dump, int level = FeatureLevel.Current)
     {
         if (dump.Length < 1 + FooterBytes || !IsWhole(dump))
             return "ERR DUMP payload version or checksum are wrong";
         if (TypeOf(dump) is { } type)
         {
-            if (type == ItemType.Stream) return StreamOf(dump, Limits.ValueBytesMax).Read(out _);
-            var elements = ElementsOf(dump, type);
+            var rules = DumpRules.Restore(level, Limits.ValueBytesMax);
+            if (type == ItemType.Stream) return new DumpedStream((DumpType)dump[0], ContentOf(dump), rules).Read(out _);
+            var elements = new DumpedElements((DumpType)dump[0], type, ContentOf(dump), rules);
             while (elements.MoveNext())
             {
             }
@@ -77,12 +78,17 @@ internal static class DumpFormat
             return null;
         }
 
-        return type switch
-        {
-            ItemType.List => RestoreList(ref x, target, ElementsOf(dump, type), expireAt),
-            ItemType.Stream => RestoreStream(ref x, target, StreamOf(dump, x.ValueBytesMax), expireAt),
-            _ => RestoreNames(ref x, target, ElementsOf(dump, type), type, expireAt),
-        };
+        var rules = DumpRules.Restore(x.RulesLevel, x.ValueBytesMax);
+        var decoded = DecodedCollection.Decode((DumpType)dump[0], type, ContentOf(dump), rules, x.ExpiryTime);
+        x.Visit(decoded.Work);
+        if (decoded.Error is not null) return decoded.Error;
+        var (elements, index) = (decoded.Elements, decoded.Index);
+        if (type == ItemType.List) x.Replace(target, ListValue.Of(elements, index, x.ExpiryTime), expireAt);
+        else if (type == ItemType.Set) x.Replace(target, SetValue.Of(elements, index, x.ExpiryTime), expireAt);
+        else if (type == ItemType.SortedSet) x.Replace(target, SortedSetValue.Of(elements, index, x.ExpiryTime), expireAt);
+        else if (type == ItemType.Hash) x.Replace(target, HashValue.Of(elements, index, x.ExpiryTime), expireAt);
+        else x.Replace(target, StreamValue.Of(elements, index, x.ExpiryTime), expireAt);
+        return null;
     }
 
     /// <summary>True for bytes that are as they were written.</summary>
@@ -90,6 +96,8 @@ internal static class DumpFormat
         dump.Length >= FooterBytes && Crc64.Compute(dump[..^8]) == BinaryPrimitives.ReadUInt64LittleEndian(dump[^8..]);
 
     public static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> dump, bool hasType = true) => dump[(hasType ? 1 : 0)..^FooterBytes];
+
+    public static ushort VersionOf(ReadOnlySpan<byte> dump) => BinaryPrimitives.ReadUInt16LittleEndian(dump[^FooterBytes..]);
 
     private static DumpWriter NewWriter(DumpType type)
     {
@@ -99,13 +107,7 @@ internal static class DumpFormat
     }
 
     /// <summary>The type of collection; null for a string, and for what is nothing.</summary>
-    private static ItemType? TypeOf(ReadOnlySpan<byte> dump) =>
-        ((DumpType)dump[0]).CollectionOf(BinaryPrimitives.ReadUInt16LittleEndian(dump[^FooterBytes..]));
-
-    private static DumpedElements ElementsOf(ReadOnlySpan<byte> dump, ItemType type) => new((DumpType)dump[0], type, ContentOf(dump));
-
-    private static DumpedStream StreamOf(ReadOnlySpan<byte> dump, int entryBytesMax) =>
-        new((DumpType)dump[0], ContentOf(dump), entryBytesMax);
+    private static ItemType? TypeOf(ReadOnlySpan<byte> dump) => ((DumpType)dump[0]).CollectionOf(VersionOf(dump));
 
     private static DumpWriter WriteString(ReadOnlySpan<byte> value)
     {
@@ -152,49 +154,5 @@ internal static class DumpFormat
         }
 
         return (writer, hasTimes ? VersionWithTimes : FirstVersion);
-    }
-
-    private static string? RestoreList(ref Execution x, scoped in Target target, scoped DumpedElements elements, long expireAt)
-    {
-        var list = new TreeBuilder();
-        while (elements.MoveNext())
-        {
-            if (elements.Name.Length > x.ValueBytesMax) return Errors.TooLarge;
-            list.TryAdd([], elements.Name, isOrdered: false);
-        }
-
-        x.Replace(target, new ListValue(list.Complete()), expireAt);
-        return null;
-    }
-
-    private static string? RestoreStream(ref Execution x, scoped in Target target, scoped DumpedStream dumped, long expireAt)
-    {
-        var error = dumped.Read(out var stream);
-        x.Visit(dumped.Work);
-        if (error is null) x.Replace(target, stream, expireAt);
-        return error;
-    }
-
-    private static string? RestoreNames(
-        ref Execution x, scoped in Target target, scoped DumpedElements elements, ItemType type, long expireAt)
-    {
-        var (names, times) = (new NamesBuilder(), new NamesBuilder());
-        Span<byte> time = stackalloc byte[sizeof(long)];
-        while (elements.MoveNext())
-        {
-            if (Math.Max(elements.Name.Length, elements.Value.Length) > x.ValueBytesMax) return Errors.TooLarge;
-            if (elements.ExpireAt <= x.ExpiryTime) continue;
-            names.Add(elements.Name, elements.Value);
-            if (elements.ExpireAt == Item.NoExpiry) continue;
-            BinaryPrimitives.WriteInt64BigEndian(time, elements.ExpireAt);
-            times.Add(elements.Name, time);
-        }
-
-        x.Visit(elements.Work);
-        if (!names.TryComplete(out var tree) || !times.TryComplete(out var members)) return DumpedElements.BadFormat; // A name comes twice.
-        if (type == ItemType.Set) x.Replace(target, new SetValue(tree), expireAt);
-        else if (type == ItemType.SortedSet) x.Replace(target, new SortedSetValue(Ranking.Of(tree)), expireAt);
-        else x.Replace(target, new HashValue(tree, Ranking.Of(members), x.ExpiryTime), expireAt);
-        return null;
     }
 }

@@ -37,6 +37,12 @@ public enum DumpType : byte
     TimesAndHash = 24,
     TimesAndHashInListPack = 25,
 
+    /// <summary>The stream of Redis 8.6, which ends with the records of idempotent producers.</summary>
+    StreamWithProducers = 26,
+
+    /// <summary>The stream of Redis 8.8, in which each group also lists the pending entries that XNACK released.</summary>
+    StreamWithReleased = 27,
+
     /// <summary>The source of a library of functions.</summary>
     Library = 245,
 }
@@ -45,7 +51,7 @@ public enum DumpType : byte
 public static class DumpTypes
 {
     /// <summary>From this version on the format is Valkey's; Redis has given some types another meaning.</summary>
-    private const ushort FirstOfValkey = 80;
+    internal const ushort FirstOfValkey = 80;
 
     /// <summary>The type of collection; null for what is none, or unknown.</summary>
     public static ItemType? CollectionOf(this DumpType type, ushort version) => type switch
@@ -56,6 +62,7 @@ public static class DumpTypes
         DumpType.SortedSetInZipList or DumpType.SortedSetInListPack => ItemType.SortedSet,
         DumpType.Hash or DumpType.HashInZipList or DumpType.HashInListPack => ItemType.Hash,
         DumpType.UncountedStream or DumpType.Stream or DumpType.StreamWithActivity => ItemType.Stream,
+        DumpType.StreamWithProducers or DumpType.StreamWithReleased when version < FirstOfValkey => ItemType.Stream,
         DumpType.HashAndTimes when version >= FirstOfValkey => ItemType.Hash,
         DumpType.TimesAndHash or DumpType.TimesAndHashInListPack when version < FirstOfValkey => ItemType.Hash,
         _ => null,

@@ -19,6 +19,7 @@ internal ref struct DumpedElements
     private readonly DumpType _type;
     private readonly Packing? _packing;
     private readonly ItemType _collection;
+    private readonly DumpRules _rules;
 
     /// <summary>The score of a member, as a sorted set keeps it.</summary>
     private readonly byte[] _number = new byte[sizeof(ulong)];
@@ -30,13 +31,14 @@ internal ref struct DumpedElements
 
     /// <summary>Strings, or pieces of several elements, that are still to come.</summary>
     private ulong _left;
-    private long _unpackedLeft = Limits.ValueBytesMax;
+    private long _unpackedLeft;
 
     /// <param name="type">How it is written.</param>
     /// <param name="collection">What it is.</param>
     /// <param name="content">What stands behind it.</param>
-    public DumpedElements(DumpType type, ItemType collection, ReadOnlySpan<byte> content)
+    public DumpedElements(DumpType type, ItemType collection, ReadOnlySpan<byte> content, DumpRules rules)
     {
+        (_rules, _unpackedLeft) = (rules, rules.UnpackedBytesMax);
         _type = type;
         _packing = type.PackingOf();
         _collection = collection;
@@ -71,7 +73,7 @@ internal ref struct DumpedElements
         if (!TryReadElement()) Error ??= BadFormat;
         var hasNumber = _collection == ItemType.SortedSet || ExpireAt < Item.NoExpiry;
         Work += _collection == ItemType.List ? 1 : hasNumber ? 2 * WorkOfName : WorkOfName;
-        if (Work > Limits.RestoredElementsMax) Error = Errors.TooMuchWork;
+        if (Work > _rules.WorkMax) Error = Errors.TooMuchWork;
         return Error is null;
     }
 
@@ -100,7 +102,7 @@ internal ref struct DumpedElements
             if (container == 1) packing = Packing.None;
         }
 
-        return TryReadString(out var bytes) && DumpedPiece.TryOpen(packing, bytes, out _piece);
+        return TryReadString(out var bytes) && DumpedPiece.TryOpen(packing, bytes, _rules.Level, out _piece);
     }
 
     private bool TryReadElement()

@@ -13,13 +13,15 @@ internal static class DumpedLength
     private const byte Long = 0x80;
     private const byte VeryLong = 0x81;
 
+    /// <summary>Returns how many bytes a length takes that begins with this byte; null if none does.</summary>
+    public static int? SizeOf(byte head) => head < 0x40 ? 1 : head < Long ? 2 : head == Long ? 5 : head == VeryLong ? 9 : null;
+
     public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out ulong length)
     {
         length = 0;
         if (source.IsEmpty) return false;
         var head = source[0];
-        var bytes = head < 0x40 ? 1 : head < Long ? 2 : head == Long ? 5 : head == VeryLong ? 9 : int.MaxValue;
-        if (source.Length < bytes) return false;
+        if (SizeOf(head) is not { } bytes || source.Length < bytes) return false;
         length = bytes switch
         {
             1 => head,

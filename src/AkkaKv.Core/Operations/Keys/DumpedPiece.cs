@@ -44,8 +44,11 @@ public ref struct DumpedPiece
     /// <summary>There are elements that were not taken yet.</summary>
     public bool HasMore { get; private set; }
 
+    /// <summary>The feature level whose rules apply.</summary>
+    private int Level { get; init; }
+
     /// <summary>Reads what stands in front of the elements; false if that cannot be.</summary>
-    public static bool TryOpen(Packing packing, ReadOnlySpan<byte> bytes, out DumpedPiece piece)
+    public static bool TryOpen(Packing packing, ReadOnlySpan<byte> bytes, int level, out DumpedPiece piece)
     {
         piece = default;
         var headBytes = packing switch { Packing.ListPack => 6, Packing.ZipList => 10, Packing.IntSet => 8, _ => 0 };
@@ -57,7 +60,7 @@ public ref struct DumpedPiece
             return size is 2 or 4 or 8 && (ulong)size * count == (ulong)(bytes.Length - headBytes);
         }
 
-        piece = new DumpedPiece(packing, packing == Packing.None ? bytes : bytes[headBytes..^1]);
+        piece = new DumpedPiece(packing, packing == Packing.None ? bytes : bytes[headBytes..^1]) { Level = level };
         return packing == Packing.None || (BinaryPrimitives.ReadUInt32LittleEndian(bytes) == bytes.Length && bytes[^1] == 0xFF);
     }
 
@@ -91,12 +94,18 @@ public ref struct DumpedPiece
         if (!HasMore || entry.Length < 0 || end > _rest.Length) return false;
         bytes = _rest.Slice(entry.Start, (int)entry.Length);
 
-        if (_packing == Packing.ListPack) end += BytesOfLength(end);
+        if (_packing == Packing.ListPack) end += BytesOfLength(end) - (HasShortBackLength((int)end) ? 1 : 0);
         if (end > _rest.Length) return false;
         _rest = _rest[(int)end..];
         HasMore = !_rest.IsEmpty;
         return true;
     }
+
+    /// <summary>
+    /// For a length that just fills its 7-bit groups, Redis 7 writes an extra leading zero byte, and Redis 8.8 and Valkey 9 do not.
+    /// </summary>
+    private readonly bool HasShortBackLength(int length) =>
+        length is 0x3FFF or 0x1F_FFFF or 0xFFF_FFFF && Level >= FeatureLevel.V3 && Octet(length) != 0;
 
     private readonly Entry ReadListPack()
     {

@@ -24,8 +24,7 @@ internal enum EntryFlags
 /// </summary>
 /// <param name="type">How it is written.</param>
 /// <param name="content">What stands behind that.</param>
-/// <param name="entryBytesMax">The longest entry.</param>
-internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, int entryBytesMax)
+internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, DumpRules rules)
 {
     /// <summary>What it takes to restore a consumer or a group, in elements of a list.</summary>
     private const int WorkOfName = 64;
@@ -44,19 +43,24 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, int 
     private DumpedPiece _piece;
     private long _nameCount;
     private StreamId _last;
-    private long _unpackedLeft = Limits.ValueBytesMax;
+    private long _unpackedLeft = rules.UnpackedBytesMax;
     private string? _error;
 
     /// <summary>What it took to restore it, in elements of a list.</summary>
     public long Work { get; private set; }
 
+    /// <summary>True if the stream had records of idempotent producers, which are skipped.</summary>
+    public bool HasProducers { get; private set; }
+
     /// <summary>Makes the stream. Returns what is wrong, in the words for the client; null when nothing is.</summary>
     public string? Read(out StreamValue stream)
     {
         stream = default;
+        if (type >= DumpType.StreamWithProducers && rules.Level < FeatureLevel.V3) return DumpedElements.BadFormat;
         var isGood = TryReadCount(out var nodes);
         for (; isGood && nodes > 0; nodes--) isGood = TryReadNode();
-        isGood = isGood && TryReadRecord(out stream) && TryReadCount(out var groups) && TryReadGroups(groups, ref stream) && _rest.IsEmpty;
+        isGood = isGood && TryReadRecord(out stream) && TryReadCount(out var groups) && TryReadGroups(groups, ref stream);
+        isGood = isGood && (type < DumpType.StreamWithProducers || TrySkipProducers()) && _rest.IsEmpty;
         return isGood ? null : _error ?? DumpedElements.BadFormat;
     }
 
@@ -64,7 +68,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, int 
     {
         if (!TryReadText(out var key) || key.Length != StreamId.Bytes) return false;
         var first = StreamId.Read(key);
-        if (!TryReadText(out var pack) || !DumpedPiece.TryOpen(Packing.ListPack, pack, out _piece)) return false;
+        if (!TryReadText(out var pack) || !DumpedPiece.TryOpen(Packing.ListPack, pack, rules.Level, out _piece)) return false;
         if (!_piece.TryTake(out long count) || !_piece.TryTake(out long deleted) || !_piece.TryTake(out _nameCount)) return false;
         _names.ResetWrittenCount();
         for (var i = 0L; i < _nameCount; i++)
@@ -108,8 +112,8 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, int 
         if (((EntryFlags)flags & EntryFlags.IsDeleted) != 0) return true;
         Work++;
         _unpackedLeft -= _fields.WrittenCount;
-        if (_fields.WrittenCount > entryBytesMax) _error = Errors.TooLarge;
-        if (Work > Limits.RestoredElementsMax || _unpackedLeft < 0) _error = Errors.TooMuchWork;
+        if (_fields.WrittenCount > rules.ValueBytesMax) _error = Errors.TooLarge;
+        if (Work > rules.WorkMax || _unpackedLeft < 0) _error = Errors.TooMuchWork;
         if (_error is not null) return false;
 
         _last = new StreamId(unchecked(first.Time + (ulong)time), unchecked(first.Number + (ulong)number));
@@ -166,21 +170,27 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, int 
     private bool TryReadConsumers(ref StreamGroup group, List<UInt128> ids, List<PendingEntry> pending)
     {
         if (!TryReadCount(out var count)) return false;
-        var free = pending.Count;
+        long free = pending.Count;
         for (; count > 0; count--)
         {
             if (!TryReadText(out var name) || !TryReadTime(out var seen)) return false;
             var active = seen;
-            if (type == DumpType.StreamWithActivity && !TryReadInt64(out active)) return false;
+            if (type >= DumpType.StreamWithActivity && !TryReadInt64(out active)) return false;
             if (active < StreamConsumer.Never || group.TryFindConsumer(name, out _) || !TryCount(WorkOfName)) return false;
             group = group.AddConsumer(name, seen, out var consumer).Put(consumer with { Active = active });
             if (!TryReadCount(out var owned)) return false;
-            for (; owned > 0; owned--, free--)
-            {
-                if (!TryReadId(out var id, isRaw: true) || ids.BinarySearch(id.Value) is var i && i < 0) return false;
-                if (pending[i].Consumer != NoConsumer) return false;
-                pending[i] = pending[i] with { Consumer = consumer.Number };
-            }
+            if (!TryAssign(owned, consumer.Number, ids, pending)) return false;
+            free -= owned;
+        }
+
+        var released = 0L;
+        if (type == DumpType.StreamWithReleased && !TryReadCount(out released)) return false;
+        if (released > 0)
+        {
+            // Every pending entry has an owner here. Redis reports a released entry with an empty consumer name, so that one gets it.
+            if (!group.TryFindConsumer([], out var nobody)) group = group.AddConsumer([], 0, out nobody);
+            if (!TryAssign(released, nobody.Number, ids, pending)) return false;
+            free -= released;
         }
 
         if (free > 0) return false;
@@ -190,11 +200,41 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, int 
         return true;
     }
 
+    /// <summary>Reads the ids of pending entries that have no owner yet, and gives them to a consumer.</summary>
+    private bool TryAssign(long count, uint consumer, List<UInt128> ids, List<PendingEntry> pending)
+    {
+        for (; count > 0; count--)
+        {
+            if (!TryReadId(out var id, isRaw: true) || ids.BinarySearch(id.Value) is var i && i < 0) return false;
+            if (pending[i].Consumer != NoConsumer) return false;
+            pending[i] = pending[i] with { Consumer = consumer };
+        }
+
+        return true;
+    }
+
+    /// <summary>Skips the two XCFGSET settings, each producer with its pairs of message id and entry id, and two counters.</summary>
+    private bool TrySkipProducers()
+    {
+        if (!TryReadNumber(out _) || !TryReadNumber(out _) || !TryReadCount(out var producers)) return false;
+        HasProducers = producers > 0;
+        for (; producers > 0; producers--)
+        {
+            if (!DumpedString.TryRead(ref _rest, out _) || !TryReadCount(out var records) || !TryCount(1)) return false;
+            for (; records > 0; records--)
+            {
+                if (!DumpedString.TryRead(ref _rest, out _) || !TryReadId(out _) || !TryCount(1)) return false;
+            }
+        }
+
+        return TryReadNumber(out _) && TryReadNumber(out _);
+    }
+
     /// <summary>Counts what is about to be made; false when it is too much.</summary>
     private bool TryCount(int work)
     {
         Work += work;
-        if (Work > Limits.RestoredElementsMax) _error = Errors.TooMuchWork;
+        if (Work > rules.WorkMax) _error = Errors.TooMuchWork;
         return _error is null;
     }
 

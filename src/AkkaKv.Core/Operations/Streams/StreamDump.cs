@@ -120,13 +120,13 @@ internal static class StreamDump
         }
     }
 
-    private static void Id(this DumpWriter writer, StreamId id)
+    public static void Id(this DumpWriter writer, StreamId id)
     {
         writer.Number((long)id.Time);
         writer.Number((long)id.Number);
     }
 
-    private static void RawId(this DumpWriter writer, StreamId id)
+    public static void RawId(this DumpWriter writer, StreamId id)
     {
         Span<byte> bytes = stackalloc byte[StreamId.Bytes];
         id.Write(bytes);

@@ -1,134 +1,170 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using AkkaKv.Cli;
-using AkkaKv.Core;
+using AkkaKv.Server.Commands.Transfer;
 
 namespace AkkaKv.Server.Commands.Import;
 
-/// <summary>Takes over what a Redis, a Valkey or their kin has: from its file, or from the running server.</summary>
+/// <summary>
+/// Replaces the store's data with that of Redis or Valkey. Everything is staged first, so a source that is unreachable or damaged leaves
+/// the store as it was. Failures throw <see cref="IOException"/> or <see cref="ServerLostException"/>.
+/// </summary>
 internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool isForced, TextWriter output)
 {
-    private readonly Dictionary<int, long> _keys = [];
+    private const string Unchanged = "The store was not changed.";
 
-    /// <param name="source">A file, or <c>redis://[user:password@]host[:port]</c>.</param>
-    /// <param name="isFollowing">Go on with every change of a running server, until it is told to end.</param>
-    /// <returns>0 if everything is here.</returns>
-    /// <exception cref="ServerLostException">A server does not answer, or went away.</exception>
-    /// <exception cref="IOException">The source cannot be read, the servers hold data, or they refuse some.</exception>
-    public int Run(string source, bool isFollowing)
+    private readonly ImportWarnings _warnings = new(output);
+
+    /// <summary>Imports an RDB file, an append-only file or an <c>appendonlydir</c>.</summary>
+    public int ImportFiles(string path)
+    {
+        using var staging = StagingClient.Begin(servers, isForced);
+        var expired = Fill(staging, expectedKeys: 0, sink => new FileSource(sink).Load(path)).Expired;
+        output.WriteLine($"Imported {staging.Commit()} keys from {path}.{(expired == 0 ? "" : $" {expired} more had expired.")}");
+        return ExitCode.Stopped;
+    }
+
+    /// <summary>Imports a running server or cluster as a client of it.</summary>
+    /// <returns>A failure if the key counts show that clients wrote to the source meanwhile.</returns>
+    public int ImportLive(SourceAddress source)
+    {
+        var topology = new SourceTopology(source);
+        var before = CountKeys(topology);
+        var after = before;
+        using var staging = StagingClient.Begin(servers, isForced);
+        Fill(staging, before.Keys, sink =>
+        {
+            foreach (var shard in topology.Shards)
+            {
+                using var connection = new SourceConnection(shard);
+                new LiveSource(connection, sink).Load();
+            }
+
+            topology.RequireUnchanged();
+            after = CountKeys(topology);
+        });
+
+        var keys = staging.Commit();
+        var isExplained = Math.Abs(keys - after.Keys) <= Math.Max(before.Expiring, after.Expiring);
+        output.WriteLine($"Imported {keys} keys from {Describe(topology, source)}.");
+        output.WriteLine(keys == after.Keys ? "Both sides have as many keys."
+            : isExplained ? $"The source has {after.Keys} keys. Keys that expired meanwhile can explain the difference."
+            : $"The source has {after.Keys} keys, so clients wrote to it meanwhile. Stop them and import again with --force.");
+        return isExplained ? ExitCode.Stopped : ExitCode.RuntimeFailure;
+    }
+
+    /// <summary>Imports a running server or cluster as a replica of it, and applies its changes until a signal or cancellation.</summary>
+    public int Follow(SourceAddress source, CancellationToken cancellation)
+    {
+        var topology = new SourceTopology(source);
+        var links = new List<ReplicationLink>();
+        using var queue = new ChangeQueue();
+        using var staging = StagingClient.Begin(servers, isForced);
+        try
+        {
+            Fill(staging, expectedKeys: 0, sink =>
+            {
+                foreach (var shard in topology.Shards)
+                {
+                    links.Add(new ReplicationLink(shard));
+                    links[^1].LoadSnapshot(sink);
+                    queue.ReadFrom(links[^1]);
+                }
+
+                topology.RequireUnchanged();
+            });
+
+            // A second signal ends the process at once.
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            void OnSignal(PosixSignalContext context)
+            {
+                context.Cancel = !stop.IsCancellationRequested;
+                stop.Cancel();
+            }
+
+            using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
+            using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
+            output.WriteLine($"Imported {staging.Commit(holdExpiry: true)} keys from {Describe(topology, source)}. Following its changes.");
+            ApplyChanges(staging, topology, links, queue, stop.Token);
+            return ExitCode.Stopped;
+        }
+        finally
+        {
+            links.ForEach(static link => link.Dispose());
+        }
+    }
+
+    private static string Describe(SourceTopology topology, SourceAddress source) =>
+        topology.Shards.Count > 1 ? $"the {topology.Shards.Count} shards of the cluster at {source}" : $"{source}";
+
+    private static KeyCount CountKeys(SourceTopology topology)
+    {
+        var counts = new List<KeyCount>();
+        foreach (var shard in topology.Shards)
+        {
+            using var connection = new SourceConnection(shard);
+            counts.AddRange(LiveSource.CountKeys(connection).Values);
+        }
+
+        return new KeyCount(counts.Sum(static count => count.Keys), counts.Sum(static count => count.Expiring));
+    }
+
+    /// <summary>Loads the source into the staging area, and throws unless all of it fits the store.</summary>
+    private ImportSink Fill(StagingClient staging, long expectedKeys, Action<ImportSink> load)
+    {
+        var keys = new ProgressReporter(output, "Importing", "keys", expectedKeys);
+        ProgressReporter? commands = null;
+        var sink = new ImportSink(
+            (database, item) =>
+            {
+                staging.Add(database, item);
+                keys.Add(1);
+            },
+            (database, command) =>
+            {
+                staging.Execute(database, command);
+                (commands ??= new ProgressReporter(output, "Replaying", "commands")).Add(1);
+            },
+            _warnings);
+        try
+        {
+            load(sink);
+            sink.ThrowIfRejected();
+            return sink;
+        }
+        catch (IOException failure) when (!failure.Message.Contains(Unchanged, StringComparison.Ordinal))
+        {
+            throw new IOException($"{failure.Message}\n{Unchanged}", failure);
+        }
+    }
+
+    private void ApplyChanges(
+        StagingClient staging, SourceTopology topology, List<ReplicationLink> links, ChangeQueue queue, CancellationToken stop)
     {
         using var target = Terminal.Connect(servers);
-        target.EnsureConnected();
-        var isLive = source.Contains("://", StringComparison.Ordinal);
-        return isLive && isFollowing ? Follow(new Uri(source), target)
-            : isLive ? RunLive(new Uri(source), target)
-            : RunFile(source, target);
-    }
-
-    private int RunFile(string file, Connection target)
-    {
-        using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 1024 * 1024);
-        if (!RdbReader.IsWhole(stream))
-            throw new IOException($"{file} is damaged: its sum is wrong. Nothing was changed.");
-        stream.Position = 0;
-
-        var (writer, rdb) = (new BulkWriter(target), new RdbFile(stream));
-        writer.Begin(isForced);
-        var keys = Fill(writer, target, rdb);
-        var expired = rdb.Expired == 0 ? "" : $" {rdb.Expired} more had expired.";
-        return Judge(target, _keys, $"{keys} keys were in {file} and are here now.{expired}");
-    }
-
-    private int Follow(Uri uri, Connection target)
-    {
-        var (server, user, password) = ServerAddress.Read(uri);
-        var writer = new BulkWriter(target);
-        writer.Begin(isForced);
-        using var source = new ReplicaSource(server, user, password);
-        output.WriteLine($"{Fill(writer, target, source.Keys)} keys came over; now the changes since then.");
-        return new FollowCommand(source, writer, output).Run();
-    }
-
-    private long Fill(BulkWriter writer, Connection target, RdbFile rdb)
-    {
-        var (database, progress) = (-1, new ImportProgress(output, expected: 0));
-        foreach (var key in rdb.Keys())
+        var writer = new ChangeWriter(target, _warnings);
+        var follower = new Follower(links, queue, Write, _warnings);
+        try
         {
-            if (key.Database != database)
-                Select(writer, database = key.Database);
-            Write(writer, database, 1, key.Commands);
-            progress.Count(1);
+            follower.Run(() => output.WriteLine("Up to date. To switch: stop the clients, press Ctrl-C, start them with AkkaKv."), stop);
+            topology.RequireUnchanged();
+            output.WriteLine($"Applied {follower.Applied} changes since the snapshot. Nothing is missing.");
+        }
+        catch (IOException failure)
+        {
+            throw new IOException(
+                $"{failure.Message}\nFollowing ended after {follower.Applied} changes. Later ones are missing: import again with --force.",
+                failure);
+        }
+        finally
+        {
+            writer.RemoveMarker();
         }
 
-        writer.Flush();
-        foreach (var library in rdb.Libraries)
+        void Write(IReadOnlyList<List<Change>> units)
         {
-            var reply = target.Ask(["FUNCTION"u8.ToArray(), "LOAD"u8.ToArray(), "REPLACE"u8.ToArray(), library]);
-            Require(reply.IsError, $"a library of functions: {reply.Text}");
+            writer.Write(units);
+            staging.ThrowIfLost();
         }
-
-        return progress.Keys;
-    }
-
-    private int RunLive(Uri uri, Connection target)
-    {
-        var (server, user, password) = ServerAddress.Read(uri);
-        using var connection = new Connection([server], password) { User = user ?? "default" };
-        connection.EnsureConnected();
-        var source = new LiveSource(connection);
-        var databases = source.Databases();
-        var writer = new BulkWriter(target);
-        writer.Begin(isForced);
-        var progress = new ImportProgress(output, databases.Values.Sum());
-        foreach (var database in databases.Keys)
-        {
-            Select(writer, database);
-            foreach (var (keys, commands) in source.Read(database))
-            {
-                Write(writer, database, keys, commands);
-                progress.Count(keys);
-            }
-        }
-
-        writer.Flush();
-        return Judge(target, source.Databases(), $"{progress.Keys} keys of {server} were read.");
-    }
-
-    private static void Select(BulkWriter writer, int database)
-    {
-        Require(database >= Limits.DatabasesMax, $"database {database}: there are {Limits.DatabasesMax} here");
-        writer.Select(database);
-    }
-
-    private static void Require(bool isMissing, string what)
-    {
-        if (isMissing)
-            throw new IOException($"Not everything can be taken over: {what}");
-    }
-
-    private void Write(BulkWriter writer, int database, int keys, IEnumerable<ReadOnlyMemory<byte>[]> commands)
-    {
-        foreach (var command in commands)
-            writer.Add(command);
-        _keys[database] = _keys.GetValueOrDefault(database) + keys;
-    }
-
-    /// <summary>Counts what there is on both sides.</summary>
-    private int Judge(Connection target, IEnumerable<KeyValuePair<int, long>> expected, string done)
-    {
-        output.WriteLine(done);
-        var isSame = true;
-        foreach (var (database, keys) in expected)
-        {
-            target.Ask("SELECT", $"{database}");
-            var here = target.Ask("DBSIZE").Integer;
-            isSame &= here == keys;
-            if (here != keys)
-                output.WriteLine($"Database {database} has {here} keys here and {keys} there: some expired or changed meanwhile.");
-        }
-
-        output.WriteLine(isSame
-            ? "Both sides have as many keys."
-            : "If clients wrote there meanwhile, stop them and import again with --force.");
-        return isSame ? ExitCode.Stopped : ExitCode.RuntimeFailure;
     }
 }

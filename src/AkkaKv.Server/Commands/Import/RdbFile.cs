@@ -1,191 +1,169 @@
+using System.Buffers.Binary;
 using System.Globalization;
-using System.Text;
 using AkkaKv.Core.Operations.Keys;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Server.Commands.Import;
 
-/// <summary>One key of a file.</summary>
-/// <param name="Database">Where it is.</param>
-/// <param name="Commands">What makes it.</param>
-internal readonly record struct StoredKey(int Database, IEnumerable<ReadOnlyMemory<byte>[]> Commands);
-
-/// <summary>What Redis and Valkey save (dump.rdb), key by key, in all the ways in which they have written it since version 2.6.</summary>
-internal sealed class RdbFile(Stream stream)
+/// <summary>Loads an RDB snapshot: a dump.rdb, the base of an append-only file, or the first copy that a replica receives.</summary>
+internal sealed class RdbFile(InputBuffer input, ImportSink sink)
 {
-    private readonly RdbReader _reader = new(stream);
+    private const int HeaderBytes = 9;
+    private const int FirstVersionWithChecksum = 5;
 
-    /// <summary>What stands before a key, or in its place.</summary>
-    private enum Mark
+    private readonly RdbScanner _scanner = new(input);
+    private ushort _version;
+
+    private enum Opcode : byte
     {
-        SlotInfo = 0xF4,
-        Functions = 0xF5,
-        ModuleData = 0xF7,
-        IdleTime = 0xF8,
-        Frequency = 0xF9,
-        Note = 0xFA,
-        Sizes = 0xFB,
-        ExpiryMilliseconds = 0xFC,
-        Expiry = 0xFD,
-        Database = 0xFE,
-        End = 0xFF,
+        /// <summary>Metadata of the next key in Redis, an unfinished slot import in Valkey.</summary>
+        KeyMetadataOrSlotImport = 243,
+        SlotInfo = 244,
+        Library = 245,
+        ModuleAux = 247,
+        IdleTime = 248,
+        Frequency = 249,
+        Aux = 250,
+        TableSizes = 251,
+        ExpiryMilliseconds = 252,
+        ExpirySeconds = 253,
+        SelectDatabase = 254,
+        End = 255,
     }
 
-    /// <summary>Libraries of functions that have come by so far, as FUNCTION LOAD takes them.</summary>
-    public List<ReadOnlyMemory<byte>> Libraries { get; } = [];
+    /// <summary>True if commands follow the snapshot. They may renew a key that has expired by now, so such keys are loaded too.</summary>
+    public bool PrecedesCommands { get; set; }
 
-    /// <summary>Keys that had expired by now were left out.</summary>
-    public long Expired { get; private set; }
+    /// <summary>True if the snapshot has per-slot records, which only a server in cluster mode writes.</summary>
+    public bool IsShard { get; private set; }
 
-    /// <exception cref="IOException">It is no such file, or holds what is not known here.</exception>
-    public IEnumerable<StoredKey> Keys()
+    /// <summary>True if the server was importing slots, so that it holds a part of another shard's keys.</summary>
+    public bool HasSlotImport { get; private set; }
+
+    /// <summary>The database that is selected where the replication stream continues, if the source is itself a replica.</summary>
+    public int StreamDatabase { get; private set; }
+
+    private bool IsValkey => _version >= DumpTypes.FirstOfValkey;
+
+    /// <summary>Loads everything up to and including the checksum.</summary>
+    /// <exception cref="InvalidDataException">The snapshot is corrupt.</exception>
+    /// <exception cref="EndOfStreamException">It is truncated.</exception>
+    /// <exception cref="IOException">It has a value of an unknown type.</exception>
+    public void Load()
     {
-        var head = Encoding.ASCII.GetString(_reader.ReadBytes(9).Span);
-        var isValkey = head.StartsWith("VALKEY", StringComparison.Ordinal);
-        if (!isValkey && !head.StartsWith("REDIS", StringComparison.Ordinal))
-            throw new IOException("This is no file of Redis or Valkey.");
-        var version = ushort.Parse(head[(isValkey ? 6 : 5)..], CultureInfo.InvariantCulture);
-        var (database, expireAt, now) = (0, 0L, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        while (true)
+        input.BeginChecksum();
+        ReadHeader();
+        var (database, expireAt) = (0, Item.NoExpiry);
+        for (byte code; (code = input.ReadByte()) != (byte)Opcode.End;)
         {
-            var mark = _reader.ReadByte();
-            switch ((Mark)mark)
+            switch ((Opcode)code)
             {
-                case Mark.End:
-                    yield break;
-                case Mark.Database:
-                    database = (int)_reader.ReadLength();
+                case Opcode.SelectDatabase:
+                    database = (int)Math.Min(_scanner.ReadLength(), int.MaxValue);
                     break;
-                case Mark.Expiry:
-                    expireAt = BitConverter.ToInt32(_reader.ReadBytes(sizeof(int)).Span) * 1000L;
+                case Opcode.ExpirySeconds:
+                    expireAt = BinaryPrimitives.ReadInt32LittleEndian(input.Read(sizeof(int))) * 1000L;
                     break;
-                case Mark.ExpiryMilliseconds:
-                    expireAt = _reader.ReadInt64();
+                case Opcode.ExpiryMilliseconds:
+                    expireAt = _scanner.ReadInt64();
                     break;
-                case Mark.Functions:
-                    Libraries.Add(_reader.ReadString());
-                    break;
-                case Mark.SlotInfo or Mark.Sizes or Mark.IdleTime or Mark.Frequency or Mark.Note or Mark.ModuleData:
-                    Skip((Mark)mark);
+                case >= Opcode.KeyMetadataOrSlotImport:
+                    ReadRecord((Opcode)code);
                     break;
                 default:
-                    var key = _reader.ReadString();
-                    // They are read in any case: the next key stands behind them.
-                    var commands = CommandsOf(mark, version, key).ToList();
-                    if (expireAt > 0)
-                        commands.Add([ItemCommands.Text("PEXPIREAT"), key, ItemCommands.Text(expireAt)]);
-                    if (expireAt == 0 || expireAt > now)
-                        yield return new StoredKey(database, commands);
-                    else
-                        Expired++;
-                    expireAt = 0;
+                    ReadKey(code, database, expireAt);
+                    expireAt = Item.NoExpiry;
                     break;
             }
         }
+
+        // A server with `rdbchecksum no` writes zero.
+        var checksum = input.EndChecksum();
+        if (_version >= FirstVersionWithChecksum && (ulong)_scanner.ReadInt64() is not 0 and var stored && stored != checksum)
+            throw new InvalidDataException("the RDB checksum is wrong");
     }
 
-    private void Skip(Mark mark)
+    private void ReadHeader()
     {
-        switch (mark)
+        var header = input.Read(HeaderBytes);
+        var digits = header.StartsWith("REDIS"u8) ? header[5..] : header.StartsWith("VALKEY"u8) ? header[6..] : default;
+        if (!ushort.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out _version))
+            throw new InvalidDataException("there is no RDB header");
+    }
+
+    private void ReadRecord(Opcode opcode)
+    {
+        switch (opcode)
         {
-            case Mark.Frequency:
-                _reader.ReadByte();
+            case Opcode.Library:
+                sink.AddLibrary(ReadString());
                 break;
-            case Mark.IdleTime:
-                _reader.ReadLength();
+            case Opcode.Aux:
+                var (name, value) = (ReadString(), ReadString());
+                PrecedesCommands |= (name.Is("aof-preamble") || name.Is("aof-base")) && value.Is("1");
+                IsShard |= name.Is("slot-info");
+                if (name.Is("repl-stream-db") && int.TryParse(value.Span, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
+                    StreamDatabase = index;
                 break;
-            case Mark.Sizes:
-                _reader.ReadLength();
-                _reader.ReadLength();
+            case Opcode.ModuleAux:
+                sink.Warnings.Add($"The global state of module type '{_scanner.SkipModule()}' was skipped.");
                 break;
-            case Mark.SlotInfo:
-                _reader.ReadLength();
-                goto case Mark.Sizes;
-            case Mark.Note:
-                _reader.ReadString();
-                _reader.ReadString();
+            case Opcode.KeyMetadataOrSlotImport when IsValkey:
+                HasSlotImport = true;
+                _scanner.SkipString();
+                for (var ranges = _scanner.ReadLength(); ranges > 0; ranges--)
+                    _scanner.SkipLengths(2);
+                break;
+            case Opcode.KeyMetadataOrSlotImport:
+                _scanner.SkipKeyMetadata();
+                sink.Warnings.Add("Metadata that a module attached to keys was skipped.");
+                break;
+            case Opcode.SlotInfo:
+                IsShard = true;
+                _scanner.SkipLengths(3);
+                break;
+            case Opcode.TableSizes:
+                _scanner.SkipLengths(2);
+                break;
+            case Opcode.IdleTime:
+                _scanner.SkipLengths(1);
+                break;
+            case Opcode.Frequency:
+                input.ReadByte();
                 break;
             default:
-                throw new IOException("The file has data of a module, which there is not here.");
+                throw new InvalidDataException($"RDB opcode {(int)opcode} is unknown");
         }
     }
 
-    private IEnumerable<ReadOnlyMemory<byte>[]> CommandsOf(int type, ushort version, ReadOnlyMemory<byte> key)
+    private void ReadKey(byte code, int database, long expireAt)
     {
-        if (type == (int)DumpType.String)
-            return [[ItemCommands.Text("SET"), key, _reader.ReadString()]];
-
-        var form = (DumpType)type;
-        var earliest = form is DumpType.TimesAndHash or DumpType.TimesAndHashInListPack ? _reader.ReadInt64() : 0;
-        return form.CollectionOf(version) switch
+        var key = new SourceKey(database, ReadString(), expireAt);
+        var encoding = (DumpType)code;
+        if ((encoding == DumpType.String ? ItemType.String : encoding.CollectionOf(_version)) is { } type)
         {
-            ItemType.List => ItemCommands.InPieces("RPUSH", key, Elements(form)),
-            ItemType.Set => ItemCommands.InPieces("SADD", key, Elements(form)),
-            ItemType.SortedSet => ItemCommands.InPieces("ZADD", key, ItemCommands.Turned(Elements(form))),
-            ItemType.Hash when form is DumpType.Hash or DumpType.HashInZipList or DumpType.HashInListPack =>
-                ItemCommands.InPieces("HSET", key, Elements(form)),
-            ItemType.Hash => WithTimes(form, earliest, key),
-            ItemType.Stream => ItemCommands.OfStream(StreamInFile.Read(_reader, form), key),
-            _ => throw new IOException($"{Encoding.UTF8.GetString(key.Span)} is of a type that there is not here: {type}."),
-        };
-    }
-
-    /// <summary>Elements, or members with scores, or fields with values, one after the other.</summary>
-    private IEnumerable<ReadOnlyMemory<byte>> Elements(DumpType form)
-    {
-        var packing = form.PackingOf();
-        if (packing is not null && form is not (DumpType.ListInZipLists or DumpType.ListInPieces))
-            return _reader.ReadPacked(packing.Value);
-
-        return Several();
-
-        IEnumerable<ReadOnlyMemory<byte>> Several()
-        {
-            for (var left = _reader.ReadLength(); left > 0; left--)
-            {
-                // A long element is a piece of its own.
-                if (packing is { } several)
-                {
-                    var isAlone = form == DumpType.ListInPieces && _reader.ReadLength() == 1;
-                    foreach (var element in _reader.ReadPacked(isAlone ? Packing.None : several))
-                        yield return element;
-                    continue;
-                }
-
-                yield return _reader.ReadString();
-                if (form == DumpType.Hash)
-                    yield return _reader.ReadString();
-                else if (form == DumpType.SortedSetOfTexts)
-                    yield return _reader.ReadScoreAsText();
-                else if (form == DumpType.SortedSet)
-                    yield return _reader.ReadScore();
-            }
+            var now = PrecedesCommands ? 0 : DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+            if (!_scanner.TryCapture(encoding, type, out var content))
+                sink.RejectTooLarge(key, type);
+            else if (!sink.TryAdd(key, encoding, type, content, now))
+                throw new InvalidDataException($"the value of key {Arg.Quote(key.Name.Span)} is invalid");
         }
-    }
-
-    private IEnumerable<ReadOnlyMemory<byte>[]> WithTimes(DumpType form, long earliest, ReadOnlyMemory<byte> key)
-    {
-        var fields = new List<(ReadOnlyMemory<byte> Field, ReadOnlyMemory<byte> Value, long Time)>();
-        if (form == DumpType.TimesAndHashInListPack)
+        else if (code == RdbScanner.ModuleType)
         {
-            fields.AddRange(_reader.ReadPacked(Packing.ListPack).Chunk(3)
-                .Select(static part => (part[0], part[1], long.Parse(part[2].Span, CultureInfo.InvariantCulture))));
+            sink.Reject(key, $"has the module type '{_scanner.SkipModule()}'");
+        }
+        else if (code == RdbScanner.ArrayType && !IsValkey)
+        {
+            _scanner.SkipArray();
+            sink.Reject(key, "has the type 'array'");
         }
         else
         {
-            for (var left = _reader.ReadLength(); left > 0; left--)
-            {
-                var ahead = form == DumpType.TimesAndHash ? (long)_reader.ReadLength() : 0;
-                var (field, value) = (_reader.ReadString(), _reader.ReadString());
-                fields.Add((field, value, form == DumpType.HashAndTimes ? _reader.ReadInt64() : ahead == 0 ? 0 : earliest + ahead - 1));
-            }
+            // The end of such a value cannot be found, so reading stops here.
+            sink.Reject(key, $"has the unknown RDB type {code}");
+            sink.ThrowIfRejected();
         }
-
-        return
-        [
-            .. ItemCommands.InPieces(
-                "HSET", key, fields.SelectMany(static field => (ReadOnlyMemory<byte>[])[field.Field, field.Value])),
-            .. fields.Where(static field => field.Time > 0).Select(field => ItemCommands.TimeOfField(key, field.Field, field.Time)),
-        ];
     }
+
+    private ReadOnlyMemory<byte> ReadString() => _scanner.ReadString() ?? throw new InvalidDataException("a name is longer than 64 MiB");
 }

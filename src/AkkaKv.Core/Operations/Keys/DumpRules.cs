@@ -1,0 +1,16 @@
+namespace AkkaKv.Core.Operations.Keys;
+
+/// <summary>Which encodings the decoder accepts, and what decoding one collection may cost.</summary>
+/// <param name="Level">The feature level. Level 3 adds the encodings of Redis 8.6 to 8.8 and Valkey 9.</param>
+/// <param name="WorkMax">Total work, in list elements.</param>
+/// <param name="UnpackedBytesMax">Total bytes after decompression.</param>
+/// <param name="ValueBytesMax">The longest element, field, value or stream entry.</param>
+internal readonly record struct DumpRules(int Level, long WorkMax, long UnpackedBytesMax, int ValueBytesMax)
+{
+    /// <summary>An import decodes in its own process, so no client waits for it.</summary>
+    public static DumpRules Import => new(FeatureLevel.Current, long.MaxValue, long.MaxValue, Limits.ValueBytesMax);
+
+    /// <summary>RESTORE decodes while an entry is applied, and every other write waits for it.</summary>
+    public static DumpRules Restore(int level, int valueBytesMax) =>
+        new(level, Limits.RestoredElementsMax, Limits.ValueBytesMax, valueBytesMax);
+}

@@ -1,0 +1,29 @@
+using System.Globalization;
+using System.Text;
+
+namespace AkkaKv.Server.Commands.Import;
+
+/// <summary>Converts between command arguments and text.</summary>
+internal static class Arg
+{
+    private const int QuotedBytesMax = 100;
+
+    public static ReadOnlyMemory<byte> Of(string text) => Encoding.UTF8.GetBytes(text);
+
+    public static ReadOnlyMemory<byte> Of(long number) => Of(number.ToString(CultureInfo.InvariantCulture));
+
+    public static ReadOnlyMemory<byte>[] Command(params string[] arguments) => Array.ConvertAll(arguments, Of);
+
+    /// <summary>Returns a command name or an option in upper case.</summary>
+    public static string Upper(ReadOnlyMemory<byte> argument) => Encoding.Latin1.GetString(argument.Span).ToUpperInvariant();
+
+    public static bool Is(this ReadOnlyMemory<byte> argument, string token) => Ascii.EqualsIgnoreCase(argument.Span, token);
+
+    /// <summary>Formats a key for a message: quoted, shortened, and without control characters.</summary>
+    public static string Quote(ReadOnlySpan<byte> key)
+    {
+        var text = Encoding.UTF8.GetString(key[..Math.Min(key.Length, QuotedBytesMax)]);
+        var escaped = string.Concat(text.Select(static c => char.IsControl(c) ? $"\\x{(int)c:x2}" : $"{c}"));
+        return key.Length > QuotedBytesMax ? $"'{escaped}...'" : $"'{escaped}'";
+    }
+}

@@ -1,0 +1,90 @@
+using AkkaKv.Resp;
+
+namespace AkkaKv.Server.Commands.Import;
+
+/// <summary>The servers that hold the source's data: the given one, or the primary of each shard if it runs in cluster mode.</summary>
+internal sealed class SourceTopology
+{
+    private const int SlotCount = 16384;
+
+    private readonly SourceAddress _seed;
+
+    /// <summary>The owner of each slot; empty unless the source is a cluster.</summary>
+    private readonly SourceAddress?[] _owners = [];
+
+    /// <exception cref="IOException">The source is unreachable, or is a cluster that does not serve every slot.</exception>
+    public SourceTopology(SourceAddress seed)
+    {
+        _seed = seed;
+        using var connection = new SourceConnection(seed);
+        if (IsClusterNode(connection))
+            _owners = ReadOwners(connection);
+        Shards = _owners.Length == 0 ? [seed] : [.. _owners.OfType<SourceAddress>().Distinct()];
+        RequireNoMigration();
+    }
+
+    public IReadOnlyList<SourceAddress> Shards { get; }
+
+    /// <summary>A key that moves between shards during the import can be missed on both, so any such change is an error.</summary>
+    /// <exception cref="IOException">Slots have moved or are moving.</exception>
+    public void RequireUnchanged()
+    {
+        if (_owners.Length == 0)
+            return;
+        using var connection = new SourceConnection(_seed);
+        if (!ReadOwners(connection).SequenceEqual(_owners))
+            throw new IOException("The source cluster was resharded or failed over during the import. Import again.");
+        RequireNoMigration();
+    }
+
+    private static bool IsClusterNode(SourceConnection connection)
+    {
+        if (connection.Info("cluster") is { } info)
+            return info.GetValueOrDefault("cluster_enabled") == "1";
+
+        // HELLO needs no permission, so it also works for a user who may only replicate.
+        var hello = connection.Call("HELLO", "2");
+        return hello.IsError
+            ? !connection.Call("CLUSTER", "SLOTS").IsError
+            : hello.Items.Chunk(2).Any(static pair => pair is [{ Text: "mode" }, { Text: "cluster" }]);
+    }
+
+    private SourceAddress?[] ReadOwners(SourceConnection connection)
+    {
+        var owners = new SourceAddress?[SlotCount];
+        foreach (var range in connection.Require("CLUSTER", "SLOTS").Items)
+        {
+            if (range.Items is not [{ Integer: >= 0 and var first }, { Integer: < SlotCount and var last }, { Items.Count: > 1 } node, ..]
+                || first > last)
+            {
+                throw new IOException($"The source {_seed} sent an invalid reply to CLUSTER SLOTS.");
+            }
+
+            owners.AsSpan((int)first..((int)last + 1)).Fill(AddressOf(node.Items));
+        }
+
+        return Array.IndexOf(owners, null) is >= 0 and var slot
+            ? throw new IOException($"No node of the source cluster serves slot {slot}, so the import would be incomplete.")
+            : owners;
+    }
+
+    /// <param name="node">Endpoint, port, node id and, since Redis 7, further names.</param>
+    private SourceAddress AddressOf(IReadOnlyList<RespValue> node)
+    {
+        var host = node[0].Text is "" or "?" ? _seed.Server.Host : node[0].Text;
+        if (_seed.Server.Tls is not null && node.Count > 3) // A certificate is usually issued for the host name.
+            host = node[3].Items.Chunk(2).FirstOrDefault(static pair => pair is [{ Text: "hostname" }, { Text: not "" }])?[1].Text ?? host;
+        return _seed with { Server = _seed.Server with { Host = host, Port = (int)Math.Clamp(node[1].Integer, 0, ushort.MaxValue) } };
+    }
+
+    private void RequireNoMigration()
+    {
+        foreach (var shard in Shards.Count > 1 ? Shards : [])
+        {
+            using var connection = new SourceConnection(shard);
+            var nodes = connection.Call("CLUSTER", "NODES").Text;
+            if (nodes.Contains("->-", StringComparison.Ordinal) || nodes.Contains("-<-", StringComparison.Ordinal))
+                throw new IOException($"The source {shard} is migrating slots. Import when the resharding has finished.");
+        }
+    }
+}

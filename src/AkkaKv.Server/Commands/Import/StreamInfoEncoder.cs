@@ -1,0 +1,87 @@
+using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Server.Commands.Import;
+
+/// <summary>Encodes the reply of <c>XINFO STREAM key FULL COUNT 0</c> as an RDB value.</summary>
+internal sealed class StreamInfoEncoder(DumpWriter dump)
+{
+    public void Write(RespValue stream)
+    {
+        var entries = ListOf(stream, "entries");
+        dump.Type(DumpType.StreamWithReleased);
+        WriteAll(entries, WriteNode);
+        dump.Number(entries.Count);
+        dump.Id(IdOf(Field(stream, "last-generated-id")));
+        dump.Id(StreamId.Zero); // The decoder derives the first id.
+        dump.Id(IdOf(Field(stream, "max-deleted-entry-id")));
+        dump.Number(Field(stream, "entries-added")?.Integer ?? entries.Count);
+        WriteAll(ListOf(stream, "groups"), WriteGroup);
+        dump.Bytes([0, 0, 0, 0, 0]); // No idempotent producers.
+    }
+
+    /// <summary>Returns null for a field that is nil, or that the source's version does not report.</summary>
+    private static RespValue? Field(RespValue map, string name) =>
+        map.Items.Chunk(2).FirstOrDefault(pair => pair is [_, { IsNull: false }] && pair[0].Text == name)?[1];
+
+    private static IReadOnlyList<RespValue> ListOf(RespValue map, string name) => Field(map, name)?.Items ?? [];
+
+    private static RespValue At(RespValue list, int index) =>
+        index < list.Items.Count ? list.Items[index] : throw new IOException("The source sent an invalid reply to XINFO STREAM.");
+
+    private static StreamId IdOf(RespValue? text) => text is not null && StreamId.TryParse(text.Bytes.Span, 0, out var id) ? id : default;
+
+    /// <summary>Writes a node that holds one entry.</summary>
+    private void WriteNode(RespValue entry)
+    {
+        var (pack, fields) = (new ListPackWriter(), At(entry, 1).Items);
+
+        // One live entry, no deleted ones, no shared field names, a terminator; then the entry's flags and its distance from the node's id.
+        foreach (var number in (ReadOnlySpan<long>)[1, 0, 0, 0, 0, 0, 0, fields.Count / 2])
+            pack.Number(number);
+        foreach (var field in fields)
+            pack.Text(field.Bytes.Span);
+        pack.Number(fields.Count + 4);
+        dump.Number(StreamId.Bytes);
+        dump.RawId(IdOf(At(entry, 0)));
+        dump.Text(pack.Complete());
+    }
+
+    private void WriteGroup(RespValue group)
+    {
+        var pending = ListOf(group, "pending");
+        dump.Text(At(group, 1).Bytes.Span);
+        dump.Id(IdOf(Field(group, "last-delivered-id")));
+        dump.Number(Field(group, "entries-read")?.Integer ?? -1);
+        WriteAll(pending, entry =>
+        {
+            WriteId(entry);
+            dump.Int64(At(entry, 2).Integer);
+            dump.Number(At(entry, 3).Integer);
+        });
+        var consumers = ListOf(group, "consumers");
+        WriteAll(consumers, WriteConsumer);
+        var owned = consumers.SelectMany(static consumer => ListOf(consumer, "pending")).Select(static entry => At(entry, 0).Text);
+        WriteAll([.. pending.ExceptBy(owned, static entry => At(entry, 0).Text)], WriteId);
+    }
+
+    private void WriteConsumer(RespValue consumer)
+    {
+        var seen = Field(consumer, "seen-time")?.Integer ?? 0;
+        dump.Text(At(consumer, 1).Bytes.Span);
+        dump.Int64(seen);
+        dump.Int64(Field(consumer, "active-time")?.Integer ?? seen);
+        WriteAll(ListOf(consumer, "pending"), WriteId);
+    }
+
+    private void WriteId(RespValue pendingEntry) => dump.RawId(IdOf(At(pendingEntry, 0)));
+
+    private void WriteAll(IReadOnlyList<RespValue> items, Action<RespValue> write)
+    {
+        dump.Number(items.Count);
+        foreach (var item in items)
+            write(item);
+    }
+}

@@ -1,0 +1,135 @@
+using AkkaKv.Server.Tests.Processes;
+using static AkkaKv.Server.Tests.Import.Wire;
+
+namespace AkkaKv.Server.Tests.Import;
+
+[Collection(nameof(RealProcesses))]
+public sealed class FileImportTests(ImportTarget target) : IClassFixture<ImportTarget>, IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("redis-6.2.rdb", false, false)]
+    [InlineData("redis-6.2.aof", false, false)]
+    [InlineData("redis-7.0.rdb", true, false)]
+    [InlineData("redis-7.2.rdb", true, false)]
+    [InlineData("redis-7.4.rdb", true, true)]
+    [InlineData("redis-8.8.rdb", true, true)]
+    [InlineData("redis-8.8-appendonlydir", true, true)]
+    [InlineData("valkey-9.rdb", true, true)]
+    [InlineData("valkey-9-appendonlydir", true, true)]
+    public void Files_of_every_version_are_imported(string name, bool hasFunctions, bool hasFieldExpiry)
+    {
+        target.AssertImports(import => import.ImportFiles(ImportTarget.FileOf(name)));
+
+        Assert.Equal("19; blue; 12345; 80; 2", target.CallAll("DBSIZE; GET text; GET number; STRLEN compressed; GET counter"));
+        Assert.Equal("4102444800000; [a, b, 3]; 9", target.CallAll("PEXPIRETIME session; LRANGE list 0 -1; LINDEX long-list 8"));
+        Assert.Equal("[1, 2, 300]; 2; 5", target.CallAll("SORT integers; SCARD set; SCARD big-set"));
+        Assert.Equal("[a, 1]; 5; 2; 5", target.CallAll("HGETALL hash; HGET big-hash e; HLEN timed; HLEN big-timed"));
+        Assert.Equal("[b, a]; [0.1, inf]", target.CallAll("ZRANGE scores 0 -1; ZMSCORE big-scores a e"));
+        Assert.Equal("[[2-1, [a, 2]], [3-1, [b, 3]]]; 1", target.CallAll("XRANGE stream - +; XLEN trimmed"));
+        Assert.Contains("[[1-1, reader, 1700000000000, 3], [2-1, reader, 1700000000000, 3]]", target.Call("XINFO STREAM stream FULL"));
+        Assert.Equal("0; 0", target.CallAll("XLEN empty; XGROUP DELCONSUMER empty g nobody"));
+        Assert.Equal("OK; database; OK", target.CallAll("SELECT 3; GET other; SELECT 0"));
+        Assert.Equal(hasFunctions, target.Call("FCALL one 0") == "1");
+        Assert.Equal(
+            hasFieldExpiry ? "[4102444800000, -1]; [4102444800000, -1]" : "[-1, -1]; [-1, -1]",
+            target.CallAll("HPEXPIRETIME timed FIELDS 2 a b; HPEXPIRETIME big-timed FIELDS 2 e a"));
+    }
+
+    [Theory]
+    [InlineData("redis-8.8-xnack.rdb")]
+    [InlineData("redis-8.8-xnack.aof")]
+    public void Released_entries_stay_pending_and_dropped_producer_state_is_reported(string name)
+    {
+        var output = target.AssertImports(import => import.ImportFiles(ImportTarget.FileOf(name)));
+
+        Assert.Contains("Stream 'jobs' is imported without its state for idempotent producers", output);
+        Assert.Equal("3; [2, 1-1, 2-1, [[, 1], [reader, 1]]]", target.CallAll("XLEN jobs; XPENDING jobs g"));
+        Assert.Equal("[1-1]", target.Call("XCLAIM jobs g other 1000000000000 1-1 JUSTID"));
+    }
+
+    [Fact]
+    public void Every_unsupported_key_is_named_with_its_type()
+    {
+        var message = target.AssertFails(static import => import.ImportFiles(ImportTarget.FileOf("redis-8.8-unsupported.rdb")));
+
+        Assert.Contains("Key 'sparse' in database 0 has the type 'array'", message);
+        Assert.Contains("Key 'ring' in database 0 has the type 'array'", message);
+        Assert.Contains("Key 'vectors' in database 0 has the module type 'vectorset'", message);
+        Assert.Contains("Key 'far' in database 20 (a set) is beyond the last database", message);
+        Assert.Contains("(a string) has a name of 70000 bytes", message);
+    }
+
+    [Fact]
+    public void Damaged_or_missing_files_leave_the_store_unchanged()
+    {
+        var rdb = Rdb(RdbKey("k", "value"));
+        Assert.Contains("checksum is wrong", Fails("dump.rdb", rdb.Replace("value", "VALUE", StringComparison.Ordinal)));
+        Assert.Contains("truncated", Fails("dump.rdb", rdb[..^3]));
+        Assert.Contains("is empty", Fails("dump.rdb", ""));
+        Assert.Contains("Key 'k' in database 0 has the unknown RDB type 99", Fails("dump.rdb", Rdb("c\u0001k")));
+        Assert.Contains("damaged", Fails("a.aof", Requests("SET a 1") + "garbage\r\n" + Requests("SET b 2")));
+        Assert.Contains("'ARSET' on key 'a' in database 0 is not supported", Fails("a.aof", Requests("ARSET a 0 x")));
+        Assert.Contains("WRONGTYPE", Fails("a.aof", Requests("SET a 1", "LPUSH a 1")));
+        Assert.Contains("gone.aof", Fails("a.manifest", "file gone.aof seq 1 type i\n"));
+        Write("1.aof", Requests("SET a 1")[..^2]);
+        Write("2.aof", "");
+        Assert.Contains("truncated", Fails("a.manifest", "file 1.aof seq 1 type i\nfile 2.aof seq 2 type i\n"));
+    }
+
+    [Fact]
+    public void Manifest_orders_the_files_and_a_truncated_transaction_at_the_end_is_dropped()
+    {
+        Write("base ä.rdb", Rdb(RdbKey("k", "base")));
+        Write("1.aof", "#TS:1700000000\r\n" + Requests("APPEND k -1", "SELECT 1"));
+        Write("2.aof", Requests("APPEND k -2", "MULTI", "APPEND k -3", "EXEC")[..^3]);
+        Write("a.manifest", """
+            # A comment.
+            file old.aof seq 1 type h
+            file 1.aof seq 1 type i startoffset 0
+            file "base \xc3\xa4.rdb" seq 2 type b
+            file 2.aof seq 2 type i
+            """);
+
+        Assert.Contains("incomplete command or transaction", target.AssertImports(import => import.ImportFiles(_folder.At(""))));
+        Assert.Equal("base-1-2", target.Call("GET k"));
+    }
+
+    [Fact]
+    public void Expired_key_is_left_out_unless_a_later_command_renews_it()
+    {
+        var rdb = Rdb(RdbExpiry(1000) + RdbKey("k", "v"));
+        Assert.Contains("1 more had expired", target.AssertImports(import => import.ImportFiles(Write("dump.rdb", rdb))));
+        Assert.Equal("0", target.Call("DBSIZE"));
+
+        target.AssertImports(import => import.ImportFiles(Write("a.aof", rdb + Requests("PEXPIREAT k 2000", "PERSIST k"))));
+        Assert.Equal("v", target.Call("GET k"));
+    }
+
+    [Fact]
+    public void Commands_that_only_a_primary_may_send_are_translated()
+    {
+        var numbers = string.Join(' ', Enumerable.Range(0, 40_000));
+        var fields = string.Join(' ', Enumerable.Range(0, 40_000).Select(static i => $"{i} {i}"));
+        var aof = Requests(
+            $"RPUSH list {numbers}", $"ZADD scores NX {fields}", $"HSET hash {fields}",
+            $"HPEXPIREAT hash 4102444800000 FIELDS 40000 {numbers}", "XADD x 1-1 a 1", "XADD x MAXLEN = 1 LIMIT 10 2-1 LIMIT 2",
+            "PFCOUNT none", "SET swapped 1", "SWAPDB 0 1", "SWAPDB 1 0");
+
+        target.AssertImports(import => import.ImportFiles(Write("a.aof", aof)));
+
+        Assert.Equal("40000; 39999; 40000; 40000", target.CallAll("LLEN list; LINDEX list -1; ZCARD scores; HLEN hash"));
+        Assert.Equal("[4102444800000]; [[2-1, [LIMIT, 2]]]", target.CallAll("HPEXPIRETIME hash FIELDS 1 39999; XRANGE x - +"));
+    }
+
+    private string Fails(string name, string content) => target.AssertFails(import => import.ImportFiles(Write(name, content)));
+
+    private string Write(string name, string content)
+    {
+        File.WriteAllBytes(_folder.At(name), Bytes(content));
+        return _folder.At(name);
+    }
+}

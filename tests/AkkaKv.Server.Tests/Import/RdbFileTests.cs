@@ -1,0 +1,69 @@
+using System.Text;
+using AkkaKv.Core.State;
+using AkkaKv.Server.Commands.Import;
+using static AkkaKv.Server.Tests.Import.Wire;
+
+namespace AkkaKv.Server.Tests.Import;
+
+public sealed class RdbFileTests
+{
+    private const string ModuleId = "\u0081\u00BD\u00E7\u002D\u00A2\u00BB\u001E\u00B4\0";
+
+    /// <summary>One module field of each kind: signed, unsigned, float, double, string, and the end.</summary>
+    private const string ModuleFields = "\u0001\u0005\u0002\u0002\u0003ffff\u0004dddddddd\u0005\u0002hi\0";
+
+    [Theory]
+    [InlineData("REDIS0012", $"\u00F7{ModuleId}{ModuleFields}", "module type 'vectorset' was skipped")]
+    [InlineData("REDIS0014", $"\u00F3\u0001meta{ModuleFields}", "attached to keys was skipped")]
+    [InlineData("VALKEY080", "\u00F3\u0003job\u0002\u0001\u0002\u0005\u0006", "")]
+    [InlineData("REDIS0012", "\u00F4\u0001\u0002\u0003", "")]
+    [InlineData("REDIS0009", "\u0002\u0005empty\0", "")]
+    public void Records_without_keys_are_skipped(string header, string record, string warning)
+    {
+        using var output = new StringWriter();
+
+        var items = Load(Bytes(Rdb(record + RdbKey("k", "v"), header)), output);
+
+        Assert.Equal("v", Encoding.ASCII.GetString(Assert.Single(items).Value));
+        Assert.Contains(warning, output.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Collection_beyond_the_limits_of_RESTORE_is_decoded()
+    {
+        const int Count = 300_000;
+        var members = string.Concat(Enumerable.Range(100_000, Count).Select(static i => $"\u0006{i}"));
+
+        Assert.Equal(Count, Assert.Single(Load(Bytes(Rdb($"\u0002\u0001s{RdbLength(Count)}{members}")))).ElementCount);
+    }
+
+    [Theory]
+    [InlineData("redis-6.2.rdb")]
+    [InlineData("redis-8.8.rdb")]
+    [InlineData("redis-8.8-xnack.rdb")]
+    public void Every_truncation_and_every_changed_byte_is_detected(string name)
+    {
+        var bytes = File.ReadAllBytes(ImportTarget.FileOf(name));
+        Assert.NotEmpty(Load(bytes));
+        for (var i = 0; i < bytes.Length; i++)
+        {
+            Assert.Throws<EndOfStreamException>(() => Load(bytes[..i]));
+            var changed = bytes.ToArray();
+            changed[i] ^= (byte)(1 << (i % 8));
+            var failure = Record.Exception(() => Load(changed));
+
+            // Versions below 5 have no checksum, and a changed header can name one.
+            Assert.True(failure is IOException or InvalidDataException || (i < 9 && failure is null), $"byte {i}: {failure}");
+        }
+    }
+
+    private static List<Item> Load(byte[] bytes, TextWriter? output = null)
+    {
+        var items = new List<Item>();
+        using var stream = new MemoryStream(bytes);
+        var sink = new ImportSink((_, item) => items.Add(item), static (_, _) => { }, new ImportWarnings(output ?? TextWriter.Null));
+        new RdbFile(new InputBuffer(stream), sink).Load();
+        sink.ThrowIfRejected();
+        return items;
+    }
+}

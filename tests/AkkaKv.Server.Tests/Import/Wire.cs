@@ -1,0 +1,33 @@
+using System.Text;
+using AkkaKv.Core;
+
+namespace AkkaKv.Server.Tests.Import;
+
+/// <summary>Builds RESP and RDB data as Latin-1 strings, in which each character is one byte.</summary>
+internal static class Wire
+{
+    public static byte[] Bytes(string data) => Encoding.Latin1.GetBytes(data);
+
+    public static string Bulk(string text) => $"${text.Length}\r\n{text}\r\n";
+
+    public static string List(params string[] replies) => $"*{replies.Length}\r\n{string.Concat(replies)}";
+
+    /// <summary>Encodes commands whose arguments are separated by spaces.</summary>
+    public static string Requests(params IEnumerable<string> commands) =>
+        string.Concat(commands.Select(static command => List([.. command.Split(' ').Select(Bulk)])));
+
+    public static string Rdb(string records, string header = "REDIS0012") => WithChecksum($"{header}{records}\u00FF");
+
+    public static string Dump(string value) => Bulk(WithChecksum($"{value}\u0009\0"));
+
+    public static string RdbLength(int length) =>
+        $"\u0080{Encoding.Latin1.GetString([.. BitConverter.GetBytes(length).AsEnumerable().Reverse()])}";
+
+    public static string RdbText(string text) => RdbLength(text.Length) + text;
+
+    public static string RdbKey(string key, string value) => $"\0{RdbText(key)}{RdbText(value)}";
+
+    public static string RdbExpiry(long time) => $"\u00FC{Encoding.Latin1.GetString(BitConverter.GetBytes(time))}";
+
+    private static string WithChecksum(string data) => data + Encoding.Latin1.GetString(BitConverter.GetBytes(Crc64.Compute(Bytes(data))));
+}
