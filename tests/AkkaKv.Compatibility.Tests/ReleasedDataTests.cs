@@ -57,6 +57,19 @@ public sealed class ReleasedDataTests : IDisposable
         Assert.Equal(1, client.Require("INCR", "written-after-the-upgrade").Integer);
     }
 
+    [Theory]
+    [MemberData(nameof(ReleasesWithBackups))]
+    public void Backup_is_restored_whole_by_the_command_line(string release)
+    {
+        var fixture = Extract(release);
+        using var client = StartServer();
+
+        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", _cluster.Address(1));
+
+        Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(client), "Keys");
+        AssertUsersAndFunctions(fixture, client);
+    }
+
     public void Dispose() => _cluster.Dispose();
 
     private static void AssertUsersAndFunctions(Fixture fixture, RespClient client)
