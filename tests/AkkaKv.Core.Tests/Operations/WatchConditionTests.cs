@@ -2,6 +2,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.State;
+using AkkaKv.Resp;
 using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
@@ -33,6 +34,7 @@ public sealed class WatchConditionTests
         var restored = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture())) { Stamp = _log.Stamp };
 
         Assert.Equal(reply, Exec(_log, "k", condition));
+        Assert.Equal(reply, ExecOutsideLog("k", condition));
         Assert.Equal(reply, Exec(restored, "k", condition));
     }
 
@@ -97,6 +99,18 @@ public sealed class WatchConditionTests
 
     private static string Exec(TestLog log, string key, WatchCondition condition) =>
         log.Request(log.OpenSession(slot: 1, incarnation: 1), 1, 1, writer => Write(writer, key, condition)).Results;
+
+    private string ExecOutsideLog(string key, WatchCondition condition)
+    {
+        var writer = new OperationWriter();
+        Write(writer, key, condition);
+        var written = writer.Written;
+        Assert.True(new OperationReader().TryRead(ref written, out var command));
+        using var findings = Findings.Of(command.Operation, command.Arguments, _log.State);
+        using var reply = new ReplyWriter();
+        command.Operation.Read(command.Arguments, findings, reply, new Circumstances(ReplyBytesMax: 1024));
+        return ResultsText(reply.Written.Span);
+    }
 
     private static void Write(OperationWriter writer, string key, WatchCondition condition)
     {
