@@ -1,4 +1,4 @@
-// Three workers, each a process of its own. While the jobs run one of them is killed, and the server.
+// Runs three worker processes. One worker and the server are killed while jobs are running.
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,12 +8,12 @@ import { host, killServer, port, until } from './server.js';
 
 const jobs = 60;
 const connection = { host, port, maxRetriesPerRequest: null };
-const workFor = process.argv[2];
+const workerQueue = process.argv[2];
 
-if (workFor) {
+if (workerQueue) {
   const settings = { connection, stalledInterval: 1000, lockDuration: 2000, maxStalledCount: 5 };
   process.on('disconnect', () => process.exit());
-  const worker = new Worker(workFor, async (job) => { process.send(job.data.number); await sleep(20); }, settings);
+  const worker = new Worker(workerQueue, async (job) => { process.send(job.data.number); await sleep(20); }, settings);
   worker.on('error', () => {});
 } else {
   const name = `jobs-${process.pid}`;
@@ -32,8 +32,8 @@ if (workFor) {
   await until(async () => await queue.getCompletedCount() === jobs);
   assert.equal(await queue.getFailedCount(), 0);
   assert.equal(new Set(started).size, jobs);
-  // What somebody was at when it or the server died is begun again, nothing else.
-  assert(started.length <= jobs + 1 + workers.length, `${jobs} jobs were begun ${started.length} times`);
+  // Only jobs that were in flight when a worker or the server died may start twice.
+  assert(started.length <= jobs + 1 + workers.length, `${jobs} jobs were started ${started.length} times`);
   for (const worker of workers) worker.kill('SIGKILL');
   process.exit(0);
 }

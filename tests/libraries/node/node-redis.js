@@ -5,9 +5,9 @@ import { countThroughKill, until, url } from './server.js';
 const redis = createClient({ url });
 redis.on('error', () => {});
 await redis.connect();
-const listener = redis.duplicate();
-listener.on('error', () => {});
-await listener.connect();
+const subscriber = redis.duplicate();
+subscriber.on('error', () => {});
+await subscriber.connect();
 
 await redis.set('node:text', 'hello', { expiration: { type: 'EX', value: 60 } });
 await redis.hSet('node:hash', { name: 'Ada', born: '1815' });
@@ -18,16 +18,16 @@ const replies = await redis.multi()
   .get('node:text').hGetAll('node:hash').lPop('node:list').zRange('node:sorted', 0, 0, { REV: true }).exec();
 assert.equal(JSON.stringify(replies), '["hello",{"name":"Ada","born":"1815"},"a",["two"]]');
 
-let heard = '';
-await listener.subscribe('node:channel', (message) => { heard = message; });
+let received = '';
+await subscriber.subscribe('node:channel', (message) => { received = message; });
 await redis.publish('node:channel', 'hello');
-await until(() => heard === 'hello');
+await until(() => received === 'hello');
 
 await countThroughKill(() => redis.incr('node:sum'), () => redis.get('node:sum'));
 
 await until(async () => {
   await redis.publish('node:channel', 'still there?');
-  return heard === 'still there?';
+  return received === 'still there?';
 });
 redis.destroy();
-listener.destroy();
+subscriber.destroy();

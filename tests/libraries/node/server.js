@@ -1,4 +1,4 @@
-// What the tests of libraries share: the server they talk to, and how it dies.
+// Helpers for the library tests: the server's address, and killing the server.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -7,17 +7,17 @@ export const host = '127.0.0.1';
 export const port = Number(process.env.AKKAKV_PORT);
 export const url = `redis://${host}:${port}`;
 
-/** kill -9; whoever started the server starts it again. */
+/** Kills the server with SIGKILL. The cluster supervisor restarts it. */
 export function killServer() {
   process.kill(Number(readFileSync(process.env.AKKAKV_LOCK)), 'SIGKILL');
 }
 
-/** Asks again while the answer is an exception, or not true: the server may be away. */
-export async function until(ask) {
+/** Retries for up to a minute while the condition is false or throws, because the server may be down. */
+export async function until(condition) {
   for (const end = Date.now() + 60_000; ;) {
     try {
-      if (await ask()) return;
-      assert(Date.now() < end, 'it does not become true');
+      if (await condition()) return;
+      assert(Date.now() < end, 'the condition did not become true in time');
     } catch (error) {
       if (Date.now() >= end) throw error;
     }
@@ -25,7 +25,7 @@ export async function until(ask) {
   }
 }
 
-/** Counts while the server dies: what was answered was counted once, what failed once or not at all. */
+/** Increments while the server is killed. An acknowledged increment must count once, and a failed one at most once. */
 export async function countThroughKill(increment, read) {
   const counted = new Set();
   let failed = 0;
@@ -35,7 +35,7 @@ export async function countThroughKill(increment, read) {
     while (afterwards < 50) {
       try {
         const value = Number(await increment());
-        assert(!counted.has(value), 'two were answered the same count');
+        assert(!counted.has(value), 'two increments returned the same value');
         counted.add(value);
         if (afterwards >= 0) afterwards++;
       } catch (error) {

@@ -1,4 +1,4 @@
-// Two servers of an application, a person at each: what one says, the other hears.
+// Runs two application servers. A message emitted at one must reach a client of the other.
 import { createServer } from 'node:http';
 import { createAdapter } from '@socket.io/redis-adapter';
 import { createClient } from 'redis';
@@ -6,7 +6,7 @@ import { Server } from 'socket.io';
 import { io } from 'socket.io-client';
 import { killServer, until, url } from './server.js';
 
-// The adapter publishes without looking whether that succeeds.
+// The adapter publishes without handling failures.
 process.on('unhandledRejection', () => {});
 
 async function start() {
@@ -21,19 +21,19 @@ async function start() {
   return { server, address: `http://127.0.0.1:${http.address().port}` };
 }
 
-const [here, there] = [await start(), await start()];
-const listener = io(there.address);
-let heard = '';
-listener.on('word', (word) => { heard = word; });
+const [first, second] = [await start(), await start()];
+const listener = io(second.address);
+let received = '';
+listener.on('chat', (message) => { received = message; });
 
-async function untilHeard(word) {
+async function untilReceived(message) {
   await until(() => {
-    here.server.to('room').emit('word', word);
-    return heard === word;
+    first.server.to('room').emit('chat', message);
+    return received === message;
   });
 }
 
-await untilHeard('hello');
+await untilReceived('hello');
 killServer();
-await untilHeard('still there?');
+await untilReceived('still there?');
 process.exit(0);

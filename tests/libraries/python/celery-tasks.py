@@ -1,4 +1,4 @@
-"""Celery: tasks and their results pass through the server, which dies in between."""
+"""Celery: tasks and their results pass through the server, which is killed halfway."""
 import subprocess
 import sys
 

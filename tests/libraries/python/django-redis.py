@@ -3,7 +3,7 @@ from server import URL, count_through_kill, until
 
 settings.configure(CACHES={"default": {"BACKEND": "django_redis.cache.RedisCache", "LOCATION": URL}})
 
-from django.core.cache import cache  # noqa: E402  Django wants its settings first.
+from django.core.cache import cache  # noqa: E402  Django must be configured before this import.
 
 cache.set_many({"name": "Ada", "born": 1815}, timeout=60)
 assert cache.get_many(["name", "born"]) == {"name": "Ada", "born": 1815}

@@ -1,4 +1,4 @@
-"""RQ: what is put into a queue is done by a worker of its own process, although the server dies in between."""
+"""RQ: a worker finishes every queued job, although the server is killed while jobs are being queued."""
 import os
 
 from redis import Redis

@@ -1,4 +1,4 @@
-"""What the tests of libraries share: the server they talk to, and how it dies."""
+"""Helpers for the library tests: the server's address, and killing the server."""
 import os
 import signal
 import threading
@@ -9,19 +9,19 @@ URL = f"redis://127.0.0.1:{PORT}/0"
 
 
 def kill_server():
-    """kill -9; whoever started the server starts it again."""
+    """Kills the server with SIGKILL. The cluster supervisor restarts it."""
     with open(os.environ["AKKAKV_LOCK"], encoding="ascii") as lock:
         os.kill(int(lock.read()), signal.SIGKILL)
 
 
-def until(ask):
-    """Asks again while the answer is an exception, or not true: the server may be away."""
+def until(condition):
+    """Retries for up to a minute while the condition is false or raises, because the server may be down."""
     end = time.monotonic() + 60
     while True:
         try:
-            if ask():
+            if condition():
                 return
-            assert time.monotonic() < end, "it does not become true"
+            assert time.monotonic() < end, "the condition did not become true in time"
         except Exception:
             if time.monotonic() >= end:
                 raise
@@ -29,7 +29,7 @@ def until(ask):
 
 
 def count_through_kill(increment, read):
-    """Counts while the server dies: what was answered was counted once, what failed once or not at all."""
+    """Increments while the server is killed. An acknowledged increment must count once, and a failed one at most once."""
     counted, failed, is_killed = [], [], threading.Event()
 
     def count():
@@ -54,6 +54,6 @@ def count_through_kill(increment, read):
 
     total = []
     until(lambda: total.append(int(read())) or True)
-    assert len(set(counted)) == len(counted), "two were answered the same count"
+    assert len(set(counted)) == len(counted), "two increments returned the same value"
     assert len(counted) <= total[0] <= len(counted) + len(failed), \
         f"{len(counted)} counted, {len(failed)} failed, but the sum is {total[0]}"
