@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.Core;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -8,7 +7,7 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Checks;
 
-/// <summary>The data that simulated restores write, and the checks of rule R26. Every key names the generation that it belongs to.</summary>
+/// <summary>The data that simulated restores write, and the checks of rule R26. Every key names its generation.</summary>
 internal static class RestoredData
 {
     private const int Database = 7;
