@@ -311,6 +311,9 @@ public sealed class KeyValueActor : ReplicationShell
                 RunIncoming(e.Transfer, () => work.Install(e.Transfer, e.Position), loaded => new ForReplica(
                     replica => OnInstalled(replica, e, loaded.State, loaded.Length)));
                 break;
+            case Effect.CheckpointSnapshot e:
+                _writer!.Checkpoint(e.Position);
+                break;
             case Effect.LoadSnapshot e:
                 work.Incoming.Add(() => work.Load(e.Position), done => done.PipeTo(
                     Self,

@@ -32,6 +32,9 @@ public enum ReplyStatus : byte
 
     /// <summary>Never executed: there was a script among the commands, and somebody had it withdrawn.</summary>
     Killed,
+
+    /// <summary>Never executed: this server's state differs from the majority's (rule R25). Another server can execute it.</summary>
+    Diverged,
 }
 
 /// <summary>The answer to one <see cref="ClientRequest"/>.</summary>

@@ -65,6 +65,15 @@ public sealed record ReplicaStatus
     /// </summary>
     public required bool Ready { get; init; }
 
+    /// <summary>Whether this server's state differs from the majority's (rule R25). It serves no clients until it is repaired.</summary>
+    public Divergence Divergence { get; init; }
+
+    /// <summary>The other servers whose state differs from the majority's, as the leader last reported.</summary>
+    public ImmutableArray<ReplicaId> DivergedPeers { get; init; } = [];
+
+    /// <summary>The servers' checksums differ and none has a majority, so it is unknown which state is correct.</summary>
+    public bool IsChecksumDisputed { get; init; }
+
     /// <summary>What this server's disk has room for.</summary>
     public required DiskRoom Room { get; init; }
 

@@ -19,6 +19,8 @@ public static class ReplyTable
     public static string Refusal(ReplyStatus status) => status switch
     {
         ReplyStatus.Loading => "LOADING this server is still recovering or catching up; the command was not executed",
+        ReplyStatus.Diverged => "LOADING this server's data differs from the other servers' and must be repaired; "
+            + "the command was not executed. Retry, or use another server",
         ReplyStatus.TryAgain => "TRYAGAIN no leader was found in time; the command was not executed",
         ReplyStatus.NoReplicas => "NOREPLICAS fewer than a majority of servers can be reached; the command was not executed",
         ReplyStatus.Uncertain => "UNCERTAIN the outcome could not be learned in time; the command may or may not take effect",

@@ -24,7 +24,8 @@ public sealed class KeyValueStoreException : Exception
         : base(ReplyTable.Refusal(status))
     {
         IsUncertain = status == ReplyStatus.Uncertain;
-        IsTransient = status is ReplyStatus.Loading or ReplyStatus.TryAgain or ReplyStatus.NoReplicas or ReplyStatus.Busy;
+        IsTransient = status is ReplyStatus.Loading or ReplyStatus.TryAgain or ReplyStatus.NoReplicas or ReplyStatus.Busy
+            or ReplyStatus.Diverged;
     }
 
     /// <summary>It may take effect or not, at most once: read before you write again. Otherwise it certainly has none.</summary>

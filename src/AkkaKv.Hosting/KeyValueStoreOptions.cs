@@ -42,6 +42,9 @@ public sealed record KeyValueStoreOptions
 
     public bool CountReceived { get; init; }
 
+    /// <summary>If this server's data has diverged, it is replaced even while the servers run different builds.</summary>
+    public bool RepairAcrossBuilds { get; init; }
+
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Servers speak to each other in the clear, also those with certificates, and believe who reaches their ports.</summary>
@@ -130,6 +133,8 @@ public sealed record KeyValueStoreOptions
         HeartbeatInterval = HeartbeatInterval,
         Reads = Reads,
         CountReceived = CountReceived,
+        Build = BuildIdentity.Current,
+        RepairAcrossBuilds = RepairAcrossBuilds,
         RequestTimeout = RequestTimeout,
         MemoryBytesMax = MaxMemory,
         EvictionPolicy = MaxMemoryPolicy,

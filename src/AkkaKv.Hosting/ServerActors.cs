@@ -112,7 +112,7 @@ internal static class ServerActors
     /// <summary>As the youngest member this server is not asked to lead while others can.</summary>
     private static void LeaveAndReturn(ActorSystem system)
     {
-        LogOf(system).Warning("This server's store is blank or its disk is full, and others go on; it lets another one lead");
+        LogOf(system).Warning("This server's store is blank, its disk is full or its data has diverged; it lets another one lead");
         _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
     }
 

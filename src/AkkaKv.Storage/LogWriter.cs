@@ -115,11 +115,7 @@ public sealed class LogWriter : IDisposable
     /// </summary>
     public void Checkpoint(LogPosition position)
     {
-        lock (_lock)
-        {
-            _checkpoint = position;
-        }
-
+        lock (_lock) KeepNewest(position);
         _work.Set();
     }
 
@@ -236,6 +232,12 @@ public sealed class LogWriter : IDisposable
         if (needsTidy || _store.IsTidyDue) WantTidy();
     }
 
+    /// <summary>A snapshot of a diverged state may be completed after the newer one that repairs it, and must not displace it.</summary>
+    private void KeepNewest(LogPosition checkpoint)
+    {
+        if (_checkpoint is not { } waiting || waiting.Index < checkpoint.Index) _checkpoint = checkpoint;
+    }
+
     private void PutCheckpointInForce()
     {
         LogPosition position;
@@ -252,7 +254,7 @@ public sealed class LogWriter : IDisposable
         if (_isCheckpointStuck)
         {
             // Not even this has room: it is tried again.
-            lock (_lock) _checkpoint ??= position;
+            lock (_lock) KeepNewest(position);
             return;
         }
 

@@ -48,6 +48,21 @@ internal static class NoticeLog
                     + "here cluster {3}, configuration {4:x16}",
                     Name(n.Other), n.TheirCluster, n.TheirConfiguration, n.OurCluster, n.OurConfiguration);
                 break;
+            case Notice.StateDiverged { Mismatch: var mismatch }:
+                log.Error(
+                    "This server's data has diverged: its checksum at entry {0} is {1}, the majority's is {2}. It serves no clients "
+                    + "until it is repaired, which is automatic if all servers run the same build or repair-across-builds is on",
+                    mismatch.Index, mismatch.Own, mismatch.Agreed);
+                break;
+            case Notice.StateRepaired:
+                log.Warning("This server's data was repaired and matches the majority's. It serves clients again");
+                break;
+            case Notice.PeerDiverged n:
+                log.Warning("The data of {0} differs from the majority's. It serves no clients until it is repaired", Name(n.Replica));
+                break;
+            case Notice.ChecksumsDisputed:
+                log.Error("The servers' data differs and no majority agrees. Nothing is repaired. Start any server that is down");
+                break;
             case Notice.ClusterFounded n:
                 log.Info("A new cluster comes to life: {0}. All servers were empty.", n.Cluster);
                 break;
@@ -92,6 +107,7 @@ internal static class NoticeLog
         Notice.HolderReadmitted n => $"{NameOf(servers, n.Replica)} may have a read lease again",
         Notice.SnapshotOrdered n => $"{NameOf(servers, n.Replica)} needs a snapshot; {NameOf(servers, n.Source)} sends it",
         Notice.LevelRaised n => $"All servers know feature level {n.Level}: it holds from now on",
+        Notice.ChecksumsAgree => "A majority of the servers agrees on the data again",
         Notice.ClockRight => "The clock of this machine is right again",
         _ => notice.ToString(),
     };

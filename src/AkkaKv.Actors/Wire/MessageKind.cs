@@ -38,4 +38,5 @@ internal enum MessageKind : byte
     LimitMemory = 40,
     MemoryMeasured = 41,
     DeclineLease = 42,
+    RequestSnapshot = 43,
 }

@@ -64,6 +64,7 @@ public static class PeerMessageCodec
         Message.LimitMemory => MessageKind.LimitMemory,
         Message.MemoryMeasured => MessageKind.MemoryMeasured,
         Message.DeclineLease => MessageKind.DeclineLease,
+        Message.RequestSnapshot => MessageKind.RequestSnapshot,
         _ => throw new UnreachableException($"{message.GetType()} has no number."),
     };
 
@@ -80,7 +81,7 @@ public static class PeerMessageCodec
                 or Message.Replaced:
                 WriteTakeover(writer, message);
                 break;
-            case Message.SendSnapshot or Message.SnapshotChunk or Message.SnapshotAcknowledged:
+            case Message.SendSnapshot or Message.SnapshotChunk or Message.SnapshotAcknowledged or Message.RequestSnapshot:
                 WriteSnapshot(writer, message);
                 break;
             default:
@@ -195,9 +196,10 @@ public static class PeerMessageCodec
         Message.ReadIndexed m => writer.Int64(m.Id).Index(m.Index),
         Message.Acknowledged m => writer.Index(m.Match).Index(m.Received).Int64(m.Incarnation),
         Message.Diverged m => writer.Index(m.Previous).Index(m.Hint),
-        Message.HeartbeatAcknowledged m =>
+        Message.HeartbeatAcknowledged m => ChecksumCodec.Write(
             writer.UInt64(m.Sequence).Index(m.Match).Index(m.Received).Int64(m.Incarnation).Bool(m.DiskFull).Int64(m.Clock)
                 .Int32(m.Levels.Known).Int32(m.Levels.Agreed),
+            m.Checksum),
         Message.Revoked m => writer.Int64(m.Revocation),
         Message.Leave m => writer.Int64(m.Incarnation),
         Message.Fetched m => WriteEntries(writer.Byte(m.For.Slot).Position(m.Previous), m.Entries),
@@ -222,7 +224,10 @@ public static class PeerMessageCodec
         MessageKind.Acknowledged => new Message.Acknowledged(epoch, reader.Index(), reader.Index(), reader.Int64()),
         MessageKind.Diverged => new Message.Diverged(epoch, reader.Index(), reader.Index()),
         MessageKind.HeartbeatAcknowledged => new Message.HeartbeatAcknowledged(
-            epoch, reader.UInt64(), reader.Index(), reader.Index(), reader.Int64(), reader.Bool(), reader.Int64(), ReadLevels(ref reader)),
+            epoch, reader.UInt64(), reader.Index(), reader.Index(), reader.Int64(), reader.Bool(), reader.Int64(), ReadLevels(ref reader))
+        {
+            Checksum = ChecksumCodec.ReadReport(ref reader),
+        },
         MessageKind.Revoked => new Message.Revoked(epoch, reader.Int64()),
         MessageKind.Leave => new Message.Leave(epoch, reader.Int64()),
         MessageKind.Fetched => new Message.Fetched(epoch, reader.Replica(), reader.Position(), reader.Entries()),
@@ -240,6 +245,7 @@ public static class PeerMessageCodec
         Message.SnapshotChunk m => writer.Int64(m.Transfer).Position(m.Position).Int64(m.Length).Int64(m.Offset)
             .Guid(m.Seed.Value).Guid(m.Cluster.Value).Block(m.Bytes),
         Message.SnapshotAcknowledged m => writer.Int64(m.Transfer).Int64(m.Offset).Bool(m.Done),
+        Message.RequestSnapshot m => writer.Index(m.AtLeast),
         _ => throw new UnreachableException(),
     };
 
@@ -249,6 +255,8 @@ public static class PeerMessageCodec
         {
             case MessageKind.SendSnapshot:
                 return new Message.SendSnapshot(epoch, reader.Replica(), reader.Int64(), new StoreId(reader.Guid()));
+            case MessageKind.RequestSnapshot:
+                return new Message.RequestSnapshot(epoch, reader.Index());
             case MessageKind.SnapshotAcknowledged:
                 return new Message.SnapshotAcknowledged(epoch, reader.Int64(), reader.Int64(), reader.Bool());
             case MessageKind.SnapshotChunk:
@@ -272,7 +280,7 @@ public static class PeerMessageCodec
             .Guid(m.Cluster.Value).UInt64(m.Configuration).Bool(m.DiskFull).Int64(m.Time).Int32(m.Peers.Length);
         foreach (var peer in m.Peers)
             writer.Byte(peer.Id.Slot).Index(peer.Match).Bool(peer.LeaseGranted).Bool(peer.Reachable);
-        return writer;
+        return ChecksumCodec.Write(writer, m.Checksums);
     }
 
     private static Message.Heartbeat ReadHeartbeat(ref WireReader reader, Epoch epoch)
@@ -285,7 +293,10 @@ public static class PeerMessageCodec
         var peers = ImmutableArray.CreateBuilder<PeerStatus>(count);
         for (var i = 0; i < count; i++)
             peers.Add(new PeerStatus(reader.Replica(), reader.Index(), reader.Bool(), reader.Bool()));
-        return new Message.Heartbeat(epoch, sequence, index, grant, cluster, configuration, diskFull, time, peers.MoveToImmutable());
+        return new Message.Heartbeat(epoch, sequence, index, grant, cluster, configuration, diskFull, time, peers.MoveToImmutable())
+        {
+            Checksums = ChecksumCodec.ReadRound(ref reader),
+        };
     }
 
     private static FeatureLevels ReadLevels(ref WireReader reader) => new(reader.Int32(), reader.Int32());

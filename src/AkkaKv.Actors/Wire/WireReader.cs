@@ -14,6 +14,9 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
 {
     private ReadOnlyMemory<byte> _rest = bytes;
 
+    /// <summary>True if no bytes are left: the sender's build does not know the fields that would follow.</summary>
+    public readonly bool IsAtEnd => _rest.IsEmpty;
+
     public byte Byte() => Take(1).Span[0];
 
     public bool Bool() => Byte() switch

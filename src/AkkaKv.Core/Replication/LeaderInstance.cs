@@ -64,7 +64,7 @@ public sealed class LeaderInstance
     public Epoch Epoch => _epoch;
 
     /// <summary>
-    /// Its store is blank, or its disk is full while others go on: the host should let another server have the leadership.
+    /// Its store is blank, its disk is full while others go on, or its state stays diverged: the host should let another server lead.
     /// </summary>
     public bool IsMisplaced => Phase == LeaderPhase.Blocked || _reign is { IsMisplaced: true };
 

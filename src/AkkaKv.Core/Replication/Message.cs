@@ -59,7 +59,11 @@ public abstract record Message(Epoch Epoch)
     /// <param name="Peers">What the leader knows of the replicas, for those who look at the cluster.</param>
     public sealed record Heartbeat(
         Epoch Epoch, ulong Sequence, LogIndex Commit, LeaseGrant Grant, ClusterId Cluster, ulong Configuration, bool DiskFull,
-        long Time, ImmutableArray<PeerStatus> Peers) : Message(Epoch);
+        long Time, ImmutableArray<PeerStatus> Peers) : Message(Epoch)
+    {
+        /// <summary>The comparison of checksums (rule R25); null from a build that has none.</summary>
+        public ChecksumRound? Checksums { get; init; }
+    }
 
     /// <summary>The data may take so much memory (rule R23). Comes with every heartbeat while there is a limit.</summary>
     /// <param name="Epoch">The reign.</param>
@@ -149,7 +153,11 @@ public abstract record Message(Epoch Epoch)
     /// <param name="Levels">What my software knows (rule R22).</param>
     public sealed record HeartbeatAcknowledged(
         Epoch Epoch, ulong Sequence, LogIndex Match, LogIndex Received, long Incarnation, bool DiskFull, long Clock, FeatureLevels Levels)
-        : Message(Epoch);
+        : Message(Epoch)
+    {
+        /// <summary>The reply to <see cref="Heartbeat.Checksums"/>; null if either side's build has no checksums.</summary>
+        public ChecksumReport? Checksum { get; init; }
+    }
 
     /// <summary>My map is far behind my log: a lease would serve no read, and have all writes wait for me (rule R6).</summary>
     public sealed record DeclineLease(Epoch Epoch) : Message(Epoch);
@@ -184,6 +192,9 @@ public abstract record Message(Epoch Epoch)
     public sealed record AskCommit(Epoch Epoch) : Message(Epoch);
 
     // ---- A replica to a replica ---------------------------------------------------------------------------------------
+
+    /// <summary>The sender's state has diverged (rule R25). It requests a snapshot that includes <paramref name="AtLeast"/>.</summary>
+    public sealed record RequestSnapshot(Epoch Epoch, LogIndex AtLeast) : Message(Epoch);
 
     /// <summary>A piece of a snapshot.</summary>
     /// <param name="Epoch">The reign in which it is sent.</param>

@@ -65,6 +65,21 @@ public abstract record Notice
     /// <summary>It does no more.</summary>
     public sealed record ClockRight : Notice;
 
+    /// <summary>This server's state differs from the majority's, and it has stopped serving clients (rule R25).</summary>
+    public sealed record StateDiverged(ChecksumMismatch Mismatch) : Notice;
+
+    /// <summary>This server's state was replaced and matches the majority's. It serves clients again.</summary>
+    public sealed record StateRepaired : Notice;
+
+    /// <summary>Another server has reported that its state differs from the majority's.</summary>
+    public sealed record PeerDiverged(ReplicaId Replica) : Notice;
+
+    /// <summary>The servers' checksums differ, and none has a majority.</summary>
+    public sealed record ChecksumsDisputed : Notice;
+
+    /// <summary>A majority agrees on a checksum again.</summary>
+    public sealed record ChecksumsAgree : Notice;
+
     /// <summary>Bytes that no server of this version would send; they were ignored.</summary>
     public sealed record BadRequests(ReplicaId From, int Length) : Notice;
 }

@@ -93,6 +93,9 @@ internal class ProtocolRules
     public virtual bool MaySeed(bool knownBlankBefore, int promised, int blank, int replicas) =>
         knownBlankBefore && promised + blank == replicas;
 
+    /// <summary>R25: a checksum counts as correct only if a majority of the configured servers reports it.</summary>
+    public virtual bool IsChecksumAgreed(int votes, int replicas) => votes >= Quorum.Size(replicas);
+
     /// <summary>Option R: what a replica has in memory is forgotten with its run.</summary>
     public virtual LogIndex Received(LogIndex known, long knownIncarnation, LogIndex reported, long incarnation)
     {

@@ -90,6 +90,12 @@ public abstract record Effect
     /// cannot be read the process ends, and the next one starts from what the disk has.
     /// </summary>
     public sealed record LoadSnapshot(LogPosition Position) : Effect;
+
+    /// <summary>
+    /// Make the snapshot that was installed last the starting point of recovery, and retain the log after it, as for a snapshot of the
+    /// replica's own state (rule R25). Answer: <see cref="Replica.OnSnapshotTaken"/>.
+    /// </summary>
+    public sealed record CheckpointSnapshot(LogPosition Position) : Effect;
 }
 
 /// <summary>Names one snapshot on its way: the reign that ordered it, its number there, and the other replica.</summary>

@@ -190,7 +190,7 @@ internal sealed partial class Reign
     {
         progress.Mode = ProgressMode.Snapshot;
         progress.MovedAt = now;
-        var source = SourceFor(progress);
+        var source = SnapshotSourceFor(progress);
         if (progress.Transfer == 0)
         {
             progress.Transfer = ++_transfers;
@@ -198,6 +198,15 @@ internal sealed partial class Reign
         }
 
         _ready.ToReplica(source, new Message.SendSnapshot(_epoch, progress.Id, progress.Transfer, seed));
+    }
+
+    /// <summary>R25: a diverged replica still serves its log, but sends no snapshot.</summary>
+    private ReplicaId SnapshotSourceFor(Progress progress)
+    {
+        var source = SourceFor(progress);
+        if (!_checksums.IsDiverged(source)) return source;
+        var healthy = _progress.Where(other => other != progress && other.HasPromised && !_checksums.IsDiverged(other.Id));
+        return healthy.MaxBy(static other => other.Match)?.Id ?? source;
     }
 
     /// <summary>Who has the log: until adoption the best, then the own replica, unless it is the one that lags.</summary>

@@ -47,9 +47,11 @@ internal sealed partial class Reign
         }
     }
 
-    /// <summary>R19: others go on without this server's disk, so one of them should lead.</summary>
-    public bool IsMisplaced =>
-        Own.DiskFullSince is { } since && since + (_settings.TakeoverTimeout * 5) <= _clock.Now && !AreDisksFull(_clock.Now);
+    /// <summary>
+    /// Another server should lead: the others continue without this server's disk (R19), or its replica stays diverged and therefore
+    /// proposes no expiry or eviction (R25).
+    /// </summary>
+    public bool IsMisplaced => (HasLasted(Own.DiskFullSince) && !AreDisksFull(_clock.Now)) || HasLasted(_checksums.OwnDivergedSince);
 
     /// <summary>When <see cref="Tick"/> is due.</summary>
     public Instant NextWake(Instant now)
@@ -88,6 +90,7 @@ internal sealed partial class Reign
         progress.DiskFullSince = acknowledged.DiskFull ? progress.DiskFullSince ?? now : null;
         progress.ClockOff = acknowledged.Clock - _time.Now;
         progress.Level = acknowledged.Levels.Known;
+        _checksums.OnReport(from, acknowledged.Sequence, acknowledged.Checksum, now);
         _requests.Level = Math.Max(_requests.Level, acknowledged.Levels.Agreed);
         progress.AckSequence = Math.Max(progress.AckSequence, acknowledged.Sequence);
         Learn(progress, acknowledged.Match, acknowledged.Received, acknowledged.Incarnation);
@@ -143,6 +146,8 @@ internal sealed partial class Reign
         foreach (var progress in _progress) _ready.ToReplica(progress.Id, new Message.StandDown(_epoch));
     }
 
+    private bool HasLasted(Instant? since) => since is { } start && start + (_settings.TakeoverTimeout * 5) <= _clock.Now;
+
     private bool MaySeed(Progress progress) =>
         progress.IsBlank && IsBarrierCommitted && _rules.MaySeed(
             _knownBlank[progress.Id.Slot], PromisedCount(), _progress.Count(static other => other.IsBlank), _settings.ReplicaCount);
@@ -158,6 +163,7 @@ internal sealed partial class Reign
         var peers = Describe(now);
         var full = AreDisksFull(now);
         var memory = MemoryOfAll(now);
+        var checksums = _checksums.NextRound(_commit, now);
         foreach (var progress in _progress)
         {
             if (!progress.HasPromised)
@@ -170,7 +176,10 @@ internal sealed partial class Reign
             var grant = GrantFor(progress, now);
             progress.SentCommit = LogIndex.Max(progress.SentCommit, _commit);
             _ready.ToReplica(progress.Id, new Message.Heartbeat(
-                _epoch, _sequence, _commit, grant, _cluster, _settings.Configuration, full, _time.Now, peers));
+                _epoch, _sequence, _commit, grant, _cluster, _settings.Configuration, full, _time.Now, peers)
+            {
+                Checksums = checksums,
+            });
             if (memory.Max > 0) _ready.ToReplica(progress.Id, new Message.LimitMemory(_epoch, memory));
         }
 

@@ -25,6 +25,7 @@ internal sealed partial class Reign
     private readonly Progress[] _progress;
     private readonly RequestQueue _requests;
     private readonly ReadRounds _reads;
+    private readonly ChecksumPoll _checksums;
 
     /// <summary>Entries that are not committed yet, and when each began.</summary>
     private readonly Queue<(LogIndex Index, Instant At)> _underWay = new();
@@ -65,6 +66,7 @@ internal sealed partial class Reign
         _log = new ReplicaLog(takeover.Best.Last, []);
         _requests = new RequestQueue(settings.ReplicaCount, settings.Operations) { Level = takeover.Level };
         _reads = new ReadRounds(rules, ready);
+        _checksums = new ChecksumPoll(settings, rules);
         _progress = [.. settings.Replicas.Select(static id => new Progress(id))];
         foreach (var progress in _progress)
         {

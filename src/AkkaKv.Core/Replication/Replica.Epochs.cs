@@ -154,6 +154,7 @@ public sealed partial class Replica
         _state.Operations = _settings.Operations;
         _state.Feed = Changes;
         _localReads.State = state;
+        _divergence.OnState(state);
         _reads.OnEpoch();
         Changes?.TellOfReplacement();
     }

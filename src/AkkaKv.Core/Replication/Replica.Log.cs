@@ -176,6 +176,8 @@ public sealed partial class Replica
             var entry = _log[index];
             _trail.OnApplying(index, began);
             _state.Apply(entry, _forwarder);
+            _divergence.OnApplied(_state);
+            StopServingIfDiverged();
             bytes += entry.EncodedLength;
         }
 
@@ -206,11 +208,16 @@ public sealed partial class Replica
             _peers = heartbeat.Peers;
             _leaderIsFollowed = _peers.Count(static peer => peer.Reachable) >= _settings.Majority;
             Hear(heartbeat.Epoch);
+            if (heartbeat.Checksums is { } round) CompareChecksums(round, now);
             AdvanceCommit();
-            if (_settings.Reads == ReadMode.Lease && !_state.IsHollow) _leases.Accept(heartbeat.Grant, now);
+            if (_settings.Reads == ReadMode.Lease && !_state.IsHollow && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
             Ready.ToLeader(_promised.Leader, new Message.HeartbeatAcknowledged(
-                _promised, heartbeat.Sequence, _verified, _received, _incarnation, Room <= DiskRoom.Short, _time.Wall, Levels));
-            if (IsMapFarBehind && !_leases.IsValid(now)) Ready.ToLeader(_promised.Leader, new Message.DeclineLease(_promised));
+                _promised, heartbeat.Sequence, _verified, _received, _incarnation, Room <= DiskRoom.Short, _time.Wall, Levels)
+            {
+                Checksum = _divergence.Report(heartbeat.Checksums),
+            });
+            if ((IsMapFarBehind || IsDiverged) && !_leases.IsValid(now))
+                Ready.ToLeader(_promised.Leader, new Message.DeclineLease(_promised));
             if (_memory.MaxAt(now) > 0) Ready.ToLeader(_promised.Leader, new Message.MemoryMeasured(_promised, _memory.Measure(_state)));
             if (_statusDue <= now) Publish(now);
         }
@@ -218,6 +225,18 @@ public sealed partial class Replica
         {
             AdvanceCommit();
         }
+    }
+
+    /// <summary>R25: compares the state with the majority's, and drives its repair if it differs.</summary>
+    private void CompareChecksums(ChecksumRound round, Instant now)
+    {
+        _divergence.OnRound(round);
+        StopServingIfDiverged();
+        if (!IsDiverged) return;
+        if (_divergence.TryClearAlarm(_snapshot, _persisted)) Publish(now);
+        if (_divergence.Repair.Advance(round, _peers, _log.BytesAfter(Commit), now) is not { } source) return;
+        Ready.ToReplica(source, new Message.RequestSnapshot(_promised, Commit.Next));
+        if (_log.Last.Index == Commit) _forwarder.ProposeNoOp(_promised, Ready, now);
     }
 
     /// <summary>

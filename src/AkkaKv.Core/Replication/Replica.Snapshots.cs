@@ -34,16 +34,17 @@ public sealed partial class Replica
         var seed = _receiver.Seed;
         if (_stopped || !_receiver.Finish(transfer, done: true)) return;
         Invariant.Holds(state.Applied == position && state.IsHollow);
-        if (HasPosition(position)) return;
+        if (!Needs(position)) return;
         var seeded = _mode == StoreMode.Blank;
         if (seeded && (seed.Store != _store || transfer.Epoch <= _promised)) return;
 
-        _snapshot = position.Index;
-        _log.Restart(position);
+        // R25: a repair replaces only the state. The entries after the snapshot may have been acknowledged, so they stay.
+        if (HasPosition(position)) Ready.Effects.Add(new Effect.CheckpointSnapshot(position));
+        else RestartLog(position);
         ReplaceState(state);
+        _divergence.OnSnapshotInstalled(position.Index, _ticket);
         _reads.RefuseAll(ReplyStatus.Loading);
         Ready.Effects.Add(new Effect.LoadSnapshot(position));
-        Persist(new DurableRecord { Kind = DurableRecordKind.Restart, Ticket = ++_ticket, Base = position });
         if (seeded) BecomeVoter(transfer.Epoch, seed.Cluster);
         _forwarder.OnOutcomesMissed();
         Verify(position.Index);
@@ -56,6 +57,7 @@ public sealed partial class Replica
         if (_stopped || state.Applied != _state.Applied) return; // Another one was installed since.
         for (var index = Commit.Next; index <= _log.Last.Index; index = index.Next) state.MarkPending(_log[index]);
         ReplaceState(state);
+        StopServingIfDiverged();
         AdvanceCommit();
     }
 
@@ -64,7 +66,13 @@ public sealed partial class Replica
 
     private void OnSendSnapshot(Message.SendSnapshot order)
     {
-        if (Obeys(order)) _sender.OnOrder(order, _cluster, _snapshot, _clock.Now);
+        if (Obeys(order) && !IsDiverged) _sender.OnOrder(order, _cluster, _snapshot, _clock.Now);
+    }
+
+    private void OnRequestSnapshot(ReplicaId from, Message.RequestSnapshot request)
+    {
+        if (request.Epoch != _promised || _mode != StoreMode.Voter || IsDiverged || Commit < request.AtLeast) return;
+        _sender.OnRequest(from, _promised, _cluster, LogIndex.Max(_snapshot, request.AtLeast), _clock.Now);
     }
 
     private void OnSnapshotChunk(ReplicaId from, Message.SnapshotChunk chunk)
@@ -73,7 +81,7 @@ public sealed partial class Replica
             ? chunk.Seed == _store && _store != StoreId.None && IsSettled
             : chunk.Epoch == _promised && IsSettled;
         if (!wanted) return;
-        if (_mode == StoreMode.Voter && HasPosition(chunk.Position))
+        if (_mode == StoreMode.Voter && !Needs(chunk.Position))
         {
             // The entries came first. Say so to both.
             Ready.ToReplica(from, new Message.SnapshotAcknowledged(chunk.Epoch, chunk.Transfer, 0, Done: true));
@@ -81,7 +89,15 @@ public sealed partial class Replica
             return;
         }
 
+        _divergence.Repair.OnChunk(_clock.Now);
         _receiver.OnChunk(from, chunk, _clock.Now);
+    }
+
+    private void RestartLog(LogPosition position)
+    {
+        _snapshot = position.Index;
+        _log.Restart(position);
+        Persist(new DurableRecord { Kind = DurableRecordKind.Restart, Ticket = ++_ticket, Base = position });
     }
 
     private void BecomeVoter(Epoch epoch, ClusterId cluster)
@@ -92,6 +108,9 @@ public sealed partial class Replica
         Persist(new DurableRecord { Kind = DurableRecordKind.Promise, Ticket = ++_ticket, Promised = epoch });
         _settlesAt = PersistIdentity();
     }
+
+    /// <summary>A snapshot is needed if the log lacks its position, or if it can replace a diverged state (R25).</summary>
+    private bool Needs(LogPosition snapshot) => !HasPosition(snapshot) || (_divergence.Repair.IsFetching && Commit < snapshot.Index);
 
     private bool HasPosition(LogPosition position) =>
         position.Index <= Commit || (_log.KnowsPosition(position.Index) && _log.PositionOf(position.Index) == position);

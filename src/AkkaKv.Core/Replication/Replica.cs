@@ -33,6 +33,7 @@ public sealed partial class Replica : IReplicaView
     private readonly SnapshotSender _sender;
     private readonly SnapshotReceiver _receiver;
     private readonly MemoryGuard _memory;
+    private readonly DivergenceMonitor _divergence;
     private readonly List<Item> _expired = [];
     private readonly List<Item> _evicted = [];
     private readonly OperationReader _commands = new();
@@ -95,6 +96,8 @@ public sealed partial class Replica : IReplicaView
         _memory = new MemoryGuard(settings, nonce);
         _sender = new SnapshotSender(settings, Ready);
         _receiver = new SnapshotReceiver(settings, Ready);
+        _divergence = new DivergenceMonitor(settings, Ready);
+        _divergence.OnState(_state);
         _reachable = settings.ReplicaCount;
         _status = Describe(_lastAck);
     }
@@ -156,8 +159,11 @@ public sealed partial class Replica : IReplicaView
     private LogIndex Commit => _state.AppliedIndex;
 
     /// <summary>Where it may be.</summary>
-    private LogIndex Committed => _state.IsHollow ? Commit
+    private LogIndex Committed => _state.IsHollow || _divergence.Repair.IsFetching ? Commit
         : LogIndex.Min(_rules.CommitUpTo(_announced, _settings.CountReceived ? _received : _verified), _log.Last.Index);
+
+    /// <summary>R25: nothing is served from the state, and nothing is derived from it for other servers.</summary>
+    private bool IsDiverged => _divergence.Repair.IsDiverged;
 
     /// <summary>A lease holder applies what is committed at once: its clients may wait for it.</summary>
     private bool IsResting => _pace.RestsUntil is not null && _pace.Rests(_clock.Now) && !_leases.IsValid(_clock.Now);
@@ -187,6 +193,7 @@ public sealed partial class Replica : IReplicaView
             case Message.Fetch fetch: OnFetch(fetch); break;
             case Message.ReadIndexed indexed: OnReadIndexed(indexed); break;
             case Message.SendSnapshot send: OnSendSnapshot(send); break;
+            case Message.RequestSnapshot request: OnRequestSnapshot(from, request); break;
             case Message.SnapshotChunk chunk: OnSnapshotChunk(from, chunk); break;
             case Message.SnapshotAcknowledged acknowledged: _sender.OnAcknowledged(from, acknowledged, _clock.Now); break;
             case Message.Inspect inspect: OnInspect(inspect); break;
@@ -290,8 +297,21 @@ public sealed partial class Replica : IReplicaView
         _stopped = true;
     }
 
-    private ReplyStatus? RefusalOf() =>
-        _leavesBy is not null || !_rules.MayVote(_mode) || _state.IsHollow ? ReplyStatus.Loading : null;
+    /// <summary>R25: stops serving if the state has just been found to differ from the majority's. The log and the vote are kept.</summary>
+    private void StopServingIfDiverged()
+    {
+        if (!_divergence.TryRaiseAlarm()) return;
+        _leases.Revoke();
+        _reads.RefuseAll(ReplyStatus.Diverged);
+        _forwarder.GiveUp(_reachable >= _settings.Majority);
+        _sender.CloseAll();
+        _state.Feed = null;
+        Publish(_clock.Now);
+        Changes.TellOfReplacement(); // Clients drop what they have cached from this state.
+    }
+
+    private ReplyStatus? RefusalOf() => IsDiverged ? ReplyStatus.Diverged
+        : _leavesBy is not null || !_rules.MayVote(_mode) || _state.IsHollow ? ReplyStatus.Loading : null;
 
     private ReplyStatus RefusalOfRead(bool majorityReachable)
     {
@@ -307,7 +327,7 @@ public sealed partial class Replica : IReplicaView
 
     private void ProposeRemovals(Instant now)
     {
-        if (_promised.Leader != _settings.Self || !_forwarder.MayPropose(now)) return;
+        if (_promised.Leader != _settings.Self || IsDiverged || !_forwarder.MayPropose(now)) return;
         _expired.Clear();
         _evicted.Clear();
         _forwarder.Remove<ExpireIfUnchanged>(_expired, _state.CollectExpired(_time.NowMilliseconds, Limits.ExpiriesPerRound, _expired));
@@ -329,7 +349,7 @@ public sealed partial class Replica : IReplicaView
         wake = Instant.Min(wake, _sender.NextWake);
         if (_leavesBy is { } by) wake = Instant.Min(wake, by);
         if (Commit < Committed && _pace.RestsUntil is { } rested) wake = Instant.Min(wake, rested);
-        if (_promised.Leader == _settings.Self && _state.SoonestExpiry != Item.NoExpiry)
+        if (_promised.Leader == _settings.Self && !IsDiverged && _state.SoonestExpiry != Item.NoExpiry)
         {
             var untilExpiry = Math.Clamp(_state.SoonestExpiry - _time.NowMilliseconds, 0, 60_000);
             wake = Instant.Min(wake, now + TimeSpan.FromMilliseconds(untilExpiry));
@@ -363,7 +383,11 @@ public sealed partial class Replica : IReplicaView
             Last = _log.Last,
             Snapshot = _snapshot,
             LeaseValid = _leases.IsValid(now),
-            Ready = IsLed && _isOpen && !_state.IsHollow && _mode == StoreMode.Voter && _announced - Commit <= _settings.EntriesInFlightMax,
+            Ready = IsLed && _isOpen && !_state.IsHollow && !IsDiverged && _mode == StoreMode.Voter
+                && _announced - Commit <= _settings.EntriesInFlightMax,
+            Divergence = _divergence.Repair.Divergence,
+            DivergedPeers = _divergence.DivergedPeers,
+            IsChecksumDisputed = _divergence.IsDisputed,
             Room = Room,
             RefusesGrowth = RefusesGrowth,
             PendingRequests = _forwarder.Count,

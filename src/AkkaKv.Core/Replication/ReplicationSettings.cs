@@ -47,6 +47,12 @@ public sealed record ReplicationSettings
     /// </summary>
     public bool CountReceived { get; init; }
 
+    /// <summary>Identifies the code that applies the log. Repair is automatic only while all servers run the same (rule R25).</summary>
+    public ulong Build { get; init; }
+
+    /// <summary>The operator allows this replica to be repaired although builds differ (rule R25).</summary>
+    public bool RepairAcrossBuilds { get; init; }
+
     /// <summary>Where those who lead and apply count how long it takes.</summary>
     public WriteTimes Times { get; init; } = new();
 

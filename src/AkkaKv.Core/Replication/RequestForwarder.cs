@@ -149,6 +149,14 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         ForwardInternal(-_proposal, epoch, ready);
     }
 
+    /// <summary>Proposes an entry that changes nothing, so that the log of an idle cluster advances (rule R25).</summary>
+    public void ProposeNoOp(Epoch epoch, Ready ready, Instant now)
+    {
+        _commands.Begin(OperationTable.Get<CloseSession>(), 1);
+        _commands.Add(0); // No session has this id.
+        Propose(epoch, ready, now);
+    }
+
     public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
     {
         if (sessionId == 0)

@@ -8,6 +8,9 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
 {
     private readonly List<Sending> _sendings = [];
 
+    /// <summary>The number of the last requested transfer. These are negative, to differ from those that the leader orders.</summary>
+    private long _requested;
+
     public Instant NextWake
     {
         get
@@ -26,6 +29,13 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
         if (_sendings.Find(sending => sending.Transfer.Peer == order.To) is { } older) Close(older);
         _sendings.Add(new Sending(transfer, order.Seed, cluster, now));
         ready.Effects.Add(new Effect.OpenSnapshot(transfer, atLeast));
+    }
+
+    /// <summary>A diverged replica requests a snapshot (rule R25). A transfer to it that is in progress finishes first.</summary>
+    public void OnRequest(ReplicaId from, Epoch epoch, ClusterId cluster, LogIndex atLeast, Instant now)
+    {
+        if (_sendings.Exists(sending => sending.Transfer.Peer == from)) return;
+        OnOrder(new Message.SendSnapshot(epoch, from, --_requested, StoreId.None), cluster, atLeast, now);
     }
 
     public void OnOpened(SnapshotTransfer transfer, LogPosition position, long length, Instant now)

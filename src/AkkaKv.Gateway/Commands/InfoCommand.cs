@@ -176,6 +176,9 @@ internal static class InfoCommand
         Field(text, "store", status.Mode.ToString().ToLowerInvariant());
         Field(text, "ready", status.Ready ? 1 : 0);
         Field(text, "lease", status.LeaseValid ? 1 : 0);
+        Field(text, "divergence", status.Divergence.ToString().ToLowerInvariant());
+        Field(text, "diverged_peers", string.Join(',', status.DivergedPeers.Select(IdOf)));
+        Field(text, "checksum_disputed", status.IsChecksumDisputed ? 1 : 0);
         Field(text, "leader", gateway.LeaderEndpoint ?? "");
         Field(text, "epoch", status.Epoch.ToString());
         Field(text, "commit_index", status.Commit.Value);

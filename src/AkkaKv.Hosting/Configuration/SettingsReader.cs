@@ -58,6 +58,7 @@ public static class SettingsReader
         HeartbeatInterval = Duration(section, "heartbeat-interval"),
         Reads = ReadReads(section),
         CountReceived = Switch(section, "count-received"),
+        RepairAcrossBuilds = Switch(section, "repair-across-builds"),
         InsecureCluster = Switch(section, "insecure-cluster"),
         RequestTimeout = Duration(section, "request-timeout"),
         DownAfter = Duration(section, "down-after"),

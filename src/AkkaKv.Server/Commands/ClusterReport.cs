@@ -15,6 +15,8 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
 
     public int ServingCount => Servers.Count(static server => server.IsReady) + Unreached.Count(static server => server.IsServing);
 
+    public bool IsChecksumDisputed => Servers.Any(static server => server.IsChecksumDisputed);
+
     public static Task<ClusterReport> CollectAsync(ImmutableArray<ServerAddress> named) =>
         CollectAsync(named, ServerReport.OfAllAsync, ConfirmationDelay);
 
@@ -78,6 +80,7 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     {
         null => UnreachedState.Unknown,
         { IsReachable: false } => UnreachedState.Down,
+        { IsDiverged: true } => UnreachedState.Diverged,
         _ => peer.MatchIndex < commitIndex ? UnreachedState.CatchingUp : UnreachedState.Replicating,
     };
 }

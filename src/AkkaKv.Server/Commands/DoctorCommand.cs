@@ -10,6 +10,9 @@ namespace AkkaKv.Server.Commands;
 /// <summary>Looks for what is wrong with servers, this machine and a configuration, and says what to do about it.</summary>
 internal static class DoctorCommand
 {
+    private const string DivergedAdvice =
+        "It repairs itself when all servers are up and run the same build. Otherwise restart it with repair-across-builds = on.";
+
     private static readonly TimeSpan ClockLimit = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CertificateLimit = TimeSpan.FromDays(20);
 
@@ -63,6 +66,10 @@ internal static class DoctorCommand
             {
                 { Problem: { } problem } => new(
                     Severity.Problem, $"{report.Server} does not answer: {problem}", "Start it, or look at its log and at the network."),
+                { IsDiverged: true } => new(Severity.Problem, $"{report.Server}: its data differs from the majority's", DivergedAdvice),
+                { IsChecksumDisputed: true } => new(
+                    Severity.Problem, $"{report.Server}: the servers' data differs, and no majority agrees",
+                    "Take a backup from each server, then start any server that is down. See docs/operations.md."),
                 { IsReady: false } => new(
                     Severity.Problem, $"{report.Server} does not serve",
                     "It is catching up, or does not reach a majority: see its log, and whether the cluster and stream ports are open."),
@@ -100,6 +107,7 @@ internal static class DoctorCommand
     {
         UnreachedState.Replicating => new(
             Severity.Warning, server.Description, "To check its disk, clock and memory, add an address that reaches it to --servers."),
+        UnreachedState.Diverged => new(Severity.Problem, server.Description, DivergedAdvice),
         UnreachedState.CatchingUp => new(Severity.Problem, server.Description, "Wait for it. If it stays behind, check its log."),
         _ => new(Severity.Problem, server.Description, "Start it, or check its log and the network."),
     };

@@ -10,6 +10,12 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
 {
     public bool IsReady => Text("ready") == "1";
 
+    /// <summary>The server's data differs from the majority's.</summary>
+    public bool IsDiverged => Text("divergence") is not ("" or "none");
+
+    /// <summary>The servers' data differs, and no majority agrees.</summary>
+    public bool IsChecksumDisputed => Text("checksum_disputed") == "1";
+
     /// <summary>The server's id in the configuration; null when it did not answer.</summary>
     public int? Id => int.TryParse(Text("server"), CultureInfo.InvariantCulture, out var id) ? id : null;
 
@@ -41,7 +47,8 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
             return null;
         var parts = peer.Split(',');
         var match = parts.FirstOrDefault(static part => part.StartsWith("match=", StringComparison.Ordinal), "");
-        return new PeerView(parts.Contains("reachable=1"), Parse(match.Split('=')[^1]));
+        var isDiverged = Text("diverged_peers").Split(',').Contains($"{id}");
+        return new PeerView(parts.Contains("reachable=1"), Parse(match.Split('=')[^1]), isDiverged);
     }
 
     /// <summary>Takes in what INFO answers.</summary>

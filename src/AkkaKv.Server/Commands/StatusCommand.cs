@@ -10,12 +10,12 @@ internal static class StatusCommand
     private static readonly string[] Heads =
         ["server", "is", "epoch", "index", "behind", "reads", "keys", "data", "process", "clients", "version", "clock"];
 
-    /// <returns>0 if all serve, 1 if some do not, 2 if none answers.</returns>
+    /// <returns>0 if all serve, 1 if some do not or their data is disputed, 2 if none answers.</returns>
     public static async Task<int> RunAsync(ImmutableArray<ServerAddress> servers, TextWriter output)
     {
         var cluster = await ClusterReport.CollectAsync(servers).ConfigureAwait(false);
         output.Write(Format(cluster));
-        return cluster.ServingCount == cluster.Count ? ExitCode.Stopped
+        return cluster.ServingCount == cluster.Count && !cluster.IsChecksumDisputed ? ExitCode.Stopped
             : cluster.Servers.Any(report => report.Problem is null) ? ExitCode.RuntimeFailure
             : ExitCode.BadConfiguration;
     }
@@ -32,6 +32,8 @@ internal static class StatusCommand
         var notes = cluster.Servers.Where(report => report.Problem is not null)
             .Select(report => $"{report.Server} does not answer: {report.Problem}\n")
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"));
+        if (cluster.IsChecksumDisputed)
+            notes = notes.Append("The servers' data differs, and no majority agrees.\n");
         var verdict = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
         return $"{new TextTable(rows)}\n{string.Concat(notes)}{verdict} serve reads and writes.\n";
     }
@@ -41,7 +43,7 @@ internal static class StatusCommand
         if (report.Problem is not null)
             return [report.Server.ToString(), "silent"];
 
-        var role = report.Text("state") + (report.IsReady ? "" : ", not ready");
+        var role = report.Text("state") + (report.IsDiverged ? ", diverged" : report.IsReady ? "" : ", not ready");
         return
         [
             report.Server.ToString(), role, string.Join('.', report.Text("epoch").Split('.').Take(2)), Count(report.Number("commit_index")),

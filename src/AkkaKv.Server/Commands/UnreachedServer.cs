@@ -6,6 +6,7 @@ internal enum UnreachedState
     /// <summary>The server that was asked has no leader, and therefore no view of its peers.</summary>
     Unknown,
     Down,
+    Diverged,
     CatchingUp,
     Replicating,
 }
@@ -23,6 +24,7 @@ internal sealed record UnreachedServer(ClusterMember Member, string Reason, Unre
     {
         UnreachedState.Replicating => "seen by leader",
         UnreachedState.CatchingUp => "catching up",
+        UnreachedState.Diverged => "diverged",
         _ => "silent",
     };
 
@@ -30,6 +32,7 @@ internal sealed record UnreachedServer(ClusterMember Member, string Reason, Unre
     {
         UnreachedState.Replicating => $"{Member} is up to date according to the leader, but cannot be queried from here: {Reason}",
         UnreachedState.CatchingUp => $"{Member} is catching up according to the leader, and cannot be queried from here: {Reason}",
+        UnreachedState.Diverged => $"{Member} has diverged according to the leader, and cannot be queried from here: {Reason}",
         UnreachedState.Down => $"{Member} does not answer: {Reason}; the leader does not reach it either",
         _ => $"{Member} does not answer: {Reason}",
     };

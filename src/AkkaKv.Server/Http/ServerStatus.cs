@@ -27,6 +27,8 @@ internal static class ServerStatus
             ["epochSince"] = status.EpochSince / 1000,
             ["lease"] = status.LeaseValid,
             ["isBlank"] = status.Mode == StoreMode.Blank,
+            ["divergence"] = status.Divergence.ToString().ToLowerInvariant(),
+            ["checksumDisputed"] = status.IsChecksumDisputed,
             ["refusesGrowth"] = status.RefusesGrowth || status.IsOutOfMemory,
             ["commit"] = status.Commit.Value,
             ["keys"] = moment.State.Count,

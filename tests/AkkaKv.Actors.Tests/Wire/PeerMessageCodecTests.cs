@@ -40,7 +40,9 @@ public sealed class PeerMessageCodecTests
     {
         var bytes = Encoded(kind);
 
-        for (var length = 0; length < bytes.Length; length++)
+        // Without their last byte, these two are what builds without checksums send (see ChecksumCodecTests).
+        var optional = kind is nameof(Message.Heartbeat) or nameof(Message.HeartbeatAcknowledged) ? 1 : 0;
+        for (var length = 0; length < bytes.Length - optional; length++)
             Assert.Throws<SerializationException>(() => PeerMessageCodec.Decode(bytes.AsMemory(0, length), Sender));
     }
 

@@ -42,6 +42,22 @@ public sealed class ClusterReportTests
     }
 
     [Fact]
+    public async Task Status_and_doctor_name_diverged_servers_and_disputes()
+    {
+        Answer("a", Info(1) + "divergence:none\ndiverged_peers:2,3\nchecksum_disputed:1");
+        Answer("b", Info(2) + "state:follower\nready:0\ndivergence:detected");
+
+        var cluster = await CollectAsync("a");
+
+        Assert.Matches(
+            "(?s)b:1 +follower, diverged.*c:1 \\(server 3\\) has diverged.*no majority agrees.*1 of 3 serve",
+            StatusCommand.Format(cluster));
+        Assert.Equal(
+            ["a:1: the servers' data differs, and no majority agrees", "b:1: its data differs from the majority's"],
+            DoctorCommand.OfServers(cluster.Servers).Select(finding => finding.What));
+    }
+
+    [Fact]
     public async Task Server_of_another_cluster_does_not_stand_in_for_a_dead_member()
     {
         Answer("tunnel", Info(1, "match=100,reachable=0"));

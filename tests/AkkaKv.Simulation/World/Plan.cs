@@ -116,6 +116,12 @@ internal sealed record Plan
     /// <summary>The servers get the next version of the software, one after another.</summary>
     public bool Upgrades { get; init; }
 
+    /// <summary>The servers start with this build's feature level, and not with the first.</summary>
+    public bool IsCurrentLevel { get; init; }
+
+    /// <summary>The first replica that reaches this index applies an entry differently; null for none.</summary>
+    public long? CorruptedAt { get; init; }
+
     public required ReadMode ReadMode { get; init; }
 
     /// <summary>A quiet world for a script.</summary>

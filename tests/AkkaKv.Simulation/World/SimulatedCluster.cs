@@ -43,6 +43,7 @@ internal sealed class SimulatedCluster
         Trace = new Trace(Timeline, keepsLines);
         Network = new SimulatedNetwork(this, Plan, _random.Fork()) { Tamper = _lie.Tamper?.Invoke() };
         Checks = new ClusterChecks(this);
+        Corruption = new StateCorruption(this);
         Keys = new KeySpace(Plan.Keys, Checks.Reference, seed);
         Servers = new SimulatedServer[Plan.Servers];
         for (byte slot = 0; slot < Servers.Length; slot++) Servers[slot] = new SimulatedServer(this, new ReplicaId(slot), _random.Fork());
@@ -72,6 +73,8 @@ internal sealed class SimulatedCluster
     public SimulatedNetwork Network { get; }
 
     public ClusterChecks Checks { get; }
+
+    public StateCorruption Corruption { get; }
 
     public KeySpace Keys { get; }
 
@@ -164,6 +167,8 @@ internal sealed class SimulatedCluster
     /// <summary>Nobody asks for anything any more: all replicas become the same, and the history is what a single map could tell.</summary>
     public void Finish()
     {
+        if (Corruption.Count > 0) RunUntil(() => Servers.All(IsCorrect) || Corruption.IsDisputed, "the wrong state is replaced");
+        if (Corruption.IsDisputed) return;
         RunUntil(IsQuiet, "all replicas have applied everything");
         CheckEnd();
     }
@@ -247,6 +252,7 @@ internal sealed class SimulatedCluster
     {
         _lie.Meddle?.Invoke(server);
         Checks.OnReplicaStep(server);
+        Corruption.OnReplicaStep(server);
     }
 
     public IFileSystem DiskFor(SimulatedFileSystem disk) => _lie.Disk(disk);
@@ -266,11 +272,16 @@ internal sealed class SimulatedCluster
         OverlapBytes = Plan.OverlapBytes,
         Budget = _lie.Budget?.Invoke(id) ?? Plan.Budget,
         Operations = Servers[id.Slot].Software,
+        Build = Servers[id.Slot].Build,
+        RepairAcrossBuilds = Servers[id.Slot].RepairsAcrossBuilds,
         MemoryBytesMax = Plan.MemoryBytesMax,
         EvictionPolicy = Plan.EvictionPolicy,
         RequestTimeout = TimeSpan.FromSeconds(2),
         ReadmitAfter = TimeSpan.FromMilliseconds(500),
     };
+
+    private static bool IsCorrect(SimulatedServer server) =>
+        server.Replica is { Status.Divergence: Divergence.None } replica && !StateCorruption.IsIn(replica.State);
 
     private bool IsQuiet()
     {

@@ -29,9 +29,13 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     /// <summary>It was answered with what it asked for.</summary>
     public bool HasResult { get; private set; }
 
+    /// <summary>Why it has no result; null if it has one, or no answer yet.</summary>
+    public ReplyStatus? Refusal { get; private set; }
+
     /// <summary>Asks as a session of this server does: local memory first, if it can serve the read, else the replica.</summary>
     public void ReadAt(SimulatedServer server)
     {
+        _server = server;
         var replica = server.Replica!;
         if (_operations.Count == 1)
         {
@@ -87,12 +91,14 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     public void OnRefused(ReplyStatus status)
     {
         Finish($"is refused: {status}");
+        Refusal = status;
         done(false);
     }
 
     /// <summary>A read was answered from the state at an index: not older than what was visible when it began, and true.</summary>
     public void OnRead(LogIndex index, List<string?> values)
     {
+        cluster.Corruption.OnServed(_server!);
         for (var i = 0; i < values.Count; i++)
         {
             var operation = _operations[i] with { Output = values[i], Returned = cluster.NextMoment() };
@@ -126,6 +132,8 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
 
         Finish($"is told {reply.Status}");
         HasResult = reply.Status == ReplyStatus.Committed;
+        if (HasResult) cluster.Corruption.OnServed(_server!);
+        else Refusal = reply.Status;
         if (reply.Status == ReplyStatus.Uncertain) KeepUnknown();
         done(HasResult);
     }

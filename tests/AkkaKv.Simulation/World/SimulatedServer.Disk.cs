@@ -57,7 +57,8 @@ internal sealed partial class SimulatedServer
     public void Start()
     {
         if (IsUp) return;
-        Software = IsUpgraded ? Upgrades.Next : _cluster.Plan.Scripters + _cluster.Plan.Watchers > 0 ? OperationSet.Ours : Upgrades.First;
+        var isCurrent = _cluster.Plan.IsCurrentLevel || _cluster.Plan.Scripters + _cluster.Plan.Watchers > 0;
+        Software = IsUpgraded ? Upgrades.Next : isCurrent ? OperationSet.Ours : Upgrades.First;
         DurableStore? store = null;
         var options = Options() with { DiscardDamagedInto = _discards ? $"damaged-{++_discarded}" : null };
         try

@@ -51,6 +51,9 @@ internal sealed partial class SimulatedServer
             case Effect.InstallSnapshot install:
                 InstallSnapshot(install, replica);
                 break;
+            case Effect.CheckpointSnapshot checkpoint:
+                Checkpoint(checkpoint.Position);
+                break;
             case Effect.LoadSnapshot load:
                 using (var file = _store!.Snapshots.Open(load.Position))
                 {
@@ -183,8 +186,13 @@ internal sealed partial class SimulatedServer
             return; // The next one tries again.
         }
 
-        _checkpoint = capture.Position;
         _cluster.Snapshots++;
+        Checkpoint(capture.Position);
+    }
+
+    private void Checkpoint(LogPosition position)
+    {
+        if (_checkpoint is not { } waiting || waiting.Index < position.Index) _checkpoint = position;
         PutCheckpointInForce();
     }
 

@@ -49,6 +49,12 @@ internal sealed partial class SimulatedServer
     /// <summary>It has the next version from its next start on.</summary>
     public bool IsUpgraded { get; private set; }
 
+    /// <summary>See <see cref="ReplicationSettings.Build"/>. It takes effect at the next start.</summary>
+    public ulong Build { get; set; } = 1;
+
+    /// <summary>See <see cref="ReplicationSettings.RepairAcrossBuilds"/>. It takes effect at the next start.</summary>
+    public bool RepairsAcrossBuilds { get; set; }
+
     public bool IsUp => Replica is not null;
 
     public bool IsPaused { get; private set; }
@@ -276,10 +282,12 @@ internal sealed partial class SimulatedServer
 
     private void SendAll(Ready ready)
     {
+        foreach (var sent in ready.Send) _cluster.Corruption.OnSend(this, sent.Message);
         foreach (var notice in ready.Notices)
         {
             _cluster.Trace.Say($"{Id} notes {notice}");
             _cluster.Checks.OnNotice(notice);
+            _cluster.Corruption.OnNotice(this, notice);
         }
 
         foreach (var sent in ready.Send)

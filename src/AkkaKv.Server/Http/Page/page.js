@@ -87,7 +87,9 @@ function showServers(servers, self) {
   const body = servers.map((server, i) => {
     const name = make('td');
     name.append(make('span', '', `mark line-${i}`), link(server, server.id === self));
-    const state = server.isThere ? ['there, with no page for this one', 'quiet'] : server.problem ? ['silent', 'bad'] : !server.ready ? [`${server.state}, does not serve`, 'bad']
+    const state = server.isThere ? ['there, with no page for this one', 'quiet'] : server.problem ? ['silent', 'bad']
+      : server.divergence && server.divergence !== 'none' ? [`${server.state}, diverged`, 'bad']
+      : server.checksumDisputed ? [`${server.state}, data disputed`, 'bad'] : !server.ready ? [`${server.state}, does not serve`, 'bad']
       : server.refusesGrowth ? [`${server.state}, full`, 'warn'] : [server.state, 'good'];
     const cells = [name, make('td', state[0], state[1])];
     if (server.problem) {

@@ -1,0 +1,71 @@
+using System.Collections.Immutable;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// The leader's side of rule R25: asks all replicas for their checksum at one committed index, and publishes the value that a majority
+/// reports. The leader only counts. Its own replica has one vote, and each replica judges itself by the published value.
+/// </summary>
+internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules rules)
+{
+    private readonly StateChecksum?[] _votes = new StateChecksum?[settings.ReplicaCount];
+    private readonly ChecksumReport?[] _reports = new ChecksumReport?[settings.ReplicaCount];
+    private readonly ulong[] _sequences = new ulong[settings.ReplicaCount];
+    private LogIndex _probe;
+    private Instant _closesAt = Reign.LongAgo;
+    private ChecksumSample? _agreed;
+    private bool _isDisputed;
+
+    /// <summary>A replica has no checksum for the probed index, because it started or installed a snapshot after it.</summary>
+    private bool _isProbeTooOld;
+
+    /// <summary>Since when the leader's own replica is diverged with no repair in progress; otherwise null.</summary>
+    public Instant? OwnDivergedSince { get; private set; }
+
+    public bool IsDiverged(ReplicaId replica) => _reports[replica.Slot] is { Divergence: not Divergence.None };
+
+    /// <summary>Records a replica's reply to a heartbeat.</summary>
+    /// <param name="from">The replica.</param>
+    /// <param name="sequence">The heartbeat's sequence number. A reply that was overtaken by a later one is ignored.</param>
+    /// <param name="report">Null from a build that has no checksums.</param>
+    /// <param name="now">The current time.</param>
+    public void OnReport(ReplicaId from, ulong sequence, ChecksumReport? report, Instant now)
+    {
+        if (sequence < _sequences[from.Slot]) return;
+        (_sequences[from.Slot], _reports[from.Slot]) = (sequence, report);
+        if (report?.Sample is { } sample && sample.Index == _probe) _votes[from.Slot] = sample.Checksum;
+        _isProbeTooOld |= report?.Sample?.Index > _probe;
+        if (from == settings.Self) OwnDivergedSince = report?.Divergence == Divergence.Detected ? OwnDivergedSince ?? now : null;
+    }
+
+    /// <summary>
+    /// Returns the content of the next heartbeat. The probed index stays the same until a majority agrees or the time is up, so that
+    /// replicas that apply late can still vote.
+    /// </summary>
+    public ChecksumRound NextRound(LogIndex commit, Instant now)
+    {
+        var majority = FindMajority();
+        var isTimedOut = _closesAt <= now;
+        if (majority is { } checksum) (_agreed, _isDisputed) = (new ChecksumSample(_probe, checksum), false);
+        else if (isTimedOut) _isDisputed |= _votes.OfType<StateChecksum>().Distinct().Count() > 1;
+
+        if (majority is not null || isTimedOut || _isProbeTooOld)
+        {
+            Array.Clear(_votes);
+            (_probe, _closesAt, _isProbeTooOld) = (commit, now + settings.TakeoverTimeout, false);
+        }
+
+        var isSameBuild = Array.TrueForAll(_reports, report => report?.Build == settings.Build);
+        ImmutableArray<ReplicaId> diverged = [.. settings.Replicas.Where(IsDiverged)];
+        return new ChecksumRound(_probe, _agreed, _isDisputed, isSameBuild, diverged);
+    }
+
+    /// <summary>A copy counts only if all servers agree. Otherwise a wrong state and its copy could outvote the correct state.</summary>
+    private StateChecksum? FindMajority()
+    {
+        if (Array.TrueForAll(_votes, vote => vote == _votes[0])) return _votes[0];
+        var independent = _votes.Where((vote, slot) => vote is not null && _reports[slot] is { IsCopy: false }).ToList();
+        return independent.Find(vote => rules.IsChecksumAgreed(independent.Count(other => other == vote), _votes.Length));
+    }
+}

@@ -1,0 +1,96 @@
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+using AkkaKv.Simulation.Checks;
+
+namespace AkkaKv.Simulation.World;
+
+/// <summary>
+/// Rule R25: one replica applies one entry differently, and writes a key that the others do not. No client uses that key, so all other
+/// checks stay in force. This also checks that only a replica with a wrong state raises the alarm, and that it then serves nothing.
+/// </summary>
+internal sealed class StateCorruption(SimulatedCluster cluster)
+{
+    private static readonly byte[] Key = "stray key"u8.ToArray();
+
+    /// <summary>The run of each server that has raised the alarm and has not reported a repair.</summary>
+    private readonly int?[] _alarmedLife = new int?[cluster.Plan.Servers];
+
+    private readonly List<SimulatedServer> _victims = [];
+
+    /// <summary>The replicas that were corrupted.</summary>
+    public int Count => _victims.Count;
+
+    public int Alarms { get; private set; }
+
+    public int Repairs { get; private set; }
+
+    /// <summary>A snapshot has copied a wrong state to another server before the difference was found.</summary>
+    public bool HasSpread { get; private set; }
+
+    /// <summary>No majority agrees. Only an operator can end that.</summary>
+    public bool IsDisputed => Count > 0 && cluster.Servers.All(static server => server.Replica is { Status.IsChecksumDisputed: true });
+
+    public static bool IsIn(KeyValueState state) => state.Find(Key) is not null;
+
+    /// <summary>Makes the entry that this replica applied last write one key more.</summary>
+    public void Corrupt(SimulatedServer server)
+    {
+        var state = server.Replica!.State;
+        var store = Liars.DatabasesOf(state).First;
+        store.Write(store.Aim(Key, state.Stamp), "wrong"u8, null, state.AppliedIndex, Item.NoExpiry);
+        _victims.Add(server);
+        cluster.Trace.Say($"{server.Id} applies {state.Applied} differently");
+    }
+
+    public void OnReplicaStep(SimulatedServer server)
+    {
+        if (server.Replica is not { } replica) return;
+
+        // Only a later entry shows the difference, so it is not made at the end of a run.
+        var isDue = Count == 0 && cluster.Timeline.Steps < cluster.Plan.Steps * 3 / 4
+            && cluster.Plan.CorruptedAt <= replica.State.AppliedIndex.Value;
+        if (isDue && replica.State is { IsHollow: false, Checksum: not null }) Corrupt(server);
+        if (Count > 0 && !_victims.Contains(server) && IsIn(replica.State)) HasSpread = true;
+        if (IsAlarmed(server) && (replica.HoldsLease || replica.Status.Ready))
+            throw new SafetyViolationException($"R25: {server.Id} has diverged, and holds a lease or is ready");
+    }
+
+    public void OnNotice(SimulatedServer server, Notice notice)
+    {
+        switch (notice)
+        {
+            case Notice.StateDiverged when !IsIn(server.Replica!.State):
+            case Notice.ChecksumsDisputed when Count == 0:
+                throw new SafetyViolationException($"I11: {server.Id} has a correct state, and raises the alarm {notice}");
+            case Notice.StateDiverged:
+                _alarmedLife[server.Id.Slot] = server.Life;
+                Alarms++;
+                break;
+            case Notice.StateRepaired:
+                if (IsIn(server.Replica!.State))
+                    throw new SafetyViolationException($"R25: {server.Id} reports a repair, and is still wrong");
+                _alarmedLife[server.Id.Slot] = null;
+                Repairs++;
+                break;
+            default:
+                break;
+        }
+    }
+
+    /// <summary>Checks a result that a server gives to a client.</summary>
+    public void OnServed(SimulatedServer server)
+    {
+        // The alarm is handed over at the end of a step, and the repair too.
+        var isRepaired = server.Replica!.Ready.Notices.Exists(static notice => notice is Notice.StateRepaired);
+        if (IsAlarmed(server) && !isRepaired) throw new SafetyViolationException($"R25: {server.Id} has diverged, and serves a client");
+    }
+
+    /// <summary>Checks that a message is not derived from a state that is known to be wrong.</summary>
+    public void OnSend(SimulatedServer server, Message message)
+    {
+        if (message is Message.SnapshotChunk && IsAlarmed(server))
+            throw new SafetyViolationException($"R25: {server.Id} has diverged, and sends its snapshot");
+    }
+
+    private bool IsAlarmed(SimulatedServer server) => _alarmedLife[server.Id.Slot] == server.Life;
+}
