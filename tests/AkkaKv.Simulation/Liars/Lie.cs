@@ -76,7 +76,7 @@ internal sealed record Lie(string Name)
         ["a replica declines leases for ever"] = 3,
         ["a request that is in a log gets another number where it lies"] = 1,
         ["a server that starts says again what scripts have published"] = 6,
-        ["a step more for a function of scripts at one replica"] = 2,
+        ["a step more for a function of scripts at one replica"] = 8,
         ["scripts of one replica draw what they like"] = 1,
         ["scripts of one replica walk over tables from the end"] = 1,
         ["a server claims to know what the next version knows"] = 1,
