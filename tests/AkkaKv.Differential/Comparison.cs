@@ -25,7 +25,7 @@ internal sealed class Comparison(Connection redis, Connection akkaKv, IReadOnlyS
         {
             var own = Compare([step]);
             result.AddRange(own);
-            if (!writes.Contains(step.Name) || CompareContents() is not { } contents) continue;
+            if (!writes.Contains(step.Name) || step.HasRandomEffect || CompareContents() is not { } contents) continue;
             if (own.Count == 0) result.Add(contents with { Step = step });
             break;
         }

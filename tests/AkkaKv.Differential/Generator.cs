@@ -53,7 +53,7 @@ internal sealed class Generator
 
             // A damaged timeout may block for ever, except inside a transaction.
             steps.Add(isDamaged && MayBlock(step) ? step with { Via = Via.Transaction } : step);
-            if (!HasRandomEffect(step)) continue;
+            if (!step.HasRandomEffect) continue;
             if (!step.Has("~")) steps.Add(new Step([step.Name == "SPOP" ? "SCARD" : "XLEN", arguments[1]]));
             steps.Add(new Step(["DEL", arguments[1]]));
         }
@@ -78,9 +78,6 @@ internal sealed class Generator
     private static bool GetsTwoReplies(Step step) =>
         step.Name == "SET" && step.Has("GET")
         && step.ValuesOf("IFDEQ").Concat(step.ValuesOf("IFDNE")).Any(digest => digest.Length != 16);
-
-    private static bool HasRandomEffect(Step step) =>
-        step.Arguments.Count > 1 && (step.Name == "SPOP" || (step.Name == "XADD" && step.Has("*")));
 
     /// <summary>True if damage has moved a small number into the position of a duration, which could then end during the episode.</summary>
     private static bool DependsOnTiming(Step step)

@@ -20,7 +20,7 @@ internal static class KnownDifferences
     private static readonly string[] OtherValidationOrder =
     [
         "SET", "GETEX", "MSETEX", "INCREX", "INCRBYFLOAT", "BITCOUNT", "BITPOS", "LMPOP", "BLMPOP", "ZMPOP", "BZMPOP", "XADD", "RESTORE",
-        "GEORADIUSBYMEMBER", "GEORADIUSBYMEMBER_RO",
+        "GEORADIUSBYMEMBER", "GEORADIUSBYMEMBER_RO", "ZINCRBY",
     ];
 
     private static readonly (string Name, Func<Difference, bool> Matches)[] Rules =
@@ -28,7 +28,8 @@ internal static class KnownDifferences
         ("arguments are validated before the key is read", d => Rejects(d, "ERR") && !IsKeyError(d.Actual)
             && (d.Expected.IsError ? IsKeyError(d.Expected) : d.IsKeyMissing || IsAboutMissingGroup(d))),
         ("another of several errors is reported", d => d.Expected.IsError && d.Actual.IsError && OtherValidationOrder.Contains(d.Step.Name)
-            && (d.Expected.Text == Syntax || d.Actual.Text == Syntax || d.Step.Name is "BLMPOP" or "BZMPOP" or "XADD" or "INCRBYFLOAT")),
+            && (d.Expected.Text == Syntax || d.Actual.Text == Syntax || Rejects(d, "ERR radius cannot be negative")
+                || d.Step.Name is "BLMPOP" or "BZMPOP" or "XADD" or "INCRBYFLOAT")),
         ("numbers must be plain decimals", HasCNumber),
         ("there is no negative zero", d => d.Expected.ToString().Replace("-0", "0") == d.Actual.ToString().Replace("-0", "0")),
         ("infinity times zero is zero", d => d.Step.Name.StartsWith("ZINTER", StringComparison.Ordinal) && d.Step.Has("WEIGHTS")
@@ -102,7 +103,7 @@ internal static class KnownDifferences
         "ERR timeout is not a float or out of range" => d.Step.Has("inf", "1e400"),
         "ERR invalid cursor" => d.Step.Has("", "01", "+1", " 1", "-0", "-1"),
         _ when Rejects(d, "ERR Invalid stream ID") || Rejects(d, "ERR Unrecognized XCLAIM") => d.Step.Has("+1", " 1"),
-        var error => error.Contains("float", StringComparison.Ordinal) ? d.Step.Has("0x10")
+        var error => error.Contains("float", StringComparison.Ordinal) ? d.Step.Has("0x10", "1e400")
             : error.StartsWith("ERR invalid longitude", StringComparison.Ordinal) && d.Step.Has("inf"),
     };
 

@@ -25,6 +25,9 @@ internal sealed record Step(IReadOnlyList<string> Arguments, Via Via = Via.Direc
         _ => [Arguments],
     };
 
+    /// <summary>The servers may hold different data after this step, so the episode deletes its key next.</summary>
+    public bool HasRandomEffect => Arguments.Count > 1 && (Name == "SPOP" || (Name == "XADD" && Has("*")));
+
     public bool Has(params string[] options) => Arguments.Skip(1).Intersect(options, StringComparer.OrdinalIgnoreCase).Any();
 
     /// <summary>Returns the argument after each occurrence of an option.</summary>
