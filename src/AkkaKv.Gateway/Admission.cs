@@ -3,20 +3,23 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>Whom a gateway lets in when there are many. For the thread of its actor.</summary>
+/// <summary>Enforces the connection limits, in total and per address. Used only on the gateway actor's thread.</summary>
 internal sealed class Admission(GatewayContext gateway)
 {
     private const int NetworkBytes = 8;
 
     private readonly Dictionary<IPAddress, int> _connected = [];
 
-    /// <summary>Those who had not said who they are when they came, the first first.</summary>
+    /// <summary>The sessions that were unauthenticated when they connected, oldest first.</summary>
     private readonly LinkedList<ClientSession> _strangers = new();
 
-    /// <summary>Lets a session leave that list as soon as it ends, wherever it is in the list.</summary>
+    /// <summary>Each session's node in <see cref="_strangers"/>, so that it can be removed in constant time when it ends.</summary>
     private readonly Dictionary<ClientSession, LinkedListNode<ClientSession>> _nodes = [];
 
-    /// <summary>Why there is no room for one more; null when there is, for which the oldest stranger may have had to go.</summary>
+    /// <summary>
+    /// Returns the error for a connection that exceeds a limit, or null to admit it. May disconnect the oldest unauthenticated client to
+    /// free a connection.
+    /// </summary>
     public string? Refusal(EndPoint? from)
     {
         if (gateway.Sessions.Count >= gateway.MaxClients && !TryMakeRoom())
@@ -27,7 +30,7 @@ internal sealed class Admission(GatewayContext gateway)
             : null;
     }
 
-    /// <summary>One has come in.</summary>
+    /// <summary>Registers an admitted session.</summary>
     public void Add(ClientSession session)
     {
         if (gateway.Settings.MaxClientsPerAddress > 0 && NetworkOf(session.Client.Remote) is { } network)
@@ -36,7 +39,7 @@ internal sealed class Admission(GatewayContext gateway)
             _nodes[session] = _strangers.AddLast(session);
     }
 
-    /// <summary>One has left.</summary>
+    /// <summary>Unregisters a session that has ended.</summary>
     public void Remove(ClientSession session)
     {
         Unlist(session);
@@ -56,7 +59,9 @@ internal sealed class Admission(GatewayContext gateway)
 
     private static bool IsStranger(ClientSession session) => session.Client.User is null && !session.IsGone;
 
-    /// <summary>A flood of those who say nothing keeps nobody out who knows a password.</summary>
+    /// <summary>
+    /// Disconnects the oldest unauthenticated client, so that a flood of idle connections cannot lock out clients that have a password.
+    /// </summary>
     private bool TryMakeRoom()
     {
         while (_strangers.First?.Value is { } oldest)
@@ -71,7 +76,9 @@ internal sealed class Admission(GatewayContext gateway)
         return false;
     }
 
-    /// <summary>Whoever has one address of IPv6 has all of its network.</summary>
+    /// <summary>
+    /// Returns the address that the per-address limit counts. For IPv6 that is the /64 network, because one host usually owns all of it.
+    /// </summary>
     private static IPAddress? NetworkOf(EndPoint? client)
     {
         var address = (client as IPEndPoint)?.Address;

@@ -1,18 +1,19 @@
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// The sessions of a loop that have taken input in this round. They go on together, step by step: what their reads need is fetched, all are
-/// answered, and then the replies are sent. A reply wakes its client, which costs more than a GET where that is another core of a virtual
-/// machine; a client with several connections is awake for all that follow at once. For the thread of one loop.
+/// The sessions of one event loop that received input in the current round. They advance together: first their keys are prefetched, then
+/// all commands are executed, then all replies are sent. A reply wakes its client, which costs more than a GET if the client runs on
+/// another core of a virtual machine; sent together, the replies wake a client with several connections only once. Used only on the loop's
+/// thread.
 /// </summary>
 internal sealed class Arrivals(Lookahead lookahead)
 {
-    /// <summary>Each holds its buffers meanwhile, and the first one's reply waits for the last one's.</summary>
+    /// <summary>The maximum batch size. Each session holds its buffers during the batch, and the first reply waits for the last.</summary>
     public const int SessionsMax = 32;
 
     private readonly List<ClientSession> _sessions = new(SessionsMax);
 
-    /// <summary>The session goes on before it gets any other call of its loop.</summary>
+    /// <summary>Adds a session. The batch runs before the loop makes any other call to that session.</summary>
     public void Add(ClientSession session)
     {
         _sessions.Add(session);
@@ -20,7 +21,7 @@ internal sealed class Arrivals(Lookahead lookahead)
             Serve();
     }
 
-    /// <summary>Lets all go on.</summary>
+    /// <summary>Runs all sessions of the batch and empties it.</summary>
     public void Serve()
     {
         if (_sessions.Count > 1)
@@ -44,7 +45,7 @@ internal sealed class Arrivals(Lookahead lookahead)
             }
             catch (Exception failure)
             {
-                session.OnFailure(failure); // It is this session's alone.
+                session.OnFailure(failure); // The failure ends only this session.
             }
         }
     }

@@ -4,8 +4,8 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// Input that was taken from a connection before its session can use it. It lies in blocks, so however much it becomes, nothing is copied
-/// to make room. For the loop's thread.
+/// Input that was read from a connection before its session can process it. The input is stored in fixed-size blocks, so growth never
+/// copies it. Used only on the loop's thread.
 /// </summary>
 internal sealed class Backlog : IDisposable
 {
@@ -14,14 +14,14 @@ internal sealed class Backlog : IDisposable
     private readonly Queue<byte[]> _blocks = new();
     private byte[] _last = [];
 
-    /// <summary>Where it begins in the first block.</summary>
+    /// <summary>The offset of the first unread byte in the first block.</summary>
     private int _start;
 
-    /// <summary>How much there is. Readable from any thread.</summary>
+    /// <summary>The number of unread bytes. Readable from any thread.</summary>
     public int Bytes { get; private set; }
 
-    /// <summary>Takes up to a block of what has arrived.</summary>
-    /// <returns>As <see cref="Connection.Receive"/>.</returns>
+    /// <summary>Receives up to one block from the connection.</summary>
+    /// <returns>The result of <see cref="Connection.Receive"/>.</returns>
     public int Fill(Connection connection)
     {
         var end = _start + Bytes;
@@ -32,8 +32,8 @@ internal sealed class Backlog : IDisposable
         return received;
     }
 
-    /// <summary>Moves the oldest bytes to where there is room.</summary>
-    /// <returns>How many.</returns>
+    /// <summary>Moves the oldest bytes into a buffer.</summary>
+    /// <returns>The number of bytes moved.</returns>
     public int Take(Span<byte> room)
     {
         var taken = 0;
@@ -51,7 +51,7 @@ internal sealed class Backlog : IDisposable
         return taken;
     }
 
-    /// <summary>Forgets everything, and gives its memory back. It may be used again.</summary>
+    /// <summary>Discards the content and returns the blocks to the pool. The backlog remains usable.</summary>
     public void Dispose()
     {
         while (_blocks.TryDequeue(out var block))

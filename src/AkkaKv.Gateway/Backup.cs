@@ -7,15 +7,15 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// A snapshot of the data on its way to a client. While it is under way, the server keeps what has changed since; so it is given up when
-/// nobody asks for it any more.
+/// A snapshot of the data that a client downloads in chunks. The server retains the old version of everything that changes during the
+/// download, so a backup expires when the client stops requesting chunks.
 /// </summary>
-/// <param name="number">Tells it from those before it.</param>
+/// <param name="number">Distinguishes this backup from earlier ones.</param>
 internal sealed class Backup(long number) : IClientReadSink, IDisposable
 {
     public const string Ended = "another one was begun, or nobody has asked for it for half a minute";
 
-    /// <summary>Bytes of a piece, or a little more: some milliseconds of work.</summary>
+    /// <summary>The target size of a chunk, which takes a few milliseconds to encode. A chunk may be slightly larger.</summary>
     private const int PieceBytes = 1024 * 1024;
     private const long PatienceMilliseconds = 30_000;
 
@@ -31,7 +31,7 @@ internal sealed class Backup(long number) : IClientReadSink, IDisposable
 
     public bool IsForgotten(long now) => now - Volatile.Read(ref _asked) > PatienceMilliseconds;
 
-    /// <summary>The replica is at a moment at which everything is in it that was answered before the client asked.</summary>
+    /// <summary>Opens the view. The state contains every write that was acknowledged before the client requested the backup.</summary>
     public void OnReadable(KeyValueState state)
     {
         lock (_lock)
@@ -49,7 +49,7 @@ internal sealed class Backup(long number) : IClientReadSink, IDisposable
             _refusal = status;
     }
 
-    /// <summary>Answers with the next piece; with an empty one while the copy has not begun.</summary>
+    /// <summary>Replies with the next chunk: an empty one until the view is open, and nil after the last.</summary>
     public void WriteNext(ReplyWriter reply)
     {
         lock (_lock)

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>Arrays of bytes as keys of dictionaries, in which they can be looked up without an array.</summary>
+/// <summary>Compares byte arrays by content. Dictionaries that use it can be searched with a span, without allocating.</summary>
 public sealed class Bytes : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static readonly Bytes Comparer = new();
@@ -13,7 +13,7 @@ public sealed class Bytes : IEqualityComparer<byte[]>, IAlternateEqualityCompare
 
     public int GetHashCode([DisallowNull] byte[] bytes) => GetHashCode(bytes.AsSpan());
 
-    /// <summary>With a secret of this process: nobody can make keys that all fall into one place.</summary>
+    /// <summary>Hashes with a per-process random seed, so that a client cannot craft keys that collide.</summary>
     public int GetHashCode(ReadOnlySpan<byte> alternate)
     {
         var hash = new HashCode();

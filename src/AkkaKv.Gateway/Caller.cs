@@ -4,14 +4,14 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>A client that is about to be served: all that a session knows of how its bytes travel.</summary>
-/// <param name="Remote">Where it is.</param>
-/// <param name="Local">Where it has connected to.</param>
-/// <param name="Connect">Connects it with its session, on the thread of the session's loop.</param>
+/// <summary>A client that is about to get a session. Hides from the session whether the transport is plain TCP or TLS.</summary>
+/// <param name="Remote">The client's endpoint.</param>
+/// <param name="Local">The server endpoint that the client connected to.</param>
+/// <param name="Connect">Attaches the connection to its session. Runs on the thread of the session's loop.</param>
 internal sealed record Caller(EndPoint? Remote, EndPoint? Local, Func<LoopMember, Connection> Connect)
 {
-    /// <summary>Somebody who speaks plain TCP.</summary>
-    /// <exception cref="SocketException">He has left.</exception>
+    /// <summary>Creates a client that uses plain TCP.</summary>
+    /// <exception cref="SocketException">The client has already disconnected.</exception>
     public static Caller By(Socket socket) =>
         new(socket.RemoteEndPoint, socket.LocalEndPoint, session => new PolledSocket(session, socket, LibC.In));
 }

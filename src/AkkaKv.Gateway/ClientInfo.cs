@@ -7,7 +7,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>What is known of one client: who it says it is, and what it asked for. Other sessions read it for CLIENT LIST.</summary>
+/// <summary>The identity and per-connection options of one client. Other sessions read it for CLIENT LIST.</summary>
 internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, User? user)
 {
     private bool _skips;
@@ -15,17 +15,17 @@ internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, Use
 
     public long Id { get; } = id;
 
-    /// <summary>Milliseconds of <see cref="EventLoop.Clock"/>.</summary>
+    /// <summary>When the client connected, in milliseconds of <see cref="EventLoop.Clock"/>.</summary>
     public long Connected { get; } = EventLoop.Clock;
 
-    /// <summary>Null when it had left already.</summary>
+    /// <summary>The client's endpoint; null if the client had already disconnected when it was accepted.</summary>
     public EndPoint? Remote => remote;
 
     public string Address { get; } = remote?.ToString() ?? "?:0";
 
     public string LocalAddress { get; } = local?.ToString() ?? "?:0";
 
-    /// <summary>Who it has said it is, and so what it may do; null before that.</summary>
+    /// <summary>The authenticated user, which determines the permissions; null before authentication.</summary>
     public User? User { get; set; } = user;
 
     public string Name { get; set; } = "";
@@ -44,19 +44,21 @@ internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, Use
 
     public bool NoEvict { get; set; }
 
-    /// <summary>What it reads does not count as used.</summary>
+    /// <summary>CLIENT NO-TOUCH: the client's reads do not update the usage statistics of keys.</summary>
     public bool NoTouch { get; set; }
 
-    /// <summary>CLIENT REPLY OFF: answers are not sent until it says ON.</summary>
+    /// <summary>CLIENT REPLY OFF: replies are suppressed until CLIENT REPLY ON.</summary>
     public bool IsSilent { get; set; }
 
-    /// <summary>CLIENT REPLY SKIP: the answer to the next command, whatever it is, is not sent.</summary>
+    /// <summary>CLIENT REPLY SKIP: the reply to the next command is suppressed.</summary>
     public bool SkipsNext { get; set; }
 
-    /// <summary>The one that it has chosen.</summary>
+    /// <summary>The database chosen with SELECT.</summary>
     public int Database { get; set; }
 
-    /// <summary>Null while it watches no key and has not said MULTI. Replacing a transaction releases its watched keys.</summary>
+    /// <summary>
+    /// The transaction state; null unless the client watches keys or has sent MULTI. Replacing a transaction releases its watched keys.
+    /// </summary>
     public TransactionQueue? Transaction
     {
         get;
@@ -67,29 +69,31 @@ internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, Use
         }
     }
 
-    /// <summary>What it listens to; null before it ever subscribed.</summary>
+    /// <summary>The client's subscriptions; null until it first subscribes.</summary>
     public Subscriptions? Subscriptions { get; set; }
 
-    /// <summary>Messages that wait for it; null when it never asked for any.</summary>
+    /// <summary>The messages that wait to be sent to the client; null until <see cref="ExpectMessages"/> is called.</summary>
     public MessageQueue? Messages => Volatile.Read(ref _messages);
 
-    /// <summary>Null while it keeps no copies of what it reads.</summary>
+    /// <summary>The client-side caching state; null while CLIENT TRACKING is off.</summary>
     public Tracker? Tracker { get; set; }
 
-    /// <summary>The scripts that it wants to end; null when it does not.</summary>
+    /// <summary>The pending SCRIPT KILL request; null if there is none.</summary>
     public ScriptKill? ScriptKill { get; set; }
 
-    /// <summary>RESP2 has no other way to tell messages from replies than to allow hardly any commands while subscribed.</summary>
+    /// <summary>
+    /// True for a subscribed RESP2 client. RESP2 cannot distinguish messages from replies, so such a client may send only a few commands.
+    /// </summary>
     public bool IsSubscriber => !IsResp3 && Subscriptions is { Total: > 0 };
 
-    /// <summary>From now on there may be messages for it. Callable from any thread.</summary>
+    /// <summary>Creates the message queue if it does not exist yet. Callable from any thread.</summary>
     public void ExpectMessages(Channels channels)
     {
         if (Messages is null)
             Interlocked.CompareExchange(ref _messages, new MessageQueue(channels), null);
     }
 
-    /// <summary>To be called once after each command: whether its answer is kept back.</summary>
+    /// <summary>Returns true if the reply to the current command is suppressed. Must be called exactly once per command.</summary>
     public bool TakeSilence()
     {
         var isSilent = IsSilent || _skips;
@@ -98,10 +102,10 @@ internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, Use
         return isSilent;
     }
 
-    /// <summary>CLIENT REPLY ON: this command is answered already.</summary>
+    /// <summary>CLIENT REPLY ON: enables replies, starting with the current command.</summary>
     public void Speak() => IsSilent = SkipsNext = _skips = false;
 
-    /// <summary>Forgets what was asked for, as RESET does.</summary>
+    /// <summary>Restores the default options, as RESET does.</summary>
     public void Reset(ReplyWriter replies)
     {
         Name = "";

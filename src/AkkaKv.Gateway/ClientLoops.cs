@@ -4,14 +4,14 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>The loops of one gateway.</summary>
+/// <summary>The event loops of one gateway.</summary>
 internal sealed class ClientLoops
 {
     private readonly ClientLoop[] _loops;
 
     public IReadOnlyList<ClientLoop> All => _loops;
 
-    /// <summary>Starts so many threads.</summary>
+    /// <summary>Starts <paramref name="count"/> loops, each on its own thread.</summary>
     public ClientLoops(int count, bool isPortable)
     {
         _loops = new ClientLoop[count];
@@ -19,7 +19,7 @@ internal sealed class ClientLoops
             _loops[i] = new ClientLoop($"clients-{i + 1}", isPortable);
     }
 
-    /// <summary>The one with the fewest members: members stay where they begin.</summary>
+    /// <summary>Returns the loop with the fewest members. A connection never moves to another loop.</summary>
     public ClientLoop Idlest()
     {
         var idlest = _loops[0];
@@ -32,7 +32,7 @@ internal sealed class ClientLoops
         return idlest;
     }
 
-    /// <summary>Ends each thread when its last member has left.</summary>
+    /// <summary>Stops each loop once its last member has left.</summary>
     public void Stop()
     {
         foreach (var loop in _loops)
@@ -40,13 +40,13 @@ internal sealed class ClientLoops
     }
 }
 
-/// <summary>A loop on which clients are served.</summary>
+/// <summary>An event loop that serves client sessions.</summary>
 internal sealed class ClientLoop : EventLoop
 {
-    /// <summary>Bytes that are sent in one round: fast clients with long replies would keep the others waiting.</summary>
+    /// <summary>The send budget of one round, in bytes. Without it, fast clients with large replies would delay all others.</summary>
     private const int SentOfRoundMax = 1024 * 1024;
 
-    /// <summary>What a session may send in any case.</summary>
+    /// <summary>The bytes that a session may send in its time slice even when the round's budget is exhausted.</summary>
     private const int SentOfTurnMin = 64 * 1024;
 
     private volatile LoopFigures _figures = new();
@@ -60,22 +60,25 @@ internal sealed class ClientLoop : EventLoop
         Arrivals = new Arrivals(Lookahead);
     }
 
-    /// <summary>What sessions write replies with.</summary>
+    /// <summary>The reply writers that the loop's sessions share.</summary>
     public ReplyPool Replies { get; } = new();
 
-    /// <summary>What sessions look ahead with.</summary>
+    /// <summary>The prefetcher that the loop's sessions share.</summary>
     public Lookahead Lookahead { get; } = new();
 
-    /// <summary>Sessions that have input to go on with.</summary>
+    /// <summary>The sessions that received input in the current round.</summary>
     public Arrivals Arrivals { get; }
 
-    /// <summary>Sessions that have messages to send.</summary>
+    /// <summary>The sessions that have messages to send.</summary>
     public Deliveries Deliveries { get; }
 
-    /// <summary>What its members did.</summary>
+    /// <summary>The counters of the loop's sessions.</summary>
     public LoopFigures Figures => _figures;
 
-    /// <summary>Bytes that a session may send in its turn. Many with long replies together keep the others waiting briefly, too.</summary>
+    /// <summary>
+    /// Returns the bytes that a session may send in its time slice. The budget is shared, so many sessions with large replies also delay
+    /// the others only briefly.
+    /// </summary>
     public int MaySend()
     {
         if (_round != Rounds)
@@ -83,14 +86,14 @@ internal sealed class ClientLoop : EventLoop
         return Math.Max(SentOfTurnMin, SentOfRoundMax - _sentOfRound);
     }
 
-    /// <summary>A session has sent so many bytes.</summary>
+    /// <summary>Charges sent bytes to the round's budget and to the statistics.</summary>
     public void CountSent(int bytes)
     {
         _sentOfRound += bytes;
         _figures.BytesSent += bytes;
     }
 
-    /// <summary>Begins to count anew. Callable from any thread.</summary>
+    /// <summary>Resets the counters. Callable from any thread.</summary>
     public void ResetFigures() => _figures = new LoopFigures();
 
     /// <inheritdoc/>

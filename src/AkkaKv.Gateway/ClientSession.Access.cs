@@ -7,34 +7,36 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// The part of a session that knows who the client is and what he may do. That is looked up whenever input came or something was waited
-/// for, and then holds for all that is there: nobody pays for it who may do everything.
+/// Authentication and permission checks. The user is looked up once after each receive or wait, and applies to all buffered commands.
+/// Unrestricted users skip the checks.
 /// </summary>
 internal sealed partial class ClientSession
 {
-    /// <summary>The users as of which <see cref="ClientInfo.User"/> is right; null when that must be looked at anew.</summary>
+    /// <summary>The user list from which <see cref="ClientInfo.User"/> was resolved; null if the user must be looked up again.</summary>
     private UserList? _users;
 
-    /// <summary>It asks its replica only to learn what the log says of users.</summary>
+    /// <summary>True while the pending replica read only waits for a change of users to be applied.</summary>
     private bool _asksForUsers;
 
-    /// <summary>When it began to be nobody who is known.</summary>
+    /// <summary>When the client became unauthenticated.</summary>
     private long _strangeSince;
 
-    /// <summary>Until then it must have said who it is.</summary>
+    /// <summary>The time by which the client must authenticate.</summary>
     private long LoginLimit => Client.User is null ? _strangeSince + (long)Gateway.Settings.LoginDeadline.TotalMilliseconds : Never;
 
-    /// <summary>Bytes of replies that may gather before they are sent.</summary>
+    /// <summary>The bytes of replies that may accumulate before they are sent.</summary>
     private int OutputRoom => Client.User is null ? StrangersOutputBytesMax : OutputBytesMax;
 
-    /// <summary>The full limits hold from the next request on.</summary>
+    /// <summary>Sets the authenticated user. The full request size limits apply from the next request.</summary>
     public void LogIn(User user)
     {
         Client.User = user;
         _parser.Use(Gateway.Settings.RespLimits);
     }
 
-    /// <summary>It is who everybody is at first. If that is nobody, it is trusted with as little as a new connection.</summary>
+    /// <summary>
+    /// Reverts to the default user. If that user requires a password, the limits for unauthenticated clients apply again.
+    /// </summary>
     public void LogOut()
     {
         if (Client.User is not null)
@@ -44,10 +46,10 @@ internal sealed partial class ClientSession
             _parser.Use(RespLimits.BeforeAuthentication);
     }
 
-    /// <summary>Who need not say who he is may have to now. Callable from any thread: the session looks when it has its turn.</summary>
+    /// <summary>Notifies the session that the users have changed. Callable from any thread; the session rechecks on its loop.</summary>
     public void LookAtUsers() => Post(Signals.Users);
 
-    /// <summary>Whoever was removed, or listens to what he may no longer hear, is hung up on.</summary>
+    /// <summary>Disconnects the client if its user was deleted, or may no longer access a channel that it subscribes to.</summary>
     private void LeaveIfUnwanted()
     {
         if (_phase is not (Phase.Receiving or Phase.Waiting or Phase.Sending) || Client.User is not { } user)
@@ -60,8 +62,11 @@ internal sealed partial class ClientSession
             _users = users;
     }
 
-    /// <summary>A change of users that is in the log may hold at other servers already: then it must be waited for.</summary>
-    /// <returns>What to do before the current command; null when everything is known.</returns>
+    /// <summary>
+    /// Resolves the client's user. A change of users that is in the log may already be in effect on other servers, so the session waits for
+    /// it to be applied.
+    /// </summary>
+    /// <returns>The step to take before the current command; null if the user is resolved.</returns>
     private Step? FindUser()
     {
         if (Gateway.View.State.AreUsersChanging && !_asksForUsers)
@@ -90,19 +95,19 @@ internal sealed partial class ClientSession
             _users = null;
     }
 
-    /// <summary>Why the client may not say this; null when he may.</summary>
+    /// <summary>Returns the NOAUTH or NOPERM error for a command, or null if the client may run it.</summary>
     private string? ObjectionToUser(Declaration command, RequestArguments arguments)
     {
         if (Client.User is not { } user)
             return command.Is(CommandFlags.NoAuth) ? null : "NOAUTH Authentication required.";
         if (user.Refusal(command, arguments) is not { } denial)
             return null;
-        if (_run.IsEmpty || Client.Transaction is { IsOpen: true }) // Else it waits for the writes before it, and comes once more.
+        if (_run.IsEmpty || Client.Transaction is { IsOpen: true }) // Otherwise it is checked again after the batch.
             Gateway.Denials.Add(denial, user.Name, this);
         return denial.ToError(user.Name);
     }
 
-    /// <summary>Why the command cannot be tried at all; null when it can.</summary>
+    /// <summary>Returns the error that rejects a command before execution, or null if there is none.</summary>
     private string? Objection(Declaration command, RequestArguments arguments)
     {
         if (command == CommandTable.Unknown)
@@ -121,7 +126,7 @@ internal sealed partial class ClientSession
                 + "in this context";
         }
 
-        // Who uploads a file to this port by mistake says PUT, too.
+        // An HTTP upload that is sent to this port by mistake also starts with PUT.
         return command == CommandTable.Put && _parser.IsInline && arguments.Count == 3 && arguments[2].StartsWith("HTTP/"u8)
             ? UnknownCommand(arguments)
             : null;
@@ -133,7 +138,7 @@ internal sealed partial class ClientSession
 
         var name = arguments[0];
         if (name.SequenceEqual("POST"u8) || name.SequenceEqual("PUT"u8) || name.SequenceEqual("Host:"u8))
-            Close(); // A browser was tricked into talking to this port. It must not get any further.
+            Close(); // Cross-protocol attack: a browser is sending HTTP to this port.
 
         var shown = new StringBuilder();
         for (var i = 1; i < arguments.Count && shown.Length < ShownBytesMax; i++)

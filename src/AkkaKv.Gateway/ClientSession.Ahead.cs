@@ -3,35 +3,37 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// The part of a session that takes input which it cannot use yet, because something lies behind it: that a waiting client has hung up,
-/// or the end of a pipeline, before which redis-py and its like take no reply. Redis gathers the replies then; here the requests are
-/// gathered, which take no more memory than the client has sent.
+/// Reading ahead: receives input that the session cannot process yet. This detects that a blocked client has disconnected. It also prevents
+/// a deadlock with clients such as redis-py, which read no reply until they have sent their whole pipeline. Redis buffers the replies in
+/// that case; this server buffers the requests, which take no more memory than the client has sent.
 /// </summary>
 internal sealed partial class ClientSession
 {
-    /// <summary>Input that is taken of who waits for keys or servers.</summary>
+    /// <summary>The maximum input that is read ahead from a client that waits for keys or other servers.</summary>
     private const int AheadBytesMax = 1024 * 1024;
 
-    /// <summary>Who takes no reply for so long is not merely slow, and is not held back as the slow are. Milliseconds.</summary>
+    /// <summary>
+    /// A client that reads no replies for this many milliseconds counts as stalled, not slow, and its input is read ahead.
+    /// </summary>
     private const int StuckAfter = 10;
 
     private readonly Backlog _ahead = new();
 
-    /// <summary>When the client counts as stuck, unless it takes replies before.</summary>
+    /// <summary>When the client counts as stalled, unless it reads replies first.</summary>
     private long _stuckAt;
 
-    /// <summary>When the loop calls to look at that, or did: one call at a time is enough.</summary>
+    /// <summary>The time of the most recently scheduled stall check. One timer at a time is enough.</summary>
     private long _asksIfStuckAt;
 
-    /// <summary>The client has ended its side of the connection.</summary>
+    /// <summary>True once the client has shut down its side of the connection.</summary>
     private bool _hasSaidAll;
 
-    /// <summary>It would read ahead, but all clients together hold too much. Read by the gateway.</summary>
+    /// <summary>True if reading ahead is suspended because all clients together hold too much memory. Read by the gateway actor.</summary>
     private volatile bool _lacksRoom;
 
     /// <summary>
-    /// While it waits for others. A pause is over soon, and would gather what all clients say. Who only waits for invalidations gets his
-    /// replies even if he has ended his side.
+    /// Sets the socket events to watch while blocked. Paused clients are not read ahead, since a pause is short and would buffer the input
+    /// of all clients. A client that only waits for invalidations gets its replies even after a half-close.
     /// </summary>
     private void ListenMeanwhile() => Watch(
         _hearsUntil != Never ? 0 : !_isHeldUp && UnusedBytes < AheadBytesMax ? LibC.In | LibC.PeerEnded : LibC.PeerEnded);
@@ -44,7 +46,7 @@ internal sealed partial class ClientSession
             ListenMeanwhile();
     }
 
-    /// <summary>Waits for room for the replies, and for the input of a client that is stuck.</summary>
+    /// <summary>Watches the socket for writability, and for input if the client is stalled.</summary>
     private void ListenWhileSending()
     {
         var wantsInput = Loop.Now >= _stuckAt && !_hasSaidAll && Client.User is not null;

@@ -7,47 +7,53 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// The part of a session that waits until a key holds something. The command stays in the input meanwhile; whenever there may be something
-/// it is sent to the log, and answered with what it finds there. So a client that hangs up while it waits costs no element.
+/// Blocking commands. A blocked command stays in the input buffer. Whenever one of its keys may have data, the command is submitted to the
+/// log as an ordinary attempt, so a client that disconnects while blocked consumes no element.
 /// </summary>
 internal sealed partial class ClientSession
 {
-    /// <summary>The loop calls at the end of a time that is so near, in milliseconds; before, the gateway's rounds are enough.</summary>
+    /// <summary>
+    /// A timeout within this many milliseconds gets a loop timer. For later ones, the gateway's periodic sweep is enough.
+    /// </summary>
     private const int NearTime = 1000;
 
     private volatile Waiter? _waiter;
 
-    /// <summary>The error, or "" for none, with which somebody else ends the waiting.</summary>
+    /// <summary>Set by CLIENT UNBLOCK: the error to reply with, or "" to reply as on a timeout.</summary>
     private volatile string? _unblocked;
 
-    /// <summary>The time is over, and the log has the last word.</summary>
+    /// <summary>The blocking timeout has expired. One last attempt goes through the log before the reply is nil.</summary>
     private bool _isLastTry;
 
-    /// <summary>It has given up its places, and comes back.</summary>
+    /// <summary>True if the client has left its wait queues temporarily. Its timeout keeps running.</summary>
     private bool _isAside;
 
-    /// <summary>The current command as it means for all time what it meant when it came; null where that is no matter.</summary>
+    /// <summary>
+    /// The current command with relative arguments, such as the <c>$</c> of XREAD, replaced by absolute ones; null if it has none.
+    /// </summary>
     private KeptArguments? _fixed;
 
-    /// <summary>It has been asked what the command means, or what the end of the log is that it reads.</summary>
+    /// <summary>True once the relative arguments, or the end of the change log that the command reads, have been resolved.</summary>
     private bool _isFixed;
 
-    /// <summary>That is being asked.</summary>
+    /// <summary>True while the replica is resolving the arguments.</summary>
     private bool _isFixing;
 
-    /// <summary>What the client waits for is on its way to the disk: nobody will say when it is there.</summary>
+    /// <summary>
+    /// True if the entries that the client waits for are still being written to disk. No notification follows, so the session polls.
+    /// </summary>
     private volatile bool _isEarly;
     private Item? _found;
 
-    /// <summary>The client waits for a key.</summary>
+    /// <summary>True while the client is blocked on keys.</summary>
     public bool IsAwaiting => _waiter is not null;
 
-    /// <summary>There may be something for who waits. Callable from any thread.</summary>
+    /// <summary>Makes a waiting session recheck its condition. Callable from any thread.</summary>
     public void Wake() => Post(Signals.Woken);
 
-    /// <summary>Ends the waiting before its time. Callable from any thread.</summary>
-    /// <param name="error">What the client is told; null for what it is told when its time is over.</param>
-    /// <returns>False if it does not wait.</returns>
+    /// <summary>Unblocks the client before its timeout. Callable from any thread.</summary>
+    /// <param name="error">The error to reply with; null to reply as on a timeout.</param>
+    /// <returns>False if the client is not blocked.</returns>
     public bool Unblock(string? error)
     {
         if (!IsAwaiting)
@@ -57,7 +63,7 @@ internal sealed partial class ClientSession
         return true;
     }
 
-    /// <summary>What to do next with a command that may wait; null to treat it like any other.</summary>
+    /// <summary>Returns the next step for a blocking command, or null to execute it like any other command.</summary>
     private Step? Await(Operation operation, IAwaiting awaiting, RequestArguments arguments)
     {
         if (_waiter is null)
@@ -70,7 +76,7 @@ internal sealed partial class ClientSession
             if (!_run.IsEmpty)
                 return Step.Submit;
             if (Replies.Length > 0)
-                return Step.Send; // Who does not take his replies must not stand in front of others.
+                return Step.Send; // A client that does not read its replies must not hold up a wait queue.
             if (!_isFixed && awaiting.MeansNow(arguments) && !TryFix())
                 return Step.AskStore;
 
@@ -100,7 +106,7 @@ internal sealed partial class ClientSession
         return EndAwaiting();
     }
 
-    /// <summary>Notes what the command means at this moment. False when the replica must be asked.</summary>
+    /// <summary>Resolves the command's relative arguments under the lease. Returns false if the replica must do it.</summary>
     private bool TryFix()
     {
         (_isFixing, _mark) = (true, Replies.Length);
@@ -110,7 +116,7 @@ internal sealed partial class ClientSession
         return true;
     }
 
-    /// <summary>What it means is what it means for this state. May run several times, and the last one counts.</summary>
+    /// <summary>Resolves the command's relative arguments against a state. May run several times; the last result counts.</summary>
     private void Fix(KeyValueState state)
     {
         if (_current is not IAwaiting awaiting)
@@ -120,7 +126,7 @@ internal sealed partial class ClientSession
         _fixed = awaiting.Fix(CurrentArguments, state, Client.Database);
     }
 
-    /// <summary>The replica has answered. False if it was asked for something else.</summary>
+    /// <summary>Completes the resolution after the replica has replied. Returns false if the reply is for another kind of read.</summary>
     private bool EndFixing()
     {
         var wasFixing = _isFixing;
@@ -129,7 +135,7 @@ internal sealed partial class ClientSession
         return wasFixing;
     }
 
-    /// <summary>Reads the log, on a thread of the pool.</summary>
+    /// <summary>Reads the change log. Runs on the thread pool.</summary>
     private Step ReadLog(RequestArguments arguments)
     {
         var log = new ChangeLog(Gateway.View.State, Gateway.Log);
@@ -161,7 +167,7 @@ internal sealed partial class ClientSession
         _waiter = waiter;
     }
 
-    /// <summary>Sends it to the log. Null for what only reads: that is done like any other read.</summary>
+    /// <summary>Submits one attempt to the log. Returns null for a read-only command, which is executed like any other read.</summary>
     private Step? Try(Operation operation, RequestArguments arguments)
     {
         if (operation.OnlyReads(arguments))
@@ -173,7 +179,7 @@ internal sealed partial class ClientSession
         return Step.Submit;
     }
 
-    /// <summary>The log has answered. Who got nothing, and has time left, goes on waiting.</summary>
+    /// <summary>Handles the result of an attempt. If it found nothing and the timeout has not expired, the client stays blocked.</summary>
     private void FinishTry()
     {
         var results = _call.Results.Span;
@@ -188,7 +194,7 @@ internal sealed partial class ClientSession
         FinishCommand();
     }
 
-    /// <summary>A read is done. True if it found nothing, and the client goes on waiting.</summary>
+    /// <summary>Returns true if the completed read found nothing and the client stays blocked.</summary>
     private bool MustWaitAfterRead()
     {
         if (!IsAwaiting)
@@ -220,7 +226,10 @@ internal sealed partial class ClientSession
         return Step.Next;
     }
 
-    /// <summary>Who does not take his messages must not stand in front of others. He stands behind them when he has taken them.</summary>
+    /// <summary>
+    /// Leaves the wait queues, so that a client that does not read its messages does not hold up others. The client rejoins at the back
+    /// once it has read them.
+    /// </summary>
     private void StepAside()
     {
         _isAside |= IsAwaiting;
@@ -234,7 +243,8 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>
-    /// That there was nothing is an answer like any other: it must be true of all servers. Under a lease this one can say so by itself.
+    /// Returns true if the lease proves that no key has data. A nil reply must be linearizable like any other, so without that proof it
+    /// goes through the log.
     /// </summary>
     private bool IsSurelyNothingThere()
     {

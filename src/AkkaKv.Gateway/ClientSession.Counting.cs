@@ -9,41 +9,41 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// The part of a session that counts what it does, and how long that takes. It looks at the clock when the client goes on to another
-/// command, and when there is nothing more to do: of a row of the same, each took its share.
+/// Command statistics. The clock is read only when the command type changes or the session runs out of work; consecutive commands of one
+/// type share the elapsed time equally.
 /// </summary>
 internal sealed partial class ClientSession
 {
-    /// <summary>Lists that are longer than usual are not kept.</summary>
+    /// <summary>The capacity of <see cref="_writes"/> above which its memory is released after a batch.</summary>
     private const int UsualWrites = 64;
 
     private const double MicrosecondsOfSecond = 1e6;
 
     private readonly ClientLoop _loop;
 
-    /// <summary>The commands of the run of writes, in their order.</summary>
+    /// <summary>The commands of the write batch in order, run-length encoded.</summary>
     private readonly List<(Declaration Command, int Count)> _writes = [];
 
-    /// <summary>Which of them the last error was about, and how many commands there are up to its end.</summary>
+    /// <summary>The element of <see cref="_writes"/> that had the last error, and the number of commands up to its end.</summary>
     private (int Index, int End) _failing = (-1, 0);
 
-    /// <summary>What was answered since the last look at the clock, and how often.</summary>
+    /// <summary>The command that was completed since the clock was last read; <see cref="_answers"/> counts how often.</summary>
     private Declaration? _answered;
     private int _answers;
     private long _since;
 
-    /// <summary>The current command was counted: it is not in the run of writes.</summary>
+    /// <summary>True if the current command has been counted, which means that it is not in the write batch.</summary>
     private bool _isCounted;
 
-    /// <summary>The current command cannot be tried.</summary>
+    /// <summary>True if the current command was rejected before execution.</summary>
     private bool _isRefused;
 
-    /// <summary>Keys that the current command has looked for, and found.</summary>
+    /// <summary>The numbers of keys that the current command looked up and found.</summary>
     private (int Sought, int Found) _keys;
     private int _hits;
     private int _misses;
 
-    /// <summary>The first error since the last look at the clock, for who traces commands.</summary>
+    /// <summary>The first error prefix since the clock was last read, for tracing.</summary>
     private string? _error;
 
     public long BytesReceived { get; private set; }
@@ -52,7 +52,7 @@ internal sealed partial class ClientSession
 
     public long CommandsServed { get; private set; }
 
-    /// <summary>The current command has its reply.</summary>
+    /// <summary>Counts the current command, whose reply has been written.</summary>
     private void CountAnswer()
     {
         var reply = Replies.From(_mark).Span;
@@ -65,7 +65,7 @@ internal sealed partial class ClientSession
         _keys = default;
     }
 
-    /// <summary>Looks at the clock: what was answered took until now.</summary>
+    /// <summary>Reads the clock and attributes the elapsed time to the commands completed since the last reading.</summary>
     private void CountTime()
     {
         if (_answers == 0)
@@ -80,8 +80,8 @@ internal sealed partial class ClientSession
             NoteIfSlow(ticks, _current!, CurrentArguments);
     }
 
-    /// <summary>The run of writes is answered: all waited for the same, and each took its share.</summary>
-    /// <param name="submitted">What was submitted.</param>
+    /// <summary>Counts a completed write batch. Its commands share the elapsed time equally.</summary>
+    /// <param name="submitted">The encoded commands.</param>
     private void CountRun(ReadOnlyMemory<byte> submitted)
     {
         if (!_run.IsEmpty)
@@ -103,7 +103,8 @@ internal sealed partial class ClientSession
             NoteSlowRun(share, submitted.Span);
     }
 
-    /// <param name="name">Of the command; "" for different ones.</param>
+    /// <summary>Emits a tracing activity.</summary>
+    /// <param name="name">The command name; "" for a mix of commands.</param>
     private void Trace(string name, int count)
     {
         var words = (count > 1 ? $"PIPELINE {name}" : name).TrimEnd().ToUpperInvariant().Replace('|', ' ');
@@ -122,7 +123,7 @@ internal sealed partial class ClientSession
         }
     }
 
-    /// <summary>The current command has joined the run of writes.</summary>
+    /// <summary>Records that the current command has joined the write batch.</summary>
     private void CountWrite(Declaration command)
     {
         if (_writes.Count > 0 && _writes[^1].Command == command)
@@ -131,19 +132,19 @@ internal sealed partial class ClientSession
             _writes.Add((command, 1));
     }
 
-    /// <summary>A command of the run of writes has failed.</summary>
-    /// <param name="place">Its place in the run.</param>
+    /// <summary>Counts an error of a command in the write batch.</summary>
+    /// <param name="place">The command's index in the batch.</param>
     private void CountError(int place, ReadOnlySpan<byte> error, bool isRefused)
     {
         if (IsAwaiting)
-            return; // It is not the answer yet.
+            return; // An attempt of a blocked command is not its final reply.
         while (place >= _failing.End && _failing.Index + 1 < _writes.Count)
             _failing = (_failing.Index + 1, _failing.End + _writes[_failing.Index + 1].Count);
         if (_failing.Index >= 0)
             CountError(_writes[_failing.Index].Command, error, isRefused);
     }
 
-    /// <summary>A read that went with the run of writes; of what it found nothing but its reply is known.</summary>
+    /// <summary>Counts a keyspace hit or miss for a read in the write batch. The outcome is inferred from the reply.</summary>
     private void CountSearch(bool hasFound)
     {
         if (hasFound) _hits++;
@@ -158,7 +159,7 @@ internal sealed partial class ClientSession
         Gateway.Figures.CountError(error);
     }
 
-    /// <summary>Adds what was done in this turn to the loop's figures. On its thread.</summary>
+    /// <summary>Adds the counts of this time slice to the loop's statistics. Runs on the loop's thread.</summary>
     private void CountTurn()
     {
         if (_commandsServed == 0)

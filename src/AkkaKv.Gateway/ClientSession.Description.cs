@@ -7,21 +7,21 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>What others see of a session. It goes on meanwhile, so the figures need not belong to one moment.</summary>
+/// <summary>What CLIENT LIST and INFO show of a session. The session keeps running, so the values are not a consistent snapshot.</summary>
 internal sealed partial class ClientSession
 {
-    /// <summary>It listens to channels, or to what others say.</summary>
+    /// <summary>True if the client subscribes to channels or runs MONITOR.</summary>
     public bool IsListener => Client.Subscriptions is { Total: > 0 } || IsMonitor;
 
-    /// <summary>What the client has sent and the server has not used.</summary>
+    /// <summary>The bytes of input that were received but not yet processed.</summary>
     public long UnusedBytes => _input.UnreadBytes + _ahead.Bytes;
 
-    /// <summary>Replies and messages that wait for it.</summary>
+    /// <summary>The bytes of replies and messages that wait to be sent.</summary>
     public long WaitingBytes => _unsentBytes + (Client.Messages?.Bytes ?? 0);
 
     private bool IsMonitor => Gateway.Monitors.AreThereAny && Gateway.Monitors.Has(this);
 
-    /// <summary>Redis's letters for what it is and does.</summary>
+    /// <summary>The <c>flags</c> field of CLIENT LIST.</summary>
     public string Flags
     {
         get
@@ -75,7 +75,7 @@ internal sealed partial class ClientSession
         text.Append(CultureInfo.InvariantCulture, $"tot-net-in={BytesReceived} tot-net-out={BytesSent} tot-cmds={CommandsServed}\n");
     }
 
-    /// <summary>Says that what was asked for is done, or why not.</summary>
+    /// <summary>Replies with the error, or with OK if it is null.</summary>
     public void Confirm(string? error)
     {
         if (error is null)

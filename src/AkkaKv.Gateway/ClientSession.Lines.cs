@@ -2,35 +2,37 @@ using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>The part of a session that stands in a <see cref="LongLine"/>, because it asks for very much or writes as much.</summary>
+/// <summary>Admission of expensive reads and large writes, which need a permit from a <see cref="LongLine"/>.</summary>
 internal sealed partial class ClientSession
 {
     /// <summary>
-    /// More than so many bytes are not copied into new memory on the loop's thread, which others wait for: the kernel takes 4 to 50 ms to
-    /// hand out 8 MiB, and the copy itself a third of a millisecond.
+    /// The maximum bytes that are copied into new memory on the loop's thread. Faulting in fresh pages is much slower than the copy itself,
+    /// and would stall the loop's other sessions.
     /// </summary>
     private const int CopiedAtOnceMax = 1024 * 1024;
 
-    /// <summary>What a command in the log may have beyond the bytes of its request: limits, the database, the name of a user.</summary>
+    /// <summary>The bytes that an encoded command may need beyond its request, for limits, the database and the user name.</summary>
     private const int AroundCommandBytes = 4096;
 
-    /// <summary>Where it waits while the phase is <see cref="Phase.InLine"/>, and otherwise has its turn; null for nowhere.</summary>
+    /// <summary>
+    /// The limiter that the session waits for in <see cref="Phase.InLine"/>, or otherwise holds a permit of; null if there is none.
+    /// </summary>
     private LongLine? _line;
 
-    /// <summary>Bytes for which <see cref="MakeRoom"/> is to be called.</summary>
+    /// <summary>The bytes that <see cref="MakeRoom"/> is to reserve.</summary>
     private int _roomWanted;
 
-    /// <summary>That was done for the current command, in this turn.</summary>
+    /// <summary>True once the buffer for the current command has been reserved under the current permit.</summary>
     private bool _hasRoom;
 
-    /// <summary>Called when it is the session's turn in the line. Callable from any thread.</summary>
+    /// <summary>Notifies the session that it has been granted its permit. Callable from any thread.</summary>
     public void CallToTurn() => Post(Signals.Turn);
 
     private void TakeTurn()
     {
         if (_phase != Phase.InLine)
         {
-            LeaveLine(); // It has hung up.
+            LeaveLine(); // The client disconnected while it waited.
             return;
         }
 
@@ -40,8 +42,8 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>
-    /// False for who asks for very much when it is not his turn. He begins anew when it is: what was found for him may be gone by then, and
-    /// would be kept for nobody else.
+    /// Returns false if the command is expensive and must wait for a permit. The command restarts when the permit is granted, so that a
+    /// waiting session does not pin old values.
     /// </summary>
     private bool MayGoOn()
     {
@@ -54,7 +56,7 @@ internal sealed partial class ClientSession
         return false;
     }
 
-    /// <summary>If not, it stands in that line now, and begins the current command anew when it is called.</summary>
+    /// <summary>Acquires a permit. On false the session is queued, and restarts the current command when the permit is granted.</summary>
     private bool HasTurnIn(LongLine line)
     {
         if (_line == line)
@@ -76,8 +78,10 @@ internal sealed partial class ClientSession
         line.Leave();
     }
 
-    /// <summary>True if so many bytes cannot be copied here and now.</summary>
-    /// <param name="moved">Those that would be copied with them.</param>
+    /// <summary>
+    /// Returns true if a copy is too large for the loop's thread, so its buffer must first be reserved on the thread pool.
+    /// </summary>
+    /// <param name="moved">The existing bytes that growing the buffer would also copy.</param>
     private bool LacksRoom(int bytes, int moved = 0)
     {
         if (bytes + moved <= CopiedAtOnceMax || _hasRoom)
@@ -86,12 +90,12 @@ internal sealed partial class ClientSession
         return true;
     }
 
-    /// <summary>Runs on the thread pool.</summary>
+    /// <summary>Reserves the buffer for a large command. Runs on the thread pool.</summary>
     private void MakeRoom()
     {
         var queue = _current != CommandTable.Exec && Client.Transaction is { IsOpen: true } open ? open : null;
         var room = queue is null ? _run.Reserve(_roomWanted) : queue.Reserve(_roomWanted);
-        room.Clear(); // The kernel hands it out when it is first written to.
+        room.Clear(); // The first write faults the pages in.
         (_roomWanted, _hasRoom) = (0, true);
     }
 }

@@ -5,31 +5,33 @@ using AkkaKv.Gateway.Tracking;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>The part of a session that sends what no request asked for: messages stand between replies, never inside of one.</summary>
+/// <summary>Push messages: pub/sub, invalidations and MONITOR lines. Messages are sent between replies, never inside one.</summary>
 internal sealed partial class ClientSession
 {
-    /// <summary>A longer message is sent from where it is kept, and not copied for each who gets it.</summary>
+    /// <summary>A larger message is sent from its shared buffer instead of being copied for each receiver.</summary>
     private const int CopiedBytesMax = 16 * 1024;
 
-    /// <summary>So many receivers of a message take as long as an answer.</summary>
+    /// <summary>Delivering a message to this many receivers costs as much as one command.</summary>
     private const int ReceiversOfAnswer = 4;
 
-    /// <summary>So long a command waits to be behind invalidations, in milliseconds: others may keep the publisher busy.</summary>
+    /// <summary>
+    /// The maximum time that a command waits for earlier invalidations, in milliseconds. Other clients may keep the publisher busy.
+    /// </summary>
     internal const int InvalidationsLateMax = 100;
 
-    /// <summary>The changes that the next reply is to be behind, see <see cref="ChangeRelay.Mark"/>; null when it is.</summary>
+    /// <summary>The <see cref="ChangeRelay.Mark"/> whose invalidations must precede the next reply; null once they do.</summary>
     private long? _changesBefore;
 
-    /// <summary>Until when it waits for their invalidations; <see cref="Never"/> while it does not.</summary>
+    /// <summary>When the session stops waiting for invalidations; <see cref="Never"/> while it is not waiting.</summary>
     private long _hearsUntil = Never;
 
-    /// <summary>The long message that is the last of what is being sent.</summary>
+    /// <summary>The large message at the end of the output that is being sent, if any.</summary>
     private ClientMessage? _long;
 
-    /// <summary>False when it never asked for any, or had to be hung up on.</summary>
+    /// <summary>False if the client never expected messages, or its queue was closed.</summary>
     public bool TakesMessages => Client.Messages is { IsClosed: false };
 
-    /// <summary>From now on there may be messages for the client.</summary>
+    /// <summary>Prepares the client to receive messages, and returns its subscriptions.</summary>
     public Subscriptions ExpectMessages()
     {
         Client.ExpectMessages(Gateway.Channels);
@@ -37,11 +39,13 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>
-    /// Gives the client a message. Who takes them too slowly is hung up on, as in Redis: it learns that it missed some. Callable from any
-    /// thread.
+    /// Queues a message for the client. As in Redis, a client that reads too slowly is disconnected, so that it knows that it missed
+    /// messages. Callable from any thread.
     /// </summary>
     /// <param name="message">The message.</param>
-    /// <param name="isMemoryShort">All clients together hold too much: who has not even taken the one before must go.</param>
+    /// <param name="isMemoryShort">
+    /// True if all clients together hold too much memory. A client with any message still queued is then disconnected.
+    /// </param>
     public void Tell(ClientMessage message, bool isMemoryShort)
     {
         switch (Client.Messages?.Add(message, isMemoryShort ? 0 : Gateway.Settings.MessageBytesMax))
@@ -56,14 +60,15 @@ internal sealed partial class ClientSession
         }
     }
 
-    /// <summary>Whether a change was made by a request of this session.</summary>
+    /// <summary>Returns true if a change was made by a request of this session.</summary>
     public bool IsOrigin(IClientReplySink? sink) => sink == _call;
 
-    /// <summary>Learns what is read now; null when the client wants nothing of it remembered.</summary>
+    /// <summary>The tracker that records the keys of the current read; null if they are not tracked.</summary>
     private Tracker? Remembering => Client.Tracker is { Remembers: true } tracker ? tracker : null;
 
     /// <summary>
-    /// What scripts and transactions of a run read is remembered, or nothing of it: false for a command that must wait for the next run.
+    /// Returns false if the command must wait for the next batch: the reads of a batch's scripts and transactions are either all tracked or
+    /// all untracked.
     /// </summary>
     private bool IsObservedLikeRun()
     {
@@ -72,12 +77,15 @@ internal sealed partial class ClientSession
         return _call.Observer == Remembering;
     }
 
-    /// <summary>Requests have arrived, or writes were answered: what the client sends next may rest on all changes so far.</summary>
+    /// <summary>
+    /// Records the current change mark. Called after input or write results arrive, because the client's next request may depend on any
+    /// change so far.
+    /// </summary>
     private void MarkChanges() => _changesBefore = Gateway.TrackedKeys?.Mark;
 
     /// <summary>
-    /// As in Redis, a client that keeps copies is told of a write before it gets the reply to what it has sent after that write was
-    /// answered. Null when the next command may begin.
+    /// Delays a command until earlier invalidations are written. As in Redis, a tracking client receives the invalidation for a write
+    /// before the reply to any request sent after that write was acknowledged. Returns null when the command may run.
     /// </summary>
     private Step? HearInvalidations(Declaration command)
     {
@@ -97,17 +105,17 @@ internal sealed partial class ClientSession
         return _long is null ? null : Step.Send;
     }
 
-    /// <summary>A message went to so many: who speaks to thousands has fewer answers in his turn.</summary>
+    /// <summary>Charges the receivers of a published message to the time slice, and returns their number.</summary>
     public int CountReceivers(int receivers)
     {
         _answersLeft -= Math.Min(receivers / ReceiversOfAnswer, AnswersOfTurn);
         return receivers;
     }
 
-    /// <summary>Somebody wants to know of keys that were looked for in vain.</summary>
+    /// <summary>True if <c>keymiss</c> notifications are enabled.</summary>
     private bool TellsOfMisses => (Gateway.NotifiedEvents.Kinds & KeyEvents.Missed) != 0;
 
-    /// <summary>Notifies those who want to know of keys that the current command has read in vain.</summary>
+    /// <summary>Publishes <c>keymiss</c> notifications for the keys that the current command did not find.</summary>
     private void TellOfMisses()
     {
         if (_current is not Operation operation || !operation.Is(CommandFlags.ReadOnly))
@@ -121,7 +129,7 @@ internal sealed partial class ClientSession
         }
     }
 
-    /// <summary>It is this session's turn to send messages; if it is busy otherwise, it does so when it is done.</summary>
+    /// <summary>Sends the queued messages. A busy session sends them when it has finished its current work.</summary>
     public void Deliver()
     {
         if (!ReferenceEquals(_users, Gateway.Users))
@@ -130,7 +138,7 @@ internal sealed partial class ClientSession
             LookAgain();
     }
 
-    /// <summary>Puts as many messages as one turn may send behind the replies, which are whole.</summary>
+    /// <summary>Appends as many messages as one time slice may send. The reply buffer must end with a complete reply.</summary>
     private void WriteMessages()
     {
         if (Client.Messages is not { } messages)
@@ -176,7 +184,9 @@ internal sealed partial class ClientSession
             ThreadPool.UnsafeQueueUserWorkItem(static all => all.Clear(), subscriptions, preferLocal: false);
     }
 
-    /// <summary>That a client listens, or does so no more, is told like what it hears: it is no answer that could be kept back.</summary>
+    /// <summary>
+    /// True if the reply confirms a subscription change. CLIENT REPLY does not suppress these, as it does not suppress messages.
+    /// </summary>
     private bool IsMessage =>
         _current!.Is(CommandFlags.PubSub) && _current.Is(CommandFlags.WhileSubscribed) && Replies.From(_mark).Span[0] != (byte)'-';
 }

@@ -8,21 +8,21 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>The half of a session that decides, without waiting for anything.</summary>
+/// <summary>Parsing and dispatch of requests. This part decides the next <see cref="Step"/> and never waits.</summary>
 internal sealed partial class ClientSession
 {
     private static readonly Action<KeyValueState, ClientSession> ReadStoreOfSession = static (state, session) => session.ReadStore(state);
 
-    /// <summary>Replies are sent before they grow beyond this, in bytes.</summary>
+    /// <summary>The bytes of replies at which the session sends them before executing more commands.</summary>
     private const int OutputBytesMax = 256 * 1024;
 
-    /// <summary>The same for who has not said who it is: a few refusals.</summary>
+    /// <summary>The send threshold for unauthenticated clients, in bytes: enough for a few errors.</summary>
     private const int StrangersOutputBytesMax = 1024;
 
-    /// <summary>So many commands are answered before the other sessions have their turn: some 100 microseconds.</summary>
+    /// <summary>The number of commands in a time slice, about 100 microseconds of work. The session then yields to the others.</summary>
     private const int AnswersOfTurn = 512;
 
-    /// <summary>So much of what a command looks at counts as one more answer: about a microsecond.</summary>
+    /// <summary>The units of read work that count as one more command, about a microsecond.</summary>
     private const int WorkOfAnswer = 4096;
 
     private readonly Action<Item?> _readKey;
@@ -31,23 +31,23 @@ internal sealed partial class ClientSession
     private int _currentBytes;
     private int _mark;
 
-    /// <summary>What the current command is about, when the rest of it may take long.</summary>
+    /// <summary>The items that the current command reads, pinned while the slow part of the read runs on the thread pool.</summary>
     private Findings? _findings;
 
-    /// <summary>The current command is a script that reads, and takes too long to do so beside the log.</summary>
+    /// <summary>True if the current command is a read-only script that is too slow to run outside the log.</summary>
     private bool _belongsInLog;
 
-    /// <summary>Why commands that need memory are refused in this run of writes; null when they are not.</summary>
+    /// <summary>The error for commands of this write batch that need memory; null if they are allowed.</summary>
     private string? _refusal;
     private volatile bool _isClosing;
     private int _answersLeft;
 
-    /// <summary>True when the reply being written is too large already: the rest need not be written.</summary>
+    /// <summary>True if the current reply already exceeds the size limit, so the rest need not be written.</summary>
     public bool IsReplyTooLarge => Replies.Length - _mark > Gateway.Settings.ReplyBytesMax;
 
     private RequestArguments CurrentArguments => _fixed is null ? _parser.Arguments(_input.Unread) : _fixed.Arguments;
 
-    /// <summary>Goes through the input until something has to be waited for, and says for what.</summary>
+    /// <summary>Executes buffered requests until the session has to wait, and returns what for.</summary>
     private Step Advance()
     {
         while (true)
@@ -81,7 +81,7 @@ internal sealed partial class ClientSession
                 if (CurrentArguments.Count == 0)
                 {
                     _input.Consume(_currentBytes);
-                    _answersLeft--; // Asking for nothing takes time, too.
+                    _answersLeft--; // Empty requests also use up the time slice.
                     continue;
                 }
 
@@ -129,7 +129,7 @@ internal sealed partial class ClientSession
         }
 
         if (!_run.IsEmpty)
-            return Step.Submit; // Replies keep the order of requests, and a read sees the writes before it.
+            return Step.Submit; // Replies follow request order, and a read must see the preceding writes.
 
         if (Remembering is { } tracker && command is Operation read)
             Gateway.TrackedKeys!.Remember(tracker, read, arguments);
@@ -156,32 +156,35 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>
-    /// True for writes; for scripts that cannot be tried here: what users may read who may not read everything is decided in the log; and
-    /// for quick reads of one key behind writes, unless somebody is to be told: else a pipeline of both would wait for a disk each time.
+    /// Returns true if a command joins the write batch. Writes do. Scripts do unless they can be tried locally; those of restricted users
+    /// always do, because their permissions are checked in the log. A fast single-key read joins a non-empty batch unless it is tracked or
+    /// may notify a miss; otherwise a mixed pipeline would wait for the disk before every read.
     /// </summary>
     private bool GoesThroughLog(Operation operation, RequestArguments arguments) => operation.OnlyReads(arguments)
         ? !_run.IsEmpty && operation.Is(CommandFlags.Fast) && IsOfOneKey(operation, arguments)
             && !TellsOfMisses && Remembering is null
         : operation is not ScriptOperation { IsTriedOutside: true } || _belongsInLog || !Client.User!.MayDoAll;
 
-    /// <summary>The current command, for which the session went away.</summary>
+    /// <summary>Executes the current command on the thread pool.</summary>
     private Step AnswerLong()
     {
         var wasFound = _findings is not null;
         var step = wasFound ? Step.GoAway : Answer(_current!, CurrentArguments);
         if (!wasFound && _line is null && _findings?.IsLong == true)
-            return step; // Others may be in front of it.
+            return step; // The read turned out to be expensive, and needs a permit first.
         if (step is Step.Next or Step.GoAway)
             FinishRead(ReplyStatus.Committed);
         return step;
     }
 
-    /// <summary>True for a request that must not be answered on a thread that others are served on.</summary>
+    /// <summary>Returns true if a request is too slow for the event loop's thread.</summary>
     private bool TakesLong(Declaration command, RequestArguments arguments) =>
         arguments.Count > Findings.QuickKeysMax || command.Is(CommandFlags.TakesLong)
         || (command is LocalCommand { IsLong: { } isLong } && isLong(this, arguments));
 
-    /// <summary>Answers a command that writes nothing, or says that the replica must be asked, or that the rest may take long.</summary>
+    /// <summary>
+    /// Executes a command that does not write, or returns the step that it needs first: a replica read, the thread pool or a wait.
+    /// </summary>
     private Step Answer(Declaration command, RequestArguments arguments)
     {
         if (ChangeLog.IsReadBy(command, arguments))
@@ -202,7 +205,7 @@ internal sealed partial class ClientSession
         else if (operation.Check(arguments) is { } error)
             Replies.Error(error);
         else if (operation.Is(CommandFlags.Walks))
-            return Step.AskStore; // Only the replica's thread can begin a capture.
+            return Step.AskStore; // Only the replica's thread can open a point-in-time view.
         else if (IsOfOneKey(operation, arguments))
             return StepAfter(Gateway.View.Reads.TryGet(FirstKey(operation, arguments), _readKey, Client.Database), Step.AskKey);
         else
@@ -215,7 +218,7 @@ internal sealed partial class ClientSession
     {
         if (isRead)
             return _findings is null ? Step.Next : Step.GoAway;
-        _findings = null; // It does not count.
+        _findings = null; // The read was not valid, so its result is discarded.
         return otherwise;
     }
 
@@ -228,7 +231,7 @@ internal sealed partial class ClientSession
     private static ReadOnlySpan<byte> FirstKey(Declaration command, RequestArguments arguments) =>
         arguments[command.Keys.FirstIn(arguments)];
 
-    /// <summary>Runs the current command's read of one key, or the quick part of it, perhaps several times.</summary>
+    /// <summary>Runs the current single-key read, or its fast part. May run several times.</summary>
     private void ReadKey(Item? item)
     {
         Replies.Truncate(_mark);
@@ -248,8 +251,8 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>
-    /// Runs the current command's read, or the quick part of it: on this thread, perhaps several times, or on the replica's thread, which
-    /// also answers commands for a single key this way.
+    /// Runs the current read, or its fast part: either on the session's thread, possibly several times, or on the replica's thread, which
+    /// also uses this method for single-key reads.
     /// </summary>
     private void ReadStore(KeyValueState state)
     {
@@ -295,7 +298,7 @@ internal sealed partial class ClientSession
             _findings = findings;
     }
 
-    /// <summary>Who asks for much work with little output has fewer answers in his turn.</summary>
+    /// <summary>Charges read work to the time slice, so that expensive commands with short replies also yield.</summary>
     private void CountWork(long work) => _answersLeft -= (int)Math.Min(work / WorkOfAnswer, AnswersOfTurn);
 
     private Circumstances CircumstancesOf(Operation operation) => operation.Is(CommandFlags.Varies)
@@ -331,7 +334,9 @@ internal sealed partial class ClientSession
         FinishCommand();
     }
 
-    /// <summary>The reply stands: cut it if it is too large, and take it back if the client wants none.</summary>
+    /// <summary>
+    /// Finalizes the reply: replaces it with an error if it is too large, counts it, and removes it if replies are suppressed.
+    /// </summary>
     private void Complete()
     {
         _answersLeft--;
@@ -353,7 +358,7 @@ internal sealed partial class ClientSession
         if (_current == CommandTable.Exec)
             Client.Transaction = null;
         if (_line is not null && _run.Frame.IsEmpty)
-            LeaveLine(); // A long write has its turn until it is answered.
+            LeaveLine(); // A large write holds its permit until the replica replies.
         if (!_isCounted)
             CountWrite(_current!);
         _isCounted = false;

@@ -2,22 +2,24 @@ using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>The part of a session that does for many requests at once what would cost more for each alone.</summary>
+/// <summary>Batching across requests and sessions: prefetching keys and sending replies together.</summary>
 internal sealed partial class ClientSession
 {
-    /// <summary>Bytes of replies that wait for those of other <see cref="Arrivals"/>; longer ones gain nothing by it.</summary>
+    /// <summary>
+    /// The maximum bytes of replies that wait for the rest of the <see cref="Arrivals"/>. Larger replies gain nothing from waiting.
+    /// </summary>
     private const int HeldRepliesMax = 16 * 1024;
 
-    /// <summary>Requests that <see cref="Lookahead"/> has seen, and that are still to come.</summary>
+    /// <summary>The number of upcoming requests that <see cref="Lookahead"/> has already scanned.</summary>
     private int _lookedAhead;
 
-    /// <summary>The <see cref="Arrivals"/> have to let it go on.</summary>
+    /// <summary>True while the session waits for the <see cref="Arrivals"/> to continue it.</summary>
     private bool _hasArrived;
 
-    /// <summary>Notes the reads that come next.</summary>
+    /// <summary>Collects the keys of the upcoming reads for prefetching.</summary>
     public void LookAhead() => _lookedAhead = _loop.Lookahead.Look(_input.Unread, Gateway.View.State, Client.Database);
 
-    /// <summary>A step of the <see cref="Arrivals"/>; nothing if it has gone its own way in the one before.</summary>
+    /// <summary>Runs one step of the <see cref="Arrivals"/>. Does nothing if the session left the batch in the previous step.</summary>
     public void GoOnWithOthers(bool holdsReplies)
     {
         if (!_hasArrived || _phase == Phase.Ended)
@@ -26,7 +28,7 @@ internal sealed partial class ClientSession
         Continue(holdsReplies);
     }
 
-    /// <summary>Goes on with the input that it has taken: with others, if there may be any.</summary>
+    /// <summary>Processes the received input: in a batch if the loop is handling socket events, otherwise immediately.</summary>
     private void Arrive()
     {
         _hasArrived = Loop.IsAmongEvents;
@@ -36,7 +38,9 @@ internal sealed partial class ClientSession
             Continue();
     }
 
-    /// <summary>That of the request that was just read. Reads with more behind them look ahead.</summary>
+    /// <summary>
+    /// Looks up the command of the request just parsed. A read that is followed by more input prefetches the keys of the next reads.
+    /// </summary>
     private Declaration FindCommand()
     {
         var command = CommandTable.Find(CurrentArguments) ?? CommandTable.Unknown;

@@ -3,13 +3,13 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>The half of a session that receives and sends.</summary>
+/// <summary>Socket I/O: receiving, sending, deadlines and closing.</summary>
 internal sealed partial class ClientSession
 {
-    /// <summary>Who was answered no longer ago is likely to go on.</summary>
+    /// <summary>A client that got a reply within this many milliseconds is likely to send another request.</summary>
     private const int BusyMilliseconds = 50;
 
-    /// <summary>A run of writes with so many bytes is worth one more read to see whether its pipeline continues.</summary>
+    /// <summary>A write batch of this many bytes is worth one more read to see whether its pipeline continues.</summary>
     private const int PipelineBytesMin = 2 * 1024;
 
     private int _sent;
@@ -18,49 +18,54 @@ internal sealed partial class ClientSession
     private long _leavingBytes;
     private long _tookAt;
 
-    /// <summary>What was sent when the time to take the replies began anew.</summary>
+    /// <summary>The value of <see cref="_sent"/> when the send deadline was last restarted.</summary>
     private int _sentInTime;
     private long _requestBegan = Never;
     private long _restUntil = Never;
     private long _partUntil = Never;
 
-    /// <summary>Until then a client that is in the middle of its work may say the next thing, although the server drains.</summary>
+    /// <summary>While the server drains, an active client may send its next request until this time.</summary>
     private long _nextUntil;
 
-    /// <summary>Input was announced and not taken yet.</summary>
+    /// <summary>True if the socket was reported readable and has not been read since.</summary>
     private bool _isReadable;
 
-    /// <summary>In this turn input was taken: once is enough, or a client that never stops sending would keep the others waiting.</summary>
+    /// <summary>
+    /// True once input was received in this time slice. A second receive would let a client that never stops sending starve the others.
+    /// </summary>
     private bool _hasReceived;
 
     /// <summary>
-    /// Bytes of replies and messages that wait for the client, of commands that wait for its EXEC, of what it listens to, and of the
-    /// requests that have arrived and wait. Readable from any thread.
+    /// The bytes held for this client: unsent replies and messages, queued transaction commands, subscriptions and unprocessed input.
+    /// Readable from any thread.
     /// </summary>
     public long HeldBytes => Volatile.Read(ref _heldBytes) + (Client.Messages?.Bytes ?? 0);
 
     /// <summary>
-    /// When the client last took some of what is held for it, or that began, in milliseconds of the loop's clock. Readable from any thread.
+    /// When the client last made progress reading its output, or when memory was first held for it, in milliseconds of the loop's clock.
+    /// Readable from any thread.
     /// </summary>
     public long TookAt => Volatile.Read(ref _tookAt);
 
-    /// <summary>It was told to end, because it holds too much.</summary>
+    /// <summary>True if the client has been evicted for holding too much memory.</summary>
     public bool IsLeaving => Volatile.Read(ref _leavingBytes) != 0;
 
-    /// <summary>Ends the connection for what it holds. False if that was said already. Callable from any thread.</summary>
+    /// <summary>
+    /// Evicts the client to free the memory that it holds. Returns false if it holds none or is already evicted. Callable from any thread.
+    /// </summary>
     public bool TryDismiss(out long bytes)
     {
         bytes = Math.Max(1, Volatile.Read(ref _heldBytes));
         if (HeldBytes == 0 || Interlocked.CompareExchange(ref _leavingBytes, bytes, 0) != 0)
             return false;
         Gateway.Figures.CountOutputDisconnection();
-        Client.Messages?.Close(); // They are let go of at once.
+        Client.Messages?.Close(); // Frees the queued messages immediately.
         Abort();
         return true;
     }
 
-    /// <summary>Sends the replies, all at once as far as there is room.</summary>
-    /// <returns>False when room for the rest must be waited for, or the client is gone.</returns>
+    /// <summary>Sends as much of the replies as the socket and the send budget allow.</summary>
+    /// <returns>False if the rest has to wait, or the connection has ended.</returns>
     private bool TrySend()
     {
         if (Replies.Length == 0)
@@ -96,8 +101,8 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>
-    /// The time to take the replies runs from when they were ready, and anew with every quarter of a megabyte: a slow link gets what is
-    /// long, and taking a few bytes now and then prolongs nothing.
+    /// Waits for the socket to become writable. The send deadline starts when the replies are ready and restarts after every 256 KiB, so a
+    /// slow link can receive a large reply but reading a few bytes at a time does not extend it.
     /// </summary>
     private void WaitForRoom()
     {
@@ -111,14 +116,16 @@ internal sealed partial class ClientSession
         _phase = Phase.Sending;
         _stuckAt = Loop.Now + StuckAfter;
         StepAside();
-        if (HoldOrEnd(Replies.Length - (_long?.Rest.Length ?? 0))) // That is counted once for all who get it.
+        if (HoldOrEnd(Replies.Length - (_long?.Rest.Length ?? 0))) // A shared message is counted only once.
             ListenWhileSending();
     }
 
     private void SetSendDeadline() =>
         Volatile.Write(ref _abortAt, Math.Min(Loop.Now + (long)Gateway.Settings.OutputDeadline.TotalMilliseconds, LoginLimit));
 
-    /// <summary>Says how many bytes of replies wait. False when all clients together hold too much, and this one had to go.</summary>
+    /// <summary>
+    /// Updates the memory held for this client. Returns false if the total exceeds the limit and this client was disconnected.
+    /// </summary>
     private bool HoldOrEnd(long replyBytes)
     {
         _unsentBytes = replyBytes;
@@ -141,10 +148,10 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>
-    /// Takes input that was announced; who has none to take waits for an announcement. After a short read there is nothing left, and if
-    /// there is, it is announced at once.
+    /// Receives input if the socket is readable, and otherwise waits for it. The socket is read once per readiness event: any remaining
+    /// input raises another event immediately.
     /// </summary>
-    /// <returns>False when there is nothing to go on with.</returns>
+    /// <returns>False if there is no input to process.</returns>
     private bool TryReceive()
     {
         CountTurn();
@@ -176,8 +183,8 @@ internal sealed partial class ClientSession
         }
     }
 
-    /// <summary>While the server drains: takes what has arrived, and what a request that has begun still lacks.</summary>
-    /// <returns>False when there is nothing to go on with.</returns>
+    /// <summary>Receives input while the server drains: what has already arrived, and the rest of a partial request.</summary>
+    /// <returns>False if there is no input to process.</returns>
     private bool TryReceiveRest()
     {
         if (_restUntil == Never)
@@ -270,19 +277,19 @@ internal sealed partial class ClientSession
         if (_input.IsEmpty)
         {
             _requestBegan = Never;
-            var idle = IsListener ? 0 : Gateway.IdleTimeoutMilliseconds; // Who listens need not speak.
+            var idle = IsListener ? 0 : Gateway.IdleTimeoutMilliseconds; // Subscribers have no idle timeout.
             Volatile.Write(ref _abortAt, Math.Min(idle > 0 ? Loop.Now + idle : Never, LoginLimit));
             return;
         }
 
-        // The request has begun. Its time runs from the first byte, so a trickle of bytes does not prolong it.
+        // The deadline of a partial request runs from its first byte, so a trickle of bytes does not extend it.
         _requestBegan = _requestBegan == Never ? Loop.Now : _requestBegan;
         Volatile.Write(ref _abortAt, Math.Min(_requestBegan + (long)Gateway.Settings.RequestDeadline.TotalMilliseconds, LoginLimit));
     }
 
     /// <summary>
-    /// Who asks one thing after the other is answered once more, and the end comes with that answer: what it said while it was hung up on
-    /// would be lost, and it could not know whether it was done.
+    /// Starts a graceful shutdown. An active client gets one more reply, and the connection closes with it. Otherwise a request sent during
+    /// the close would be lost, and the client could not know whether it was executed.
     /// </summary>
     private void StartDraining()
     {
@@ -310,9 +317,8 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>
-    /// Ends the connection in good order. Input that a closed socket has not read, or gets afterwards, makes TCP reset the
-    /// connection, and the client may lose replies that were sent to it; so whatever it still sends is taken, and thrown away, until it
-    /// hangs up. None of that was executed, and none is answered.
+    /// Closes the connection gracefully. Unread input on a closed socket makes TCP reset the connection, which can destroy replies already
+    /// sent. The session therefore discards all further input, without executing it, until the client disconnects.
     /// </summary>
     private void Part()
     {

@@ -5,8 +5,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// The part of a session that watches keys and queues commands. MULTI, EXEC and what stands between them are answered in the row of writes,
-/// so that many transactions sent at once are one submission.
+/// WATCH, MULTI and EXEC. The commands of a transaction get their replies through the write batch, so many pipelined transactions form one
+/// submission.
 /// </summary>
 internal sealed partial class ClientSession
 {
@@ -17,10 +17,12 @@ internal sealed partial class ClientSession
     private static readonly byte[] TooLargeWithContext = ReadyReply.Error(
         $"ERR the transaction exceeds {TransactionQueue.PreparedBytesMax} bytes with the permissions of its scripts; queue fewer scripts");
 
-    /// <summary>What EXEC is to read takes so long that it must be begun anew, elsewhere.</summary>
+    /// <summary>True if a read-only EXEC is too slow for the loop's thread and must restart on the thread pool.</summary>
     private bool _isExecLong;
 
-    /// <summary>Takes a command that opens a transaction, belongs to one or ends it. Null for what is answered like any other.</summary>
+    /// <summary>
+    /// Handles a command that opens, belongs to or ends a transaction. Returns null for a command that is executed normally.
+    /// </summary>
     private Step? Queue(Declaration command, RequestArguments arguments, string? objection)
     {
         if (_run.IsFull(_currentBytes))
@@ -55,7 +57,7 @@ internal sealed partial class ClientSession
         return Step.Next;
     }
 
-    /// <summary>Ends a transaction: it joins the run, or is answered like a read if it is one.</summary>
+    /// <summary>Handles EXEC: adds the transaction to the write batch, or returns null if it is executed as a read.</summary>
     private Step? Submit(TransactionQueue transaction)
     {
         if (transaction.OnlyReads && Remembering is { } tracker)
@@ -81,10 +83,10 @@ internal sealed partial class ClientSession
         return Step.Next;
     }
 
-    /// <summary>Watches keys, each as of some moment of this command.</summary>
-    /// <param name="arguments">Those of WATCH.</param>
+    /// <summary>Watches keys, each as of some instant during this command.</summary>
+    /// <param name="arguments">The arguments of WATCH.</param>
     /// <param name="state">The state, when called on the replica's thread; null to read under the lease.</param>
-    /// <returns>False when the replica must be asked.</returns>
+    /// <returns>False if the read must go to the replica.</returns>
     private bool TryWatch(RequestArguments arguments, KeyValueState? state = null)
     {
         var transaction = Client.Transaction ??= new TransactionQueue(Gateway);
@@ -105,7 +107,7 @@ internal sealed partial class ClientSession
         return true;
     }
 
-    /// <summary>Runs a WATCH, or an EXEC that only reads, over the whole map: see <see cref="ReadStore"/>.</summary>
+    /// <summary>Runs a WATCH or a read-only EXEC against the whole store; see <see cref="ReadStore"/>.</summary>
     private void ReadForTransaction(KeyValueState state)
     {
         if (_current != CommandTable.Exec)
@@ -114,7 +116,7 @@ internal sealed partial class ClientSession
             return;
         }
 
-        var isHere = _phase == Phase.Running; // And not on a thread on which nobody waits for it.
+        var isHere = _phase == Phase.Running; // True on the event loop's thread.
         var work = Client.Transaction!.Read(state, Replies, isHere ? AllCircumstances.Quickly : AllCircumstances);
         _isExecLong = isHere && !Findings.WasQuick(work, Replies.Length - _mark);
     }

@@ -5,15 +5,15 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// What a session waits for beside its client: the replica's answer, and the end of what takes long, which runs on the thread pool so that
-/// it keeps no other session waiting.
+/// Waiting for anything but the client: the replica's reply, other servers, and slow work, which runs on the thread pool so that it does
+/// not delay other sessions.
 /// </summary>
 internal sealed partial class ClientSession : IThreadPoolWorkItem
 {
-    /// <summary>Between two looks at what other servers do, in milliseconds: the leader tells of them that often.</summary>
+    /// <summary>The interval for polling the progress of other servers, in milliseconds. The leader reports it at that rate.</summary>
     private const int LookAgainAfter = 50;
 
-    /// <summary>The same for what is on its way to this server's disk.</summary>
+    /// <summary>The interval for polling entries that are being written to the local disk, in milliseconds.</summary>
     private const int LookAtDiskAfter = 5;
 
     private bool _wantsStore;
@@ -21,16 +21,20 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
     private LogIndex? _waitsSince;
     private long _waitsUntil;
 
-    /// <summary>When it must look again at the latest; <see cref="Never"/> while it waits for nothing, or for ever.</summary>
+    /// <summary>
+    /// The latest time at which the session must recheck its condition; <see cref="Never"/> if it is not waiting or has no timeout.
+    /// </summary>
     private long _looksAt = Never;
 
-    /// <summary>When the loop calls it, or did. One call is enough, however often it looks meanwhile.</summary>
+    /// <summary>
+    /// The time of the most recently scheduled loop timer. One timer is enough, however often the session rechecks meanwhile.
+    /// </summary>
     private long _calledAt;
 
-    /// <summary>It waits for the end of a <see cref="Pause"/>. Read on all threads.</summary>
+    /// <summary>True while the client waits for the end of CLIENT PAUSE. Readable from any thread.</summary>
     public bool IsHeldUp => _isHeldUp;
 
-    /// <summary>The last entry that was applied here when the current command came.</summary>
+    /// <summary>The applied index of this server when the current command arrived.</summary>
     public LogIndex Since => _waitsSince ?? Gateway.View.State.AppliedIndex;
 
     /// <summary>Runs on the thread pool.</summary>
@@ -47,7 +51,7 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
         }
         catch (Exception failure)
         {
-            _failure = failure; // The loop ends the session, as it does when this happens there.
+            _failure = failure; // The loop ends the session, as for a failure on its own thread.
         }
 
         Post(Signals.Returned);
@@ -67,7 +71,9 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
         return !isDone(this, arguments, Since) && Loop.Now < _waitsUntil && !_isDraining;
     }
 
-    /// <summary>CLIENT PAUSE: whether the command has to wait. What ends a pause, or who may say so, never does.</summary>
+    /// <summary>
+    /// Returns true if CLIENT PAUSE delays the command. CLIENT and authentication commands are exempt, so that a pause can always be ended.
+    /// </summary>
     private bool IsPaused(Pause pause, Declaration command, RequestArguments arguments)
     {
         if (Loop.Now >= pause.Until || _isDraining || !command.Accepts(arguments.Count))
@@ -86,7 +92,7 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
         _loop.Replies.Return(Replies);
         _replies = null;
         _phase = Phase.Waiting;
-        LeaveLine(); // Its turn may come again; others who ask for much do not wait for what it waits for.
+        LeaveLine(); // A blocked session must not hold a permit that others need.
         ListenMeanwhile();
         if (_looksAt - Loop.Now > NearTime || (_calledAt > Loop.Now && _calledAt <= _looksAt))
             return;
@@ -118,8 +124,8 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
-    /// <summary>Hands the run of writes to the replica.</summary>
-    /// <returns>False when there is an answer to wait for.</returns>
+    /// <summary>Submits the write batch to the replica.</summary>
+    /// <returns>False if the session must wait for the replica's reply.</returns>
     private bool Submit()
     {
         if (_run.Count == 0)
@@ -148,7 +154,7 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
         _call.Read(Gateway.KeyValue, scope, CurrentKey(scope));
     }
 
-    /// <summary>The replica has answered, or the thread pool is done.</summary>
+    /// <summary>Continues after the replica has replied or the thread pool has finished.</summary>
     private void Resume()
     {
         if (_isHungUp)
@@ -159,7 +165,7 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
 
         var was = _phase;
         if (was is not (Phase.Asking or Phase.Away))
-            return; // It was not waited for any more.
+            return; // The session is no longer waiting for this signal.
 
         BeginTurn();
         _phase = Phase.Running;

@@ -6,14 +6,14 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// One client's connection. It reads what the client sent, answers all complete requests in their order, and sends the replies
-/// with one write. Reads are served on this thread, its event loop's, from the replica's memory; writes that follow each other go to the
-/// replica as one message. While an answer is awaited or replies are not taken, nothing more is carried out.
+/// One client connection. The session parses the input, executes all complete requests in order, and sends the replies with one write.
+/// Reads are served on the event loop's thread from the replica's memory; consecutive writes go to the replica as one message. No further
+/// command is executed while the session waits for the replica or for the client to read its replies.
 /// </summary>
 /// <remarks>
-/// It never waits: it does what it can, notes in its phase what it needs to go on, and returns to the loop. At any moment its buffers
-/// belong to one thread: the loop's, or while the phase is <see cref="Phase.Asking"/> the replica's, which may run a read, or while it is
-/// <see cref="Phase.Away"/> one of the pool's.
+/// A session never blocks its thread: it records in its phase what it waits for, and returns to the loop. Its buffers belong to one thread
+/// at a time: the replica's in <see cref="Phase.Asking"/>, because the replica may run a read, a pool thread's in <see cref="Phase.Away"/>,
+/// and otherwise the loop's.
 /// </remarks>
 internal sealed partial class ClientSession : LoopMember, IDisposable
 {
@@ -37,9 +37,10 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     private int _commandsServed;
     private Exception? _failure;
 
-    /// <param name="loop">Where it will live, once it was told to <see cref="Begin"/>.</param>
-    /// <param name="caller">Whom it serves.</param>
-    /// <param name="ended">Called when the connection is closed, with what was wrong with the session if anything was.</param>
+    /// <summary>Creates a session, which is inactive until <see cref="Begin"/>.</summary>
+    /// <param name="loop">The loop that runs the session.</param>
+    /// <param name="caller">The client to serve.</param>
+    /// <param name="ended">Called when the connection is closed, with the exception that ended the session, if any.</param>
     public ClientSession(GatewayContext gateway, ClientLoop loop, Caller caller, long id, Action<ClientSession, Exception?> ended)
         : base(loop)
     {
@@ -54,69 +55,69 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         _readKey = ReadKey;
         _call = new ReplicaCall(ReadStore, () => Post(Signals.Answered));
 
-        // The replica answers within its own timeout, a read perhaps after two. Far beyond that no answer is coming.
+        // The replica replies within its request timeout, or within two for a read. Well beyond that, no reply will come.
         var deadline = gateway.Settings.AnswerDeadline ?? ((3 * gateway.Settings.RequestTimeout) + TimeSpan.FromSeconds(5));
         _giveUpMilliseconds = (long)deadline.TotalMilliseconds;
     }
 
-    /// <summary>What it needs to go on.</summary>
+    /// <summary>What a session is waiting for.</summary>
     private enum Phase : byte
     {
-        /// <summary>To be told to begin.</summary>
+        /// <summary>Waits for <see cref="Begin"/>.</summary>
         New,
 
-        /// <summary>Nothing: it is going on.</summary>
+        /// <summary>Executes commands.</summary>
         Running,
 
-        /// <summary>Input.</summary>
+        /// <summary>Waits for input.</summary>
         Receiving,
 
-        /// <summary>Room for the rest of the replies.</summary>
+        /// <summary>Waits for the socket to accept the rest of the replies.</summary>
         Sending,
 
-        /// <summary>The replica's answer.</summary>
+        /// <summary>Waits for the replica's reply.</summary>
         Asking,
 
-        /// <summary>Its turn among those who ask for very much.</summary>
+        /// <summary>Waits for a permit from a <see cref="LongLine"/>.</summary>
         InLine,
 
-        /// <summary>The end of something long that runs on the thread pool.</summary>
+        /// <summary>Waits for slow work on the thread pool.</summary>
         Away,
 
-        /// <summary>Something that other servers do: it looks now and then.</summary>
+        /// <summary>Waits for a key, other servers or the end of a pause, and rechecks when woken or on a timer.</summary>
         Waiting,
 
-        /// <summary>Its next turn: the others come first.</summary>
+        /// <summary>Has yielded to other sessions, and waits for its next time slice.</summary>
         Queueing,
 
-        /// <summary>The client to hang up.</summary>
+        /// <summary>Has shut down its side of the connection, and waits for the client to disconnect.</summary>
         Parting,
 
-        /// <summary>Nothing: it is over.</summary>
+        /// <summary>Has ended.</summary>
         Ended,
     }
 
-    /// <summary>The connection has ended, or will at once.</summary>
+    /// <summary>True if the connection is closed or is being aborted.</summary>
     public bool IsGone => _isAborted || _isHungUp;
 
-    /// <summary>Nothing more reaches the client than the replies so far.</summary>
+    /// <summary>True if the connection closes after the replies written so far.</summary>
     public bool IsClosing => _isClosing;
 
     public GatewayContext Gateway { get; }
 
     public ClientInfo Client { get; }
 
-    /// <summary>Where replies are written; there is one in every turn, and until its content is sent.</summary>
+    /// <summary>The reply writer. The session has one during every time slice, and until its content is sent.</summary>
     public ReplyWriter Replies => _replies!;
 
-    /// <summary>Serves the client until it leaves, errs, or is sent away. Callable from any thread, once.</summary>
+    /// <summary>Serves the client until either side closes the connection. Call once, from any thread.</summary>
     public void Begin()
     {
         Loop.Expect();
         Post(Signals.Begin);
     }
 
-    /// <summary>Ends the connection at once, whatever it is doing. Callable from any thread.</summary>
+    /// <summary>Closes the connection immediately, in any phase. Callable from any thread.</summary>
     public void Abort()
     {
         _isAborted = true;
@@ -124,11 +125,11 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     }
 
     /// <summary>
-    /// Takes no more requests than have arrived or begun to: the client sees its replies, then the end. Callable from any thread.
+    /// Completes the requests that have fully or partly arrived, sends their replies, and closes the connection. Callable from any thread.
     /// </summary>
     public void Drain() => Post(Signals.Drain);
 
-    /// <summary>Looks at the deadlines. Called now and then by the gateway, on its own thread.</summary>
+    /// <summary>Checks the deadlines. The gateway actor calls this periodically, on its own thread.</summary>
     /// <param name="now">Milliseconds of <see cref="EventLoop.Clock"/>.</param>
     public void CheckDeadlines(long now)
     {
@@ -140,10 +141,12 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
             Wake();
     }
 
-    /// <summary>Waits for no answer: the client is told what is known, and the connection ends. Callable from any thread.</summary>
+    /// <summary>
+    /// Stops waiting for the replica: the client gets TRYAGAIN or UNCERTAIN, and the connection closes. Callable from any thread.
+    /// </summary>
     public void GiveUp() => _call.GiveUp();
 
-    /// <summary>The connection ends when the replies so far are sent.</summary>
+    /// <summary>Closes the connection once the replies written so far are sent.</summary>
     public void Close() => _isClosing = true;
 
     public override void OnReady(int ready)
@@ -168,16 +171,16 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
                 Discard();
                 break;
             case Phase.Waiting when (ready & ~LibC.In) != 0:
-                End(null); // Nobody waits any more.
+                End(null); // The blocked client has disconnected.
                 break;
             case Phase.Waiting:
                 ReadWhileWaiting();
                 break;
             case Phase.Asking or Phase.Away or Phase.InLine when (ready & (LibC.Error | LibC.HangUp)) != 0:
-                End(null); // Reset: nobody is left to be told.
+                End(null); // The connection was reset, so no reply can be delivered.
                 break;
             case Phase.Asking or Phase.Away or Phase.InLine:
-                Watch(0); // It goes on sending, and is not read before it has its answers.
+                Watch(0); // Further input is not read until the pending replies are written.
                 break;
             default:
                 break;
@@ -202,7 +205,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
             StartDraining();
         var isWaitedFor = _phase is Phase.Receiving or Phase.Sending;
         if ((signals & Signals.Late) != 0 && ((isWaitedFor && Loop.Now >= _abortAt) || Loop.Now >= LoginLimit))
-            End(null); // It has had its time. A stranger may be busy all the time: that gives him no more of it.
+            End(null); // Deadline exceeded. Activity does not extend the authentication timeout.
         if ((signals & Signals.Users) != 0)
             LeaveIfUnwanted();
         if ((signals & Signals.Abort) != 0)
@@ -212,7 +215,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     public override void OnTime()
     {
         if (_phase == Phase.Parting && Loop.Now >= _partUntil)
-            End(null); // It reads replies later, or never.
+            End(null); // The client did not disconnect within the grace period.
         else if (_phase == Phase.Waiting && Loop.Now >= _calledAt)
             LookAgain();
         else if (_phase == Phase.Sending)
@@ -235,7 +238,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     private void Join()
     {
         if (_phase != Phase.New)
-            return; // It was ended before it could begin.
+            return; // The session was aborted before it began.
         _connection = _caller.Connect(this);
         _phase = Phase.Receiving;
         SetReceiveDeadline();
@@ -254,12 +257,12 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         _hasReceived = false;
     }
 
-    /// <summary>Goes on until something must be waited for, and notes for what.</summary>
-    /// <param name="holdsReplies">It stops in front of sending short replies, and is still among the <see cref="Arrivals"/> then.</param>
+    /// <summary>Executes commands until the session has to wait, and sets the phase accordingly.</summary>
+    /// <param name="holdsReplies">True to stop before sending short replies and remain in the <see cref="Arrivals"/>.</param>
     private void Continue(bool holdsReplies = false)
     {
         if (_phase != Phase.Running)
-            _since = Stopwatch.GetTimestamp(); // It waited for the client, or for its turn.
+            _since = Stopwatch.GetTimestamp(); // Time spent waiting does not count toward the next command's latency.
         _phase = Phase.Running;
         while (true)
         {
@@ -319,7 +322,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         Loop.CallAgain(this);
     }
 
-    /// <summary>Closes the connection, here and nowhere else: it belongs to the loop's thread.</summary>
+    /// <summary>Closes the connection. No other method does, because the connection belongs to the loop's thread.</summary>
     private void End(Exception? failure)
     {
         if (_phase == Phase.Ended)
@@ -335,10 +338,10 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         _failure ??= failure;
         var isBusy = _phase == Phase.Away || (_phase == Phase.Asking && !_call.TryCancel());
         if (!isBusy)
-            Finish(_failure); // Otherwise as soon as the other thread lets go of the buffers.
+            Finish(_failure); // Otherwise the session finishes when the other thread releases the buffers.
     }
 
-    /// <summary>Lets go of the buffers, once no thread uses them.</summary>
+    /// <summary>Releases the buffers. No other thread may still be using them.</summary>
     public void Dispose()
     {
         _input.Dispose();
@@ -355,18 +358,18 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         if (_phase != Phase.Parting)
             LetMessagesGo();
         if (_phase != Phase.InLine)
-            LeaveLine(); // Otherwise when its turn comes.
+            LeaveLine(); // Otherwise the permit is released when it is granted.
         _phase = Phase.Ended;
         Client.Transaction = null;
         CountTurn();
         TryHold(0);
-        Gateway.CountLeft(Interlocked.Exchange(ref _leavingBytes, -1)); // From now on it cannot be dismissed.
+        Gateway.CountLeft(Interlocked.Exchange(ref _leavingBytes, -1)); // The value -1 prevents a later eviction.
         Dispose();
         Loop.Leave();
         _ended(this, failure);
     }
 
-    /// <summary>What other threads tell a session.</summary>
+    /// <summary>The signals that other threads post to a session.</summary>
     private static class Signals
     {
         public const int Begin = 1;

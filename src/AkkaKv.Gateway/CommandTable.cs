@@ -8,8 +8,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// All commands that clients may send: the operations on the data and the gateway's own. Dispatch, errors about arguments, COMMAND and
-/// through it the console's hints read this table.
+/// All commands that clients can send: the data commands and the gateway's own. Dispatch, arity errors, COMMAND and the console's hints all
+/// use this table.
 /// </summary>
 internal static class CommandTable
 {
@@ -29,13 +29,13 @@ internal static class CommandTable
     private static readonly FrozenDictionary<string, Declaration>.AlternateLookup<ReadOnlySpan<char>> BySpan =
         ByName.GetAlternateLookup<ReadOnlySpan<char>>();
 
-    /// <summary>What works, as COMMAND lists it. The others exist to say in plain words what to do instead.</summary>
+    /// <summary>The supported commands, as COMMAND lists them. The remaining table entries only return an explanatory error.</summary>
     public static readonly ImmutableArray<Declaration> All = [.. Known.Where(command => !command.Flags.HasFlag(CommandFlags.NotOffered))];
 
-    /// <summary>The same with the subcommands.</summary>
+    /// <summary>The supported commands and their subcommands.</summary>
     public static IEnumerable<Declaration> Rows => All.SelectMany(static row => (row as LocalCommand)?.Subcommands.Prepend(row) ?? [row]);
 
-    /// <summary>Stands for every name that is not in the table, so that dispatch has no null to check.</summary>
+    /// <summary>The placeholder for any name that is not in the table, so that dispatch needs no null check.</summary>
     public static readonly Declaration Unknown =
         new LocalCommand("", "unknown [argument ...]", "", CommandFlags.NoAuth, static (_, _) => { });
 
@@ -53,12 +53,12 @@ internal static class CommandTable
 
     public static readonly Declaration Tracking = Rows.Single(static row => row.Name == "client|tracking");
 
-    /// <summary>True if a rule about one command is about one that there is.</summary>
+    /// <summary>Returns true if an ACL rule names an existing command or subcommand.</summary>
     public static bool IsKnown(CommandRule rule) => ByName.TryGetValue(rule.Command, out var command)
         && (rule.Command == rule.Name || command is not LocalCommand { Subcommands.IsEmpty: false } parent
             || parent.Subcommands.Any(row => row.Name == rule.Name));
 
-    /// <summary>What answers a request; null when there is no such command.</summary>
+    /// <summary>Returns the command or subcommand of a request; null if the command is unknown.</summary>
     public static Declaration? Find(RequestArguments arguments)
     {
         var command = Find(arguments[0]);
@@ -67,7 +67,7 @@ internal static class CommandTable
             : command;
     }
 
-    /// <summary>Looks up a name in any case; null when there is no such command. Allocates nothing.</summary>
+    /// <summary>Looks up a name case-insensitively, without allocating. Returns null if the command is unknown.</summary>
     public static Declaration? Find(ReadOnlySpan<byte> name)
     {
         if (name.Length > NameBytesMax)

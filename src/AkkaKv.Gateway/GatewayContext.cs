@@ -15,10 +15,13 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>What all sessions of a gateway share: the replica, the settings that can change at run time, figures, each other.</summary>
+/// <summary>The state that all sessions of a gateway share: the replica, runtime settings, statistics and the session registry.</summary>
 internal sealed class GatewayContext
 {
-    /// <summary>Milliseconds. Each loop looks at the clock once a turn, and whoever gets a reply just now does take some.</summary>
+    /// <summary>
+    /// The tolerance when progress times are compared, in milliseconds. Each loop reads the clock only once per round, and a client that is
+    /// getting a reply right now is making progress.
+    /// </summary>
     private const int ClockSlack = 100;
 
     private readonly long _started = Stopwatch.GetTimestamp();
@@ -27,7 +30,7 @@ internal sealed class GatewayContext
     private long _nextClientId;
     private long _heldBytes;
 
-    /// <summary>Those of them that belong to sessions that were told to end.</summary>
+    /// <summary>The part of <see cref="_heldBytes"/> that belongs to evicted sessions.</summary>
     private long _leavingBytes;
     private int _maxClients;
     private long _idleTimeoutMilliseconds;
@@ -53,30 +56,32 @@ internal sealed class GatewayContext
 
     public IReplicaView View { get; }
 
-    /// <summary>For who follows the changes.</summary>
+    /// <summary>The log, for clients that read the change stream.</summary>
     public ILogView Log { get; }
 
     public IActorRef KeyValue { get; }
 
-    /// <summary>Who may do what: as the log says, or the configuration as long as nobody has changed it.</summary>
+    /// <summary>The ACL users: the replicated list, or the configured one until an ACL command changes it.</summary>
     public UserList Users => View.State.Users ?? Settings.Users;
 
-    /// <summary>Who a client is that has not said so; null when it must.</summary>
+    /// <summary>The user of a client that has not authenticated; null if authentication is required.</summary>
     public User? FirstUser => Users.Find(User.DefaultName) is { IsOpen: true } user ? user : null;
 
-    /// <summary>What was denied to clients.</summary>
+    /// <summary>The entries of ACL LOG.</summary>
     public DenialLog Denials { get; } = new();
 
-    /// <summary>What clients listen to.</summary>
+    /// <summary>The subscriptions of this server's clients.</summary>
     public Channels Channels { get; }
 
-    /// <summary>What clients say to those of the other servers.</summary>
+    /// <summary>The published messages that are forwarded to the other servers.</summary>
     public Publications Publications { get; }
 
-    /// <summary>Connected clients by their number. Sessions read it (CLIENT LIST, KILL); the actor alone adds and removes.</summary>
+    /// <summary>
+    /// The connected clients by ID. Sessions read it (CLIENT LIST, KILL); only the gateway actor adds and removes entries.
+    /// </summary>
     public ConcurrentDictionary<long, ClientSession> Sessions { get; } = new();
 
-    /// <summary>Scripts that write to keys which they do not name.</summary>
+    /// <summary>The scripts known to write keys that they do not declare.</summary>
     public WideScripts WideScripts { get; } = new();
 
     public ScriptEncoder Scripts { get; }
@@ -84,43 +89,43 @@ internal sealed class GatewayContext
     /// <summary>The watched keys that were absent at WATCH.</summary>
     public AbsentKeyMonitor AbsentKeys { get; }
 
-    /// <summary>Clients that wait for keys.</summary>
+    /// <summary>The clients that are blocked on keys.</summary>
     public WaitingRoom Waiting { get; } = new();
 
-    /// <summary>What clients did.</summary>
+    /// <summary>The counters that INFO reports.</summary>
     public ServerFigures Figures { get; } = new();
 
     public SlowLog SlowLog { get; } = new();
 
     public LatencyLog Latency { get; } = new();
 
-    /// <summary>Clients that see what others say.</summary>
+    /// <summary>The clients that run MONITOR.</summary>
     public Monitors Monitors { get; }
 
-    /// <summary>For what may take a tenth of a second and more. Half of the processors are for all others.</summary>
+    /// <summary>Limits reads that may take 100 ms or more to half of the CPUs, which leaves the rest for other clients.</summary>
     public LongLine LongLine { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     /// <summary>
-    /// For writes of more than a megabyte, until they are answered. So many keep the leader busy (rule R18); more of them would
-    /// only be copied, to wait there or be refused.
+    /// Limits the writes of more than 1 MiB that are in flight. Four keep the leader busy (rule R18); more would only be copied and then
+    /// queued or rejected there.
     /// </summary>
     public LongLine LongWrites { get; } = new(4);
 
-    /// <summary>Does the arithmetic of TLS for clients that connect.</summary>
+    /// <summary>Runs the CPU-intensive part of TLS handshakes.</summary>
     public Greeter Greeter { get; } = Greeter.ForThisMachine();
 
-    /// <summary>The copy of the data that a client is making; null when there is none.</summary>
+    /// <summary>The backup that a client is downloading; null if there is none.</summary>
     public Backup? Backup { get; private set; }
 
-    /// <summary>Where the gateway listens, once it does.</summary>
+    /// <summary>The listening port, once the gateway is bound.</summary>
     public int Port { get; set; }
 
-    /// <summary>Names this run of the server, as Redis does: 40 hexadecimal digits.</summary>
+    /// <summary>The <c>run_id</c> of INFO: 40 random hexadecimal digits that identify this run of the server.</summary>
     public string RunId { get; } = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20));
 
     public TimeSpan Uptime => Stopwatch.GetElapsedTime(_started);
 
-    /// <summary>New connections are asked for a sign of life when they were silent for so long; 0 for never.</summary>
+    /// <summary>The idle time before TCP keepalive probes on new connections; 0 disables keepalive.</summary>
     public int KeepAliveSeconds { get; set; } = 300;
 
     public int MaxClients
@@ -129,30 +134,30 @@ internal sealed class GatewayContext
         set => Volatile.Write(ref _maxClients, value);
     }
 
-    /// <summary>Of which changes to keys clients are notified.</summary>
+    /// <summary>The current value of notify-keyspace-events.</summary>
     public NotifiedEvents NotifiedEvents
     {
         get => _notifiedEvents;
         set => _notifiedEvents = value;
     }
 
-    /// <summary>Null until the gateway has started.</summary>
+    /// <summary>The publisher of keyspace notifications. Null until the gateway has started.</summary>
     public KeyspaceNotifier? Notifier { get; set; }
 
-    /// <summary>Keys of which clients keep copies. Null until the gateway has started.</summary>
+    /// <summary>The tracking table for client-side caching. Null until the gateway has started.</summary>
     public TrackedKeys? TrackedKeys { get; set; }
 
-    /// <summary>Null while clients need not wait.</summary>
+    /// <summary>The most recent CLIENT PAUSE, which may have expired; null if there is none.</summary>
     public Pause? Pause => _pause;
 
-    /// <summary>0 for never.</summary>
+    /// <summary>The time after which an idle client is disconnected; 0 disables the timeout.</summary>
     public long IdleTimeoutMilliseconds
     {
         get => Volatile.Read(ref _idleTimeoutMilliseconds);
         set => Volatile.Write(ref _idleTimeoutMilliseconds, value);
     }
 
-    /// <summary>Begins another backup in the place of the one before.</summary>
+    /// <summary>Starts a backup, and cancels the previous one.</summary>
     public Backup BeginBackup()
     {
         var backup = new Backup(Interlocked.Increment(ref _backups));
@@ -166,7 +171,7 @@ internal sealed class GatewayContext
         return backup;
     }
 
-    /// <summary>Gives up a backup that nobody asks for any more.</summary>
+    /// <summary>Cancels the backup if its client has stopped requesting chunks.</summary>
     public void ForgetBackup(long now)
     {
         lock (_backupLock)
@@ -178,24 +183,26 @@ internal sealed class GatewayContext
         }
     }
 
-    /// <summary>Bytes that are held for clients, see <see cref="MayHold"/>.</summary>
+    /// <summary>The bytes held for all clients; see <see cref="MayHold"/>.</summary>
     public long HeldBytes => Volatile.Read(ref _heldBytes);
 
-    /// <summary>Requests that cannot be used yet may be taken in: up to half of the bound, and the other half stays for replies.</summary>
+    /// <summary>
+    /// True if sessions may read ahead. Unprocessed requests may use half of the memory limit; the other half is reserved for replies.
+    /// </summary>
     public bool HasRoomAhead => HeldBytes < Settings.OutputBytesMax / 2;
 
-    /// <summary>Where clients reach the server beside the leader; null while no leader is known.</summary>
+    /// <summary>The client endpoint of the leader's server; null while no leader is known.</summary>
     public string? LeaderEndpoint =>
         View.Status.Leader is { } leader && leader.Slot < Settings.ClientEndpoints.Length ? Settings.ClientEndpoints[leader.Slot] : null;
 
-    /// <summary>Has all other servers notify their clients of the same as this one.</summary>
+    /// <summary>Sends this server's notify-keyspace-events value to all other servers.</summary>
     public void TellNotifiedEvents() =>
         Publications.TryAdd(PublicationKind.Events, default, Encoding.ASCII.GetBytes(NotifiedEvents.Text));
 
     /// <summary>
-    /// Has the clients of this server wait. A pause that is under way never becomes shorter or milder by another one; to end it, say so.
+    /// Pauses the clients of this server. A new pause never shortens or weakens an active one; only CLIENT UNPAUSE ends it early.
     /// </summary>
-    /// <param name="isOfAll">Also those who only read.</param>
+    /// <param name="isOfAll">True to pause reads as well as writes.</param>
     public void PauseClients(long milliseconds, bool isOfAll)
     {
         var now = EventLoop.Clock;
@@ -213,20 +220,20 @@ internal sealed class GatewayContext
             session.Value.Wake();
     }
 
-    /// <summary>A client that can still be told something; null when there is none of that number.</summary>
+    /// <summary>Returns the client with this ID; null if it is unknown or can no longer receive messages.</summary>
     public ClientSession? Find(long id) =>
         Sessions.TryGetValue(id, out var session) && !session.IsGone && !session.IsClosing ? session : null;
 
     public long NextClientId() => Interlocked.Increment(ref _nextClientId);
 
     /// <summary>
-    /// Counts replies and messages that wait for their clients, commands that wait for their EXEC, and what clients listen to, or no longer
-    /// do. When they are too many, somebody who holds much is hung up on: a hundred clients that ask for large values and never read would
-    /// otherwise take all memory from those who do. It is the one who has taken nothing for longest, so those who read stay.
+    /// Accounts for memory held for clients: unsent replies and messages, queued transaction commands and subscriptions. Above the limit a
+    /// client is evicted, or clients that request large values and never read them could exhaust memory. Among the largest holders, the one
+    /// that has made no progress for longest is chosen, so clients that read stay connected.
     /// </summary>
-    /// <param name="session">Whose they are; null for a message, which may be many clients'.</param>
-    /// <param name="change">Bytes more than before, or less.</param>
-    /// <returns>False when the session itself must give way.</returns>
+    /// <param name="session">The owner of the memory; null for a message, which many clients may share.</param>
+    /// <param name="change">The change in bytes, positive or negative.</param>
+    /// <returns>False if the calling session itself must disconnect.</returns>
     public bool MayHold(ClientSession? session, long change)
     {
         var held = Interlocked.Add(ref _heldBytes, change) - Volatile.Read(ref _leavingBytes);
@@ -245,12 +252,12 @@ internal sealed class GatewayContext
                 worst = other;
         }
 
-        // Another one is on another thread, or later on this one: it lets go soon, but not at once. What it holds counts no more.
+        // Another session frees its memory soon, but not synchronously. Its bytes stop counting now.
         if (worst != session && worst is not null && worst.TryDismiss(out var leaving))
             Interlocked.Add(ref _leavingBytes, leaving);
         return worst != session;
     }
 
-    /// <summary>Somebody who was hung up on has let go of what he held then.</summary>
+    /// <summary>Records that an evicted session has freed the bytes that it held at its eviction.</summary>
     public void CountLeft(long bytes) => Interlocked.Add(ref _leavingBytes, -bytes);
 }

@@ -3,29 +3,29 @@ using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>What a gateway counts, from any thread. It outlives the gateway, and counts from 0 again with the next one.</summary>
+/// <summary>
+/// The statistics of a gateway, readable from any thread. The object outlives the gateway, and restarts from 0 with the next one.
+/// </summary>
 public sealed class GatewayFigures
 {
     private volatile GatewayContext? _gateway;
 
-    /// <summary>The gateway that is counted; null before the first one starts.</summary>
+    /// <summary>The current gateway; null before the first one starts.</summary>
     internal GatewayContext? Gateway => _gateway;
 
-    /// <summary>Connected clients.</summary>
+    /// <summary>The number of connected clients.</summary>
     public int Clients => _gateway?.Sessions.Count ?? 0;
 
-    /// <summary>Commands that were carried out.</summary>
+    /// <summary>The number of commands processed.</summary>
     public long Commands => _gateway?.Figures.Commands ?? 0;
 
-    /// <summary>Connections that were refused, because there were too many.</summary>
+    /// <summary>The number of connections rejected by a connection limit.</summary>
     public long Rejections => _gateway?.Figures.ConnectionsRejected ?? 0;
 
-    /// <summary>Bytes that are held for clients: replies, messages, commands that wait for EXEC.</summary>
+    /// <summary>The bytes held for clients: replies, messages and queued transaction commands.</summary>
     public long HeldBytes => _gateway?.HeldBytes ?? 0;
 
-    /// <summary>
-    /// How long clients waited for this server with commands on the data that answer at once: those that write, or the others.
-    /// </summary>
+    /// <summary>Returns the server-side latency of non-blocking data commands, for either writes or reads.</summary>
     public Histogram Times(bool ofWrites)
     {
         var times = new Histogram();

@@ -2,29 +2,29 @@ using System.Net;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>What a <see cref="TcpGatewayActor"/> is asked, and what it answers.</summary>
+/// <summary>The requests and replies of <see cref="TcpGatewayActor"/>.</summary>
 public abstract record GatewayMessage
 {
     private GatewayMessage()
     {
     }
 
-    /// <summary>Asks where the gateway listens; answered by <see cref="Bound"/> or <see cref="NotBound"/>.</summary>
+    /// <summary>Requests the listening endpoint. The reply is <see cref="Bound"/> or <see cref="NotBound"/>.</summary>
     public sealed record GetBound : GatewayMessage;
 
-    /// <summary>The gateway listens here.</summary>
+    /// <summary>The gateway is listening on this endpoint.</summary>
     public sealed record Bound(IPEndPoint Endpoint) : GatewayMessage;
 
-    /// <summary>The gateway could not listen, and why: words for an operator.</summary>
+    /// <summary>The gateway could not listen. The reason is written for an operator.</summary>
     public sealed record NotBound(string Reason) : GatewayMessage;
 
     /// <summary>
-    /// Stops accepting, answers what clients have sent already and closes their connections; those that are not done after
-    /// <paramref name="Within"/> are cut. Once there has been no leader for a second, nobody is kept waiting: a write is answered
-    /// with UNCERTAIN, a read with TRYAGAIN. Answered by <see cref="Drained"/> when no connection is left.
+    /// Stops accepting connections, completes the requests already sent, and closes the connections; any still open after
+    /// <see cref="Within"/> are aborted. After one second without a leader, pending writes fail with UNCERTAIN and reads with TRYAGAIN. The
+    /// reply is <see cref="Drained"/>.
     /// </summary>
     public sealed record Drain(TimeSpan Within) : GatewayMessage;
 
-    /// <summary>No connection is left and none will come.</summary>
+    /// <summary>All connections are closed, and no more are accepted.</summary>
     public sealed record Drained : GatewayMessage;
 }

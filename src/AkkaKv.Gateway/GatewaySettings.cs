@@ -8,105 +8,105 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>What a gateway is told once. Every bound has a default that suits a server on a trusted network.</summary>
+/// <summary>The startup settings of a gateway. The default limits suit a server on a trusted network.</summary>
 public sealed record GatewaySettings
 {
-    /// <summary>Where to listen. Port 0 takes a free one; ask with <see cref="GatewayMessage.GetBound"/>.</summary>
+    /// <summary>The endpoint to listen on. Port 0 selects a free port, which <see cref="GatewayMessage.GetBound"/> returns.</summary>
     public required IPEndPoint Endpoint { get; init; }
 
-    /// <summary><c>host:port</c> for clients of every server, in the order of slots: how one server names another.</summary>
+    /// <summary>The client endpoint (<c>host:port</c>) of every server, in slot order. INFO reports these.</summary>
     public ImmutableArray<string> ClientEndpoints { get; init; } = [];
 
-    /// <summary>The id of every server, in the same order: how they are named to people.</summary>
+    /// <summary>The configured ID of every server, in slot order.</summary>
     public ImmutableArray<int> ServerIds { get; init; } = [];
 
-    /// <summary>Connections held at once; one more is told so and closed.</summary>
+    /// <summary>The maximum number of connections. Further connections get an error and are closed.</summary>
     public int MaxClients { get; init; } = 10_000;
 
-    /// <summary>The same for one address, or one network of IPv6 (/64); 0 for no such limit.</summary>
+    /// <summary>The maximum number of connections from one IPv4 address or one IPv6 /64 network; 0 for no limit.</summary>
     public int MaxClientsPerAddress { get; init; }
 
-    /// <summary>Threads that serve clients, each connection on one of them; 0 for as many as suit the machine.</summary>
+    /// <summary>The number of event loop threads; 0 derives it from the CPU count. Each connection stays on one thread.</summary>
     public int Threads { get; init; }
 
-    /// <summary>Longest key, in bytes.</summary>
+    /// <summary>The maximum key length in bytes.</summary>
     public int KeyBytesMax { get; init; } = Limits.KeyBytesMax;
 
-    /// <summary>Longest value, in bytes.</summary>
+    /// <summary>The maximum value length in bytes.</summary>
     public int ValueBytesMax { get; init; } = Limits.ValueBytesDefault;
 
     /// <summary>
-    /// Bytes of one reply (MGET, KEYS); a longer one becomes an error instead of memory. The longest value that may be stored fits,
-    /// with what stands around it.
+    /// The maximum size of one reply in bytes; a larger one (MGET, KEYS) is replaced by an error. The default fits the largest storable
+    /// value and its framing.
     /// </summary>
     public int ReplyBytesMax { get; init; } = Limits.ValueBytesMax + 1024;
 
     /// <summary>
-    /// Bytes of replies that wait for their clients, of commands that wait for EXEC, and of requests that are still arriving, of all
-    /// connections together. Beyond that, who holds most of them is hung up on.
+    /// The maximum bytes held for all connections together: unsent replies, queued transaction commands and partial requests. Above the
+    /// limit, one of the largest holders is disconnected.
     /// </summary>
     public long OutputBytesMax { get; init; } = 256 * 1024 * 1024;
 
     /// <summary>
-    /// Bytes of messages that may wait for one client; who is further behind is hung up on. Redis's default for subscribers
-    /// (client-output-buffer-limit).
+    /// The maximum bytes of messages queued for one client, above which it is disconnected. The default matches Redis's
+    /// client-output-buffer-limit for pub/sub.
     /// </summary>
     public long MessageBytesMax { get; init; } = 32 * 1024 * 1024;
 
-    /// <summary>Of which changes to keys clients are notified, until one of them sets something else.</summary>
+    /// <summary>The initial value of notify-keyspace-events. CONFIG SET overrides it.</summary>
     public NotifiedEvents NotifiedEvents { get; init; } = NotifiedEvents.None;
 
-    /// <summary>How long the replica holds a stalled request.</summary>
+    /// <summary>How long the replica holds a stalled request before it fails it.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Time after which a session believes that its replica will never answer, and closes the connection. Null for a default well
-    /// beyond <see cref="RequestTimeout"/>, within which the replica does answer.
+    /// How long a session waits for its replica before it closes the connection. Null selects a default well above
+    /// <see cref="RequestTimeout"/>, within which a working replica always replies.
     /// </summary>
     public TimeSpan? AnswerDeadline { get; init; }
 
-    /// <summary>Time without a request after which a connection is closed; zero never closes one.</summary>
+    /// <summary>The time without a request after which a connection is closed; zero disables the timeout.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.Zero;
 
-    /// <summary>Time in which a request that has begun must be complete: who sends a byte a minute does not keep a buffer.</summary>
+    /// <summary>
+    /// The time allowed from the first byte of a request to its last, so that a trickling client cannot hold a buffer forever.
+    /// </summary>
     public TimeSpan RequestDeadline { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Time in which a client must take its replies, or 256 KiB of them: who never reads is hung up on.</summary>
+    /// <summary>The time in which a client must read its replies, or at least 256 KiB of them. Otherwise it is disconnected.</summary>
     public TimeSpan OutputDeadline { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>
-    /// How long after the beginning of a drain a client may finish, and have answered, what it has begun to send or goes on to send.
-    /// </summary>
+    /// <summary>How long after the start of a drain a client may still send requests and get replies.</summary>
     public TimeSpan DrainGrace { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a client that was told the end may take to hang up: longer than a way there and back.</summary>
+    /// <summary>How long a graceful close waits for the client to disconnect. Should exceed one network round trip.</summary>
     public TimeSpan PartingGrace { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Who may do what, until somebody changes it by a command.</summary>
+    /// <summary>The initial ACL users, which apply until an ACL command changes them.</summary>
     public UserList Users { get; init; } = UserList.Open;
 
-    /// <summary>What ACL LOAD reads and ACL SAVE writes; null for no file.</summary>
+    /// <summary>The file that ACL LOAD reads and ACL SAVE writes; null if there is none.</summary>
     public string? UsersFile { get; init; }
 
-    /// <summary>Waits for clients in the way of other operating systems on Linux, too, so that it can be tested there.</summary>
+    /// <summary>Uses the portable socket polling on Linux too, so that tests can cover it there.</summary>
     internal bool IsPortable { get; init; }
 
-    /// <summary>By which the server speaks TLS with its clients; null for plain TCP.</summary>
+    /// <summary>The TLS certificate for client connections; null for plain TCP.</summary>
     public ServerCertificate? Certificate { get; init; }
 
-    /// <summary>Clients need a certificate, too.</summary>
+    /// <summary>True if clients must present a certificate.</summary>
     public bool WantsClientCertificates { get; init; }
 
-    /// <summary>Time in which a client must say who it is, if it must, and in which TLS must be agreed on.</summary>
+    /// <summary>The time allowed for the TLS handshake, and for authentication where it is required.</summary>
     public TimeSpan LoginDeadline { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Where others look up what is counted.</summary>
+    /// <summary>The object through which the gateway exposes its statistics.</summary>
     public GatewayFigures Figures { get; init; } = new();
 
-    /// <summary>The version of the product, for INFO.</summary>
+    /// <summary>The product version, for INFO.</summary>
     public string ProductVersion { get; init; } = typeof(GatewaySettings).Assembly.GetName().Version!.ToString(3);
 
-    /// <summary>What the parser allows: one value with its key and room for options, whatever the command.</summary>
+    /// <summary>The parser's limits, the same for all commands: one value, its key, and 1 MiB for other arguments.</summary>
     public RespLimits RespLimits => new(
         BulkBytesMax: Math.Max(ValueBytesMax, KeyBytesMax),
         RequestBytesMax: ValueBytesMax + KeyBytesMax + (1024 * 1024));

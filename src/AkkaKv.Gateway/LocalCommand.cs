@@ -7,20 +7,22 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>Answers at once from what the session and the gateway know.</summary>
+/// <summary>Executes a command from the state of the session and the gateway, without the log.</summary>
 internal delegate void LocalHandler(ClientSession session, RequestArguments arguments);
 
-/// <summary>Says of a request whether it may take long.</summary>
+/// <summary>Returns true if a request may be too slow for the event loop's thread.</summary>
 internal delegate bool RequestPredicate(ClientSession session, RequestArguments arguments);
 
-/// <summary>Says whether a command can be answered now, or should wait for something that other servers do.</summary>
-/// <param name="since">The last entry that was applied here when the command came.</param>
+/// <summary>Returns true if a command can reply now, and false if it must keep waiting.</summary>
+/// <param name="since">The applied index of this server when the command arrived.</param>
 internal delegate bool WaitPredicate(ClientSession session, RequestArguments arguments, LogIndex since);
 
-/// <summary>Makes an operation of a request; null when there is none for it.</summary>
+/// <summary>Translates a request into a replicated command; returns null if the request has no translation.</summary>
 internal delegate ComposedRequest? Composer(ClientSession session, RequestArguments arguments);
 
-/// <summary>A command of the gateway's own: about connections, the server, messages. All others are an <see cref="Operation"/>.</summary>
+/// <summary>
+/// A command that the gateway executes itself: connection, server and pub/sub commands. Every other command is an <see cref="Operation"/>.
+/// </summary>
 internal sealed class LocalCommand(
     string group, string line, string summary, CommandFlags flags, LocalHandler run, RequestPredicate? isLong = null,
     KeyPlaces keys = default, WaitPredicate? isDone = null)
@@ -28,22 +30,24 @@ internal sealed class LocalCommand(
 {
     public LocalHandler Run { get; } = run;
 
-    /// <summary>Which requests may take long, beside those with very many arguments; null for none.</summary>
+    /// <summary>Identifies slow requests, in addition to those with very many arguments; null if the command has none.</summary>
     public RequestPredicate? IsLong { get; } = isLong;
 
     /// <summary>
-    /// For commands that wait, as long as <see cref="PatienceIn"/> says. Null for all others.
+    /// The condition that a waiting command waits for, up to <see cref="PatienceIn"/>. Null for commands that never wait.
     /// </summary>
     public WaitPredicate? IsDone { get; } = isDone;
 
-    /// <summary>Says of requests that change all servers what goes to the log for them; they are run only where it says nothing.</summary>
+    /// <summary>
+    /// Translates requests that affect all servers into log commands. <see cref="Run"/> is called only if this returns null.
+    /// </summary>
     public Composer? Compose { get; init; }
 
-    /// <summary>For how many milliseconds a request wants to wait, 0 for ever; null when it does not say.</summary>
+    /// <summary>Returns the timeout of a request in milliseconds: 0 for no timeout, null if it is missing or invalid.</summary>
     public Func<RequestArguments, long?> PatienceIn { get; init; } =
         static arguments => RespNumber.TryParse(arguments[arguments.Count - 1], out var timeout) && timeout >= 0 ? timeout : null;
 
-    /// <summary>Rows of their own, if this one only stands for them.</summary>
+    /// <summary>The subcommands, if this command is only their container.</summary>
     public ImmutableArray<Declaration> Subcommands { get; init; } = [];
 
     /// <inheritdoc cref="Declaration.Categories"/>

@@ -1,19 +1,22 @@
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// The line of those who ask for very much: a few at a time are served, since more would take the processors from everybody else, and the
-/// memory for as many long replies. Who asks for less never stands in it.
+/// Limits how many expensive commands run at once, and queues the rest in order. Without a limit they would take the CPUs from all other
+/// clients, and memory for as many large replies. Ordinary commands bypass the limiter.
 /// </summary>
-/// <param name="servedMax">How many have their turn at the same time.</param>
+/// <param name="servedMax">The number of permits.</param>
 internal sealed class LongLine(int servedMax)
 {
     private readonly Queue<ClientSession> _waiting = new();
     private int _served;
 
-    /// <summary>How many have their turn.</summary>
+    /// <summary>The number of permits in use.</summary>
     public int Served => Volatile.Read(ref _served);
 
-    /// <summary>True if it is the session's turn. If not, it is called when that comes. Callable from any thread.</summary>
+    /// <summary>
+    /// Acquires a permit, or queues the session and returns false. A queued session is notified when it gets the permit. Callable from any
+    /// thread.
+    /// </summary>
     public bool TryEnter(ClientSession session)
     {
         lock (_waiting)
@@ -29,7 +32,7 @@ internal sealed class LongLine(int servedMax)
         }
     }
 
-    /// <summary>Somebody is done: the next one has its turn, and says so here, too, if it left in the meantime.</summary>
+    /// <summary>Releases a permit to the next queued session. That session must release it in turn, even if it has disconnected.</summary>
     public void Leave()
     {
         lock (_waiting)

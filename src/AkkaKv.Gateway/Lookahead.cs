@@ -5,8 +5,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// Has what the next reads need fetched together (<see cref="Prefetcher"/>): those of a pipeline, or of <see cref="Arrivals"/>. For the
-/// thread of one loop.
+/// Scans upcoming reads, of one pipeline or of a <see cref="Arrivals"/>, so that a <see cref="Prefetcher"/> can load their keys together.
+/// Used only on the loop's thread.
 /// </summary>
 internal sealed class Lookahead
 {
@@ -15,9 +15,9 @@ internal sealed class Lookahead
     private readonly RequestParser _parser = new(new RespLimits(BulkBytesMax: int.MaxValue, RequestBytesMax: int.MaxValue));
     private readonly Prefetcher _prefetcher = new();
 
-    /// <summary>Notes the reads with which a client's input begins.</summary>
-    /// <param name="input">Any bytes.</param>
-    /// <returns>How many it has seen.</returns>
+    /// <summary>Collects the keys of the reads at the start of a client's input.</summary>
+    /// <param name="input">Unvalidated input.</param>
+    /// <returns>The number of requests scanned.</returns>
     public int Look(ReadOnlySpan<byte> input, KeyValueState state, int database)
     {
         var requests = 0;
@@ -36,6 +36,6 @@ internal sealed class Lookahead
         return requests;
     }
 
-    /// <summary>Fetches what was noted.</summary>
+    /// <summary>Prefetches the collected keys.</summary>
     public void Fetch(KeyValueState state) => _prefetcher.Fetch(state);
 }

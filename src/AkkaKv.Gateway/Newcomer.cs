@@ -5,13 +5,12 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// A client that has connected, while it and the server agree on TLS. It is no session yet: thousands that never say a word cost next to
-/// nothing.
+/// A connection whose TLS handshake is in progress. It has no session yet, so thousands of idle connections cost very little.
 /// </summary>
-/// <param name="loop">Where it will be served.</param>
-/// <param name="socket">It is this one's from now on.</param>
-/// <param name="gateway">Has the certificate.</param>
-/// <param name="greeted">Told once: with the client if it can be served, and with null if not.</param>
+/// <param name="loop">The loop that will serve the client.</param>
+/// <param name="socket">The accepted socket; this object takes ownership.</param>
+/// <param name="gateway">Provides the certificate.</param>
+/// <param name="greeted">Called once: with the client if the handshake succeeded, otherwise with null.</param>
 internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext gateway, Action<Newcomer, Caller?> greeted) : LoopMember(loop)
 {
     private const int Begun = 1;
@@ -23,18 +22,18 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
 
     public ClientLoop ClientLoop => loop;
 
-    /// <summary>When it came, in milliseconds of <see cref="EventLoop.Clock"/>.</summary>
+    /// <summary>When the connection was accepted, in milliseconds of <see cref="EventLoop.Clock"/>.</summary>
     public long Since { get; } = EventLoop.Clock;
 
-    /// <summary>Callable from any thread, once.</summary>
+    /// <summary>Starts the handshake. Call once, from any thread.</summary>
     public void Begin()
     {
         Loop.Expect();
         Post(Begun);
     }
 
-    /// <summary>Sends it away, also when it has been greeted and is not served yet. Callable from any thread.</summary>
-    /// <param name="refusal">What is said to one that has been greeted, as it is on the wire.</param>
+    /// <summary>Closes the connection, during the handshake or after it if no session was created. Callable from any thread.</summary>
+    /// <param name="refusal">The RESP-encoded error to send first, if the handshake has completed.</param>
     public void End(string? refusal = null)
     {
         _refusal = refusal;
@@ -79,7 +78,7 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
         }
         catch (SocketException)
         {
-            // It left as soon as it was greeted.
+            // The client disconnected right after the handshake.
         }
 
         _connection!.Dispose();

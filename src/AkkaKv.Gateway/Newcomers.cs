@@ -4,11 +4,11 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// Clients with whom TLS is being agreed on. None of them counts as a client yet, and a flood of those that never say a word keeps nobody
-/// out: when there is one too many the oldest gives way, as who does speak needs a few milliseconds. For the thread of the gateway's actor.
+/// The TLS handshakes in progress. They do not count as clients. At the limit the oldest is closed, so a flood of idle connections cannot
+/// lock out real clients, whose handshakes take milliseconds. Used only on the gateway actor's thread.
 /// </summary>
-/// <param name="gateway">Whose they are.</param>
-/// <param name="greeted">Told of each when it can be served, or never will be.</param>
+/// <param name="gateway">The owning gateway.</param>
+/// <param name="greeted">Called when a handshake succeeds or fails.</param>
 internal sealed class Newcomers(GatewayContext gateway, Action<Newcomer, Caller?> greeted)
 {
     private const int Max = 1000;
@@ -24,10 +24,10 @@ internal sealed class Newcomers(GatewayContext gateway, Action<Newcomer, Caller?
         newcomer.Begin();
     }
 
-    /// <summary>One is no newcomer any more. False when it was sent away meanwhile.</summary>
+    /// <summary>Removes a finished handshake. Returns false if it was already closed.</summary>
     public bool Remove(Newcomer newcomer) => _all.Remove(newcomer);
 
-    /// <summary>Sends those away who have had their time.</summary>
+    /// <summary>Closes the handshakes that have exceeded the login timeout.</summary>
     public void EndLate()
     {
         while (_all.First is { } oldest && EventLoop.Clock - oldest.Value.Since > gateway.Settings.LoginDeadline.TotalMilliseconds)

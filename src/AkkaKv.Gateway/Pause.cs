@@ -3,12 +3,14 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>CLIENT PAUSE: clients of this server wait, and those of others go on.</summary>
-/// <param name="Until">Milliseconds of the loops' clock.</param>
-/// <param name="IsOfAll">Who only reads waits, too.</param>
+/// <summary>The state of CLIENT PAUSE, which affects only the clients of this server.</summary>
+/// <param name="Until">The end of the pause, in milliseconds of the loops' clock.</param>
+/// <param name="IsOfAll">True if reads are paused too.</param>
 internal sealed record Pause(long Until, bool IsOfAll)
 {
-    /// <summary>True for what writes or may write, and for the few commands more that tell the replicas of Redis something.</summary>
+    /// <summary>
+    /// Returns true if CLIENT PAUSE WRITE delays a command: one that may write, or one of the few others that Redis replicates.
+    /// </summary>
     public static bool IsWrite(Declaration command, RequestArguments arguments) =>
         command.Name is "publish" or "spublish" or "pfcount"
         || (command is Operation operation && !operation.Is(CommandFlags.ReadOnly) && !operation.OnlyReads(arguments));

@@ -2,7 +2,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>Replies that are known before their turn comes: in the form that <see cref="ReplyTranscoder"/> reads.</summary>
+/// <summary>Replies that are known without submitting the command, in the encoding that <see cref="ReplyTranscoder"/> reads.</summary>
 internal static class ReadyReply
 {
     public static readonly byte[] Ok = "+OK\r\n"u8.ToArray();

@@ -6,13 +6,11 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// The one question that a session has under way with its replica. Used again for the next one, so waiting costs no
-/// allocation; an answer that comes after the session gave up is ignored, and such a session asks nothing more.
+/// A session's single outstanding request to its replica. The object is reused, so waiting allocates nothing. A reply that arrives after
+/// the session gave up is ignored, and such a session sends no further request.
 /// </summary>
-/// <param name="read">Looks up what the session's current command asks for; runs on the replica's thread.</param>
-/// <param name="answered">
-/// Says that the answer is there; runs on the thread that brought it, which must not run a session's code.
-/// </param>
+/// <param name="read">Runs the session's current read, on the replica's thread.</param>
+/// <param name="answered">Signals that the reply has arrived. Runs on the delivering thread, which must not run session code.</param>
 internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) : IClientReplySink, IClientReadSink
 {
     private const int Idle = 0;
@@ -22,10 +20,10 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) :
     private int _state;
     private bool _tookLong;
 
-    /// <summary>True for a read, false for a submission: the last one that was made.</summary>
+    /// <summary>True if the most recent request was a read, false if it was a submission.</summary>
     public bool IsRead { get; private set; }
 
-    /// <summary>What became of it, once it is answered.</summary>
+    /// <summary>The outcome of the request, once it has completed.</summary>
     public ReplyStatus Status { get; private set; }
 
     /// <inheritdoc/>
@@ -34,10 +32,12 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) :
     /// <summary>The results of a committed submission.</summary>
     public ReadOnlyMemory<byte> Results { get; private set; }
 
-    /// <summary>Where the time of a submission went, and when it was answered; null while nobody traces commands.</summary>
+    /// <summary>The timings of a submission, and when its reply arrived; null unless commands are traced.</summary>
     public (EntryTimes Times, long Answered)? Trace { get; private set; }
 
-    /// <summary>True when the replica never answered: the connection must end, because an answer may still come.</summary>
+    /// <summary>
+    /// True if the replica never replied. The connection must close, because a late reply could be taken for the next one.
+    /// </summary>
     public bool IsAbandoned { get; private set; }
 
     public void Submit(IActorRef keyValue, ReadOnlyMemory<byte> commands, int count, Memory<byte> frame)
@@ -52,7 +52,7 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) :
         keyValue.Tell(new ClientRead(scope, key, this), ActorRefs.NoSender);
     }
 
-    /// <summary>Answers in the replica's place when it did not in a time in which it should have. Callable from any thread.</summary>
+    /// <summary>Fails the request because the replica did not reply in time. Callable from any thread.</summary>
     public void GiveUp()
     {
         if (!TryClaim())
@@ -62,8 +62,8 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) :
         Complete(IsRead ? ReplyStatus.TryAgain : ReplyStatus.Uncertain);
     }
 
-    /// <summary>Wants no answer any more.</summary>
-    /// <returns>False when it is just being given: that it is there will be said once more.</returns>
+    /// <summary>Cancels the request.</summary>
+    /// <returns>False if the reply is being delivered right now; the completion callback then still runs.</returns>
     public bool TryCancel() => TryClaim() || Volatile.Read(ref _state) == Idle;
 
     public void OnReply(ClientReply reply)
@@ -93,7 +93,7 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) :
             Complete(status);
     }
 
-    /// <summary>The results are not needed any more.</summary>
+    /// <summary>Releases the results.</summary>
     public void Forget() => (Results, Trace) = (default, null);
 
     private void Begin(bool isRead)
@@ -103,7 +103,7 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) :
         Volatile.Write(ref _state, Waiting);
     }
 
-    /// <summary>Whoever changes the state from waiting answers; everyone later is too late.</summary>
+    /// <summary>Claims the right to complete the request. Only the first caller succeeds.</summary>
     private bool TryClaim() => Interlocked.CompareExchange(ref _state, Answering, Waiting) == Waiting;
 
     private void Complete(ReplyStatus status)

@@ -4,8 +4,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// Writers of replies for the members of one loop, and of its thread alone. Who has no reply to write holds none: idle connections
-/// cost no buffer, and busy ones write where the last one wrote, into memory that the processor still has in its cache.
+/// The reply writers of one loop, used only on its thread. A session holds a writer only while it has replies, so idle connections need no
+/// buffer and busy ones reuse memory that is still in the CPU cache.
 /// </summary>
 internal sealed class ReplyPool : IDisposable
 {
@@ -13,10 +13,10 @@ internal sealed class ReplyPool : IDisposable
 
     public ReplyWriter Take() => _writers.TryPop(out var writer) ? writer : new ReplyWriter { IsInPieces = true };
 
-    /// <summary>Takes back one that is empty.</summary>
+    /// <summary>Returns an empty writer to the pool.</summary>
     public void Return(ReplyWriter writer)
     {
-        Invariant.Holds(writer.Length == 0); // Nobody ever gets what was meant for another.
+        Invariant.Holds(writer.Length == 0); // A client must never receive another client's reply.
         _writers.Push(writer);
     }
 

@@ -4,17 +4,16 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// What clients are told when a command was not carried out. The prefix says to programs, and the words to people, whether it was
-/// executed.
+/// The errors for commands that did not complete. Both the prefix and the text state whether the command may have been executed.
 /// </summary>
 public static class ReplyTable
 {
     public const string ReplyTooLarge = "ERR the reply would be larger than this server allows; ask for less at once";
 
     /// <summary>
-    /// The error for a submission or a read that was not carried out, or not surely. A full queue has the prefix of what was certainly not
-    /// executed and may be tried again, because clients act on prefixes they know: several repeat a TRYAGAIN by themselves, and none a
-    /// BUSY, which is about scripts in Redis. A full disk has the one that Redis has when it cannot save: nothing comes of trying again.
+    /// Returns the error for a submission or read that failed or has an unknown outcome. A full queue uses TRYAGAIN, which several clients
+    /// retry automatically; Redis's BUSY refers to scripts, and no client retries it. A full disk uses MISCONF, as Redis does when it
+    /// cannot save, because retrying does not help.
     /// </summary>
     public static string Refusal(ReplyStatus status) => status switch
     {
@@ -33,7 +32,7 @@ public static class ReplyTable
         _ => throw new UnreachableException($"There is no status {status}."),
     };
 
-    /// <summary>Why commands that need memory are refused at this time; null when they are not.</summary>
+    /// <summary>Returns the error for commands that need memory while disk or memory is full; otherwise null.</summary>
     public static string? RefusalOfGrowth(ReplicaStatus status) =>
         status.RefusesGrowth ? Refusal(ReplyStatus.DiskFull) : status.IsOutOfMemory ? Refusal(ReplyStatus.OutOfMemory) : null;
 }

@@ -18,9 +18,10 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
         .Where(static user => !user.MayDoAll)
         .ToDictionary(static user => user.Name, ScriptInContext.PermissionsOf, StringComparer.Ordinal);
 
-    /// <summary>Returns true if no script of this user needs permissions or subscriber counts at the moment.</summary>
+    /// <summary>Returns true if the user's scripts currently need neither permissions nor subscriber counts.</summary>
     public bool NeedsNoContext(User user) => user.MayDoAll && gateway.Channels.IsEmpty;
 
+    /// <summary>Encodes one script command.</summary>
     /// <param name="writer">Receives the command.</param>
     /// <param name="script">The command as the client sent it.</param>
     /// <param name="user">The client's user.</param>

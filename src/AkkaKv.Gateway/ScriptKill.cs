@@ -1,11 +1,11 @@
 namespace AkkaKv.Gateway;
 
-/// <summary>A client wants scripts to end, and its server's replica is asked.</summary>
+/// <summary>A SCRIPT KILL request that waits for the local replica's reply.</summary>
 internal sealed class ScriptKill
 {
     private volatile string? _error;
 
-    /// <summary>Null while there is no answer; empty when scripts were withdrawn.</summary>
+    /// <summary>The error to reply with: null until the replica replies, and empty if scripts were canceled.</summary>
     public string? Error
     {
         get => _error;

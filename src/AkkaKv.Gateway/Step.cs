@@ -1,38 +1,38 @@
 namespace AkkaKv.Gateway;
 
-/// <summary>What a <see cref="ClientSession"/> has to do next with its input.</summary>
+/// <summary>The next action of a <see cref="ClientSession"/>.</summary>
 internal enum Step
 {
-    /// <summary>The command was answered, or joined the run of writes.</summary>
+    /// <summary>Continue with the next command: the current one has its reply or has joined the write batch.</summary>
     Next,
 
-    /// <summary>Nothing more can be done with the input there is.</summary>
+    /// <summary>Receive more input: no complete request is buffered.</summary>
     Receive,
 
-    /// <summary>The run of writes must be carried out first.</summary>
+    /// <summary>Submit the write batch first.</summary>
     Submit,
 
-    /// <summary>The current command needs the replica's word on its key.</summary>
+    /// <summary>Have the replica read the current command's key.</summary>
     AskKey,
 
-    /// <summary>The current command needs the replica's word on the whole map.</summary>
+    /// <summary>Have the replica run the current read against the whole store.</summary>
     AskStore,
 
-    /// <summary>The current command may take long.</summary>
+    /// <summary>Run the current command on the thread pool, because it may be slow.</summary>
     GoAway,
 
-    /// <summary>Others have their turn before the current command goes on.</summary>
+    /// <summary>Yield to other sessions, then continue the current command.</summary>
     Again,
 
-    /// <summary>The current command is long, and is about to be copied.</summary>
+    /// <summary>Reserve a buffer on the thread pool before the current, large command is copied.</summary>
     MakeRoom,
 
-    /// <summary>The current command waits for other servers.</summary>
+    /// <summary>Wait for a key, other servers, invalidations or the end of a pause.</summary>
     Wait,
 
-    /// <summary>Enough replies have gathered, and others wait for their turn.</summary>
+    /// <summary>Send the accumulated replies, and yield to other sessions.</summary>
     Send,
 
-    /// <summary>The connection ends.</summary>
+    /// <summary>Close the connection.</summary>
     Close,
 }

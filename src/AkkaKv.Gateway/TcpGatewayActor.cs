@@ -13,27 +13,26 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// Owns the listening socket and knows every connection: accepts clients up to the limit, looks after their deadlines,
-/// tells those who want to know that another server leads, and sends all of them away in good order when the server stops. The
-/// connections run on the threads of event loops, beside it.
+/// Owns the listening socket and tracks every connection. The actor accepts clients up to the limit, checks their deadlines, announces
+/// leader changes to subscribers, and drains the connections when the server stops. The connections themselves run on event loop threads.
 /// </summary>
 public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 {
     private const int Backlog = 1024;
 
     /// <summary>
-    /// The channel to which StackExchange.Redis subscribes on every connection, to learn that another server is the primary now: so these
-    /// programs look at once, and not a minute later.
+    /// The channel on which StackExchange.Redis listens for a change of primary. A message makes it reconfigure immediately instead of up
+    /// to a minute later.
     /// </summary>
     private static ReadOnlySpan<byte> LeaderChannel => "__Booksleeve_MasterChanged"u8;
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The other half of the processors is for the replica, the disk and the other servers.</summary>
+    /// <summary>The default number of event loops. Half of the CPUs are left for the replica, the disk and replication traffic.</summary>
     private static readonly int ThreadsForThisMachine = Math.Clamp(Environment.ProcessorCount / 2, 1, 8);
 
-    /// <summary>A drain that has seen no leader for so long gives up: longer than a failover takes.</summary>
+    /// <summary>A drain fails the pending requests after this long without a leader, which is longer than a failover takes.</summary>
     private const long LeaderlessMilliseconds = 1000;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -50,7 +49,9 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private ReplicaId? _leader;
     private long _leaderSeen;
 
-    /// <summary>Made by <see cref="Props(GatewaySettings, IReplicaView, IActorRef)"/>.</summary>
+    /// <summary>
+    /// Creates the actor. Use <see cref="Props(GatewaySettings, IReplicaView, IActorRef)"/> instead of calling this directly.
+    /// </summary>
     public TcpGatewayActor(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
         _gateway = new GatewayContext(settings, view, keyValue);
@@ -72,10 +73,10 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>How to make one.</summary>
-    /// <param name="settings">What it is told once.</param>
+    /// <summary>Returns the props of a gateway actor.</summary>
+    /// <param name="settings">The startup settings.</param>
     /// <param name="view">The replica that reads are served from.</param>
-    /// <param name="keyValue">The replica's actor: gets every <see cref="ClientRequest"/> and <see cref="ClientRead"/>.</param>
+    /// <param name="keyValue">The replica's actor, which receives every <see cref="ClientRequest"/> and <see cref="ClientRead"/>.</param>
     public static Props Props(GatewaySettings settings, IReplicaView view, IActorRef keyValue) =>
         Akka.Actor.Props.Create(() => new TcpGatewayActor(settings, view, keyValue));
 
@@ -91,7 +92,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         }
         catch (Exception failure) when (failure is SocketException or IOException)
         {
-            // Said to whoever asks: the server decides whether to go on without clients.
+            // The failure is reported through GetBound; the server decides whether to continue without a gateway.
             StopAccepting();
             _bound = new GatewayMessage.NotBound($"cannot listen on {_gateway.Settings.Endpoint}: {failure.Message}");
             _log.Error("The gateway cannot listen on {0}: {1}", _gateway.Settings.Endpoint, failure.Message);
@@ -123,7 +124,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _loops?.Stop();
     }
 
-    /// <summary>From here on, and before the first client comes, no change is missed.</summary>
+    /// <summary>Registers the change listeners. This runs before the first client is accepted, so no change is missed.</summary>
     private void Relay(IActorRef publisher)
     {
         _gateway.Notifier = new KeyspaceNotifier(_gateway, publisher);
@@ -150,7 +151,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Runs until the listener is closed.</summary>
+    /// <summary>Accepts connections until the listener is closed.</summary>
     private static async Task AcceptAsync(Socket listener, IActorRef self)
     {
         while (true)
@@ -165,7 +166,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
                 if (listener.SafeHandle.IsClosed)
                     return;
 
-                // Out of file descriptors, or a client that left before it was accepted. Neither ends the service.
+                // The process is out of file descriptors, or a client disconnected before it was accepted. Neither is fatal.
                 self.Tell(new AcceptFailed(failure.Message), ActorRefs.NoSender);
                 await Task.Delay(SweepInterval).ConfigureAwait(false);
             }
@@ -177,11 +178,11 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway.Figures.CountConnection();
         if (_drainedTo is { } asker && asker.Equals(ActorRefs.Nobody))
         {
-            accepted.Socket.Dispose(); // Too late.
+            accepted.Socket.Dispose(); // The drain has already completed.
             return;
         }
 
-        // Who speaks TLS would not understand a refusal before he is greeted.
+        // A TLS client can only be sent a rejection after its handshake.
         var isSecure = _gateway.Settings.Certificate is not null;
         if (!isSecure && _admission.Refusal(EndOf(accepted.Socket)) is { } refusal)
         {
@@ -200,7 +201,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         }
         catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
         {
-            accepted.Socket.Dispose(); // Gone again already.
+            accepted.Socket.Dispose(); // The client has already disconnected.
         }
     }
 
@@ -216,7 +217,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private void OnGreeted(Greeted greeted)
     {
         if (!_newcomers.Remove(greeted.Newcomer) || greeted.Caller is null)
-            return; // It was sent away, or has left.
+            return; // The handshake was closed or has failed.
         var refusal = _admission.Refusal(greeted.Caller.Remote);
         if (refusal is null && !ActorRefs.Nobody.Equals(_drainedTo))
         {
@@ -238,7 +239,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             session.Drain();
     }
 
-    /// <summary>Null when it has left already.</summary>
+    /// <summary>Returns the remote endpoint; null if the client has already disconnected.</summary>
     private static EndPoint? EndOf(Socket socket)
     {
         try
@@ -255,13 +256,13 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         try
         {
-            socket.Blocking = false; // A new connection's buffer has room for a line; whoever's has not goes without.
+            socket.Blocking = false; // Best effort: a new connection's send buffer normally fits one line.
             socket.Send(Encoding.ASCII.GetBytes(refusal));
             socket.Shutdown(SocketShutdown.Send);
         }
         catch (SocketException)
         {
-            // It left before it could be told.
+            // The client disconnected before the error was sent.
         }
         finally
         {
@@ -304,7 +305,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         TellOfAnotherLeader();
     }
 
-    /// <summary>A server that has only now found its leader tells nobody: its clients have seen no other.</summary>
+    /// <summary>Announces a leader change. The first leader is not announced, because the clients have not seen another one.</summary>
     private void TellOfAnotherLeader()
     {
         var leader = _gateway.View.Status.Leader;
@@ -315,7 +316,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _leader = leader;
         if (!changed)
             return;
-        _gateway.Channels.Publish(ChannelKind.Channel, LeaderChannel, "*"u8); // It names no server: those it reaches then ask all of them.
+        _gateway.Channels.Publish(ChannelKind.Channel, LeaderChannel, "*"u8); // "*" makes clients recheck every server.
     }
 
     private void OnDrain(GatewayMessage.Drain drain)
@@ -330,7 +331,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         AnswerWhenDrained();
     }
 
-    /// <summary>Without a leader nothing is decided any more: who still waits is told so.</summary>
+    /// <summary>Fails the pending requests of a drain if there is no leader, because nothing can commit without one.</summary>
     private void OnLookForLeader()
     {
         var now = EventLoop.Clock;

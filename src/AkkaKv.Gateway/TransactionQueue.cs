@@ -12,14 +12,14 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// The keys that a client watches and, after MULTI, the commands that it has queued: what one EXEC will carry out. Other sessions read its
-/// figures for CLIENT LIST.
+/// The state of one client's transaction: the watched keys, and the commands queued since MULTI. Other sessions read its counts for CLIENT
+/// LIST.
 /// </summary>
 internal sealed class TransactionQueue(GatewayContext gateway)
 {
     /// <summary>
-    /// Commands about the connection or the server in one transaction. They run one after another while the replies are written, and others
-    /// wait for their turn.
+    /// The maximum number of local commands in one transaction. They run without yielding while the reply is written, which delays other
+    /// sessions.
     /// </summary>
     private const int LocalCommandsMax = 512;
 
@@ -33,35 +33,36 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>The commands with their scripts in envelopes, see <see cref="TryPrepare"/>; null if no script needs one.</summary>
     private OperationWriter? _prepared;
 
-    /// <summary>The database that the next command will find chosen.</summary>
+    /// <summary>The database for the next queued command, which reflects any queued SELECT.</summary>
     private int _database;
 
-    /// <summary>MULTI was said.</summary>
+    /// <summary>True after MULTI.</summary>
     public bool IsOpen { get; private set; }
 
-    /// <summary>A command was refused, so EXEC will be.</summary>
+    /// <summary>True if a command was rejected, which makes EXEC abort.</summary>
     public bool IsRefused { get; private set; }
 
-    /// <summary>Nothing is queued that changes the data or is answered here: the map as of one moment has all answers.</summary>
+    /// <summary>True if no write and no local command is queued, so EXEC can be served by one consistent read.</summary>
     public bool OnlyReads { get; private set; } = true;
 
-    /// <summary>See <see cref="Pause.IsWrite"/>.</summary>
+    /// <summary>True if CLIENT PAUSE WRITE delays EXEC; see <see cref="Pause.IsWrite"/>.</summary>
     public bool Writes { get; private set; }
 
-    /// <summary>A command is queued that may be refused for want of room.</summary>
+    /// <summary>True if a queued command can be rejected when memory or disk is full.</summary>
     public bool NeedsMemory { get; private set; }
 
-    /// <summary>Commands about the connection or the server; null when there are none.</summary>
+    /// <summary>The queued connection and server commands; null if there are none.</summary>
     public List<QueuedCommand>? LocalCommands { get; private set; }
 
     public int Count => _commands.Count + (LocalCommands?.Count ?? 0);
 
     public WatchList Watched { get; } = new(gateway.View, gateway.AbsentKeys);
 
-    /// <summary>Bytes that are held for the client.</summary>
+    /// <summary>The bytes that the transaction holds.</summary>
     public long Bytes => (_prepared ?? _commands).Length + _localBytes + Watched.Bytes;
 
-    /// <param name="database">The one that is chosen now.</param>
+    /// <summary>Handles MULTI.</summary>
+    /// <param name="database">The currently selected database.</param>
     public void Open(int database)
     {
         IsOpen = true;
@@ -70,13 +71,15 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     public void Refuse() => IsRefused = true;
 
-    /// <summary>Bytes that have to move before there is room for so many more.</summary>
+    /// <summary>Returns the existing bytes that must be copied to grow the buffer by <paramref name="bytes"/>.</summary>
     public int MovedFor(int bytes) => _commands.Free < bytes ? _commands.Length : 0;
 
-    /// <summary>Makes room for the command that comes next.</summary>
+    /// <summary>Reserves buffer space for the next command.</summary>
     public Span<byte> Reserve(int bytes) => _commands.Reserve(bytes);
 
-    /// <summary>Why a command of so many bytes cannot be a part of it, or null; others may follow all the same.</summary>
+    /// <summary>
+    /// Returns the error that prevents a command from being queued, or null. Later commands can still be queued after an error.
+    /// </summary>
     public string? Objection(Declaration command, RequestArguments arguments, int requestBytes)
     {
         if (Bytes + requestBytes > BytesMax)
@@ -90,10 +93,10 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             : null;
     }
 
-    /// <summary>Adds a command to which there is no <see cref="Objection"/>.</summary>
-    /// <param name="command">What it is.</param>
-    /// <param name="arguments">What the client sent; copied.</param>
-    /// <param name="requestBytes">How long that is.</param>
+    /// <summary>Queues a command that has passed <see cref="Objection"/>.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="arguments">The request's arguments, which are copied.</param>
+    /// <param name="requestBytes">The size of the request.</param>
     public void Add(Declaration command, RequestArguments arguments, int requestBytes)
     {
         if (command is Operation operation)
@@ -142,7 +145,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         return true;
     }
 
-    /// <summary>Why a user may not do it, or not any more; null when he may.</summary>
+    /// <summary>Checks the queued commands against the user's current permissions. Returns the first denial, or null.</summary>
     public Denial? Refusal(User user)
     {
         var reader = new OperationReader();
@@ -157,7 +160,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             .FirstOrDefault(static denial => denial is not null);
     }
 
-    /// <summary>Says what it will read.</summary>
+    /// <summary>Registers the keys that the transaction reads for client-side caching.</summary>
     public void Remember(TrackedKeys keys, Tracker tracker)
     {
         var reader = new OperationReader();
@@ -166,15 +169,15 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             keys.Remember(tracker, command.Operation, command.Arguments);
     }
 
-    /// <summary>Writes all of it as one operation.</summary>
+    /// <summary>Encodes the transaction as one command.</summary>
     public void WriteTo(OperationWriter writer)
     {
         Transaction.Begin(writer, _prepared ?? _commands, Watched.Count);
         Watched.WriteTo(writer);
     }
 
-    /// <summary>Answers it from the map, see <see cref="OnlyReads"/>.</summary>
-    /// <returns>What it looked at.</returns>
+    /// <summary>Executes a read-only transaction against the state; see <see cref="OnlyReads"/>.</summary>
+    /// <returns>The work done, in the units that reads report.</returns>
     public long Read(KeyValueState state, ReplyWriter replies, in Circumstances circumstances)
     {
         var writer = new OperationWriter();
@@ -185,19 +188,20 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         return transaction.Operation.Read(transaction.Arguments, findings, replies, circumstances);
     }
 
-    /// <summary>One transaction may be as long as one command.</summary>
+    /// <summary>The maximum size of a transaction, which is at most that of one request.</summary>
     private long BytesMax => Math.Min(gateway.Settings.RespLimits.RequestBytesMax, Limits.TransactionWorkBytesMax);
 }
 
-/// <summary>A command about the connection or the server that waits for EXEC.</summary>
+/// <summary>A connection or server command that is queued in a transaction.</summary>
 internal sealed class QueuedCommand
 {
     private readonly byte[] _data;
     private readonly ArgumentRange[] _ranges;
 
-    /// <param name="place">Its place among the commands of the transaction.</param>
-    /// <param name="command">What it is.</param>
-    /// <param name="arguments">What the client sent; copied.</param>
+    /// <summary>Copies a request for later execution.</summary>
+    /// <param name="place">The command's index in the transaction.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="arguments">The request's arguments.</param>
     public QueuedCommand(int place, LocalCommand command, RequestArguments arguments)
     {
         Place = place;

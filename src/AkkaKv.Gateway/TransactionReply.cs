@@ -3,20 +3,20 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// Puts the reply to a transaction together when some of its commands are about the connection or the server: they are carried out when
-/// their turn comes, if the others were.
+/// Builds the EXEC reply of a transaction that contains local commands. They run at their position in the reply, and only if the replicated
+/// commands were executed.
 /// </summary>
-/// <param name="session">Whose transaction it is.</param>
-/// <param name="count">Its commands, of both kinds.</param>
-/// <param name="locals">Those that are carried out here.</param>
+/// <param name="session">The session that owns the transaction.</param>
+/// <param name="count">The number of commands, local and replicated.</param>
+/// <param name="locals">The local commands.</param>
 internal sealed class TransactionReply(ClientSession session, int count, IReadOnlyList<QueuedCommand> locals)
 {
-    /// <summary>Takes the reply of the log, which has the other commands', and writes the whole one.</summary>
+    /// <summary>Consumes the reply to the replicated commands, and writes it merged with the replies of the local ones.</summary>
     public void Write(scoped ref ReadOnlySpan<byte> replies, ReplyWriter writer)
     {
         if (replies.StartsWith("-"u8) || replies.StartsWith("*-"u8))
         {
-            ReplyTranscoder.Copy(ref replies, writer); // Nothing of it was carried out.
+            ReplyTranscoder.Copy(ref replies, writer); // The transaction was not executed.
             return;
         }
 

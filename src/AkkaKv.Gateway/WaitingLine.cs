@@ -5,21 +5,21 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>Those who want the same of a key, in the order of their waiting.</summary>
-/// <param name="awaiting">The command with which the first one came.</param>
+/// <summary>The clients that compete for the same data of one key, in the order in which they blocked.</summary>
+/// <param name="awaiting">The command of the client that created the queue.</param>
 /// <param name="rivals">See <see cref="IAwaiting.RivalsIn"/>.</param>
 internal sealed class WaitingLine(IAwaiting awaiting, byte[] rivals) : LinkedList<Place>
 {
     public bool IsForAll => awaiting.IsForAll;
 
-    /// <summary>The next line of the same key. Most keys have one.</summary>
+    /// <summary>The next queue of the same key. Most keys have only one.</summary>
     public WaitingLine? Other { get; set; }
 
     public bool IsFor(IAwaiting other, RequestArguments arguments) =>
         awaiting.Awaited == other.Awaited && IsForAll == other.IsForAll && other.RivalsIn(arguments).SequenceEqual(rivals);
 
-    /// <summary>Tells those who may have their turn that the key was written.</summary>
-    /// <param name="holds">What it has held since; null for nothing.</param>
+    /// <summary>Wakes the first client after a write to the key, or all clients if they do not consume the data.</summary>
+    /// <param name="holds">The key's type after the write; null if it was deleted.</param>
     public void Wake(ItemType? holds)
     {
         if (holds != awaiting.Awaited && !awaiting.EndsWithKey)
@@ -35,20 +35,20 @@ internal sealed class WaitingLine(IAwaiting awaiting, byte[] rivals) : LinkedLis
     }
 }
 
-/// <summary>A place in a line.</summary>
-/// <param name="Key">Which of the waiter's keys it is.</param>
+/// <summary>A blocked client's entry in one wait queue.</summary>
+/// <param name="Key">The index of the queue's key among the client's keys.</param>
 internal readonly record struct Place(Waiter Waiter, int Key)
 {
     public void Wake() => Waiter.Wake(Key);
 }
 
-/// <summary>A client that waits.</summary>
+/// <summary>A client that is blocked on one or more keys.</summary>
 internal sealed class Waiter(ClientSession session, IAwaiting awaiting, int database, byte[][] keys)
 {
     private const int NoKey = -1;
     private const int AnyKey = -2;
 
-    /// <summary>The key that changed since the last look: to look at all of them after each change would take long.</summary>
+    /// <summary>The index of the key that changed since the last check, which avoids checking all keys after every change.</summary>
     private int _hint = AnyKey;
 
     public IAwaiting Awaiting { get; } = awaiting;
@@ -59,13 +59,15 @@ internal sealed class Waiter(ClientSession session, IAwaiting awaiting, int data
 
     public LinkedListNode<Place>[] Places { get; } = new LinkedListNode<Place>[keys.Length];
 
-    /// <summary>The key for which it tries.</summary>
+    /// <summary>The index of the key that the current attempt is for.</summary>
     public int Tries { get; set; }
 
-    /// <summary>It has only come: a key that holds another type is an error now, and later it is not.</summary>
+    /// <summary>True until the first check completes. A key of the wrong type is an error only during that check.</summary>
     public bool IsNew { get; set; } = true;
 
-    /// <summary>The last write to one of its keys that was in the log when it came.</summary>
+    /// <summary>
+    /// The last write to any of the keys that was already in the log when the client blocked. Such writes raise no notification.
+    /// </summary>
     public LogIndex UntoldUpTo { get; set; }
 
     public void Wake(int key)
@@ -76,7 +78,7 @@ internal sealed class Waiter(ClientSession session, IAwaiting awaiting, int data
         session.Wake();
     }
 
-    /// <summary>The keys to look at.</summary>
+    /// <summary>Returns the range of keys to check, and clears the hint.</summary>
     public (int Start, int End) TakeHint() => Interlocked.Exchange(ref _hint, NoKey) switch
     {
         NoKey => (0, 0),

@@ -6,29 +6,28 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// Clients that wait for keys to come to hold something, each key with a line of those who wait for it. A change wakes who is in front. He
-/// tries, which is a command in the log like any other; and when it is on its way, the next one is woken, as long as there is more than
-/// those in front of him will take. So the tries come into the log in the order of waiting, and none has to wait for the answer to the one
-/// before. Who finds nothing, because a client of another server was there first, keeps his place. What all get (XREAD) wakes all, and each
-/// reads it for himself.
+/// The clients that are blocked on keys, with wait queues per key. A change wakes the first client of a queue, which submits its command to
+/// the log as an ordinary attempt. Once the attempt is in flight, the next client is woken, for as long as the key holds more than the
+/// clients ahead will take. Attempts therefore enter the log in blocking order, without waiting for each other's replies. A client that
+/// finds nothing, because a client of another server was faster, keeps its position. Commands that consume nothing (XREAD) are all woken.
 /// </summary>
-/// <remarks>Callable from any thread. The lock is held for one key at a time, so the replica's thread never waits for long.</remarks>
+/// <remarks>Callable from any thread. The lock is held for one key at a time, so the replica's thread never waits long.</remarks>
 internal sealed class WaitingRoom : IChangeListener
 {
-    /// <summary>Those of one line that may try at the same time.</summary>
+    /// <summary>The maximum number of concurrent attempts from one queue.</summary>
     private const int TriesMax = 64;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<byte[], WaitingLine>?[] _lines = new Dictionary<byte[], WaitingLine>?[Limits.DatabasesMax];
     private int _waiters;
 
-    /// <summary>Those of them who wait for any change, wherever it is.</summary>
+    /// <summary>The number of clients blocked on the change stream, which any change wakes.</summary>
     private int _followers;
 
-    /// <summary>Clients that wait.</summary>
+    /// <summary>The number of blocked clients.</summary>
     public int Count => Volatile.Read(ref _waiters);
 
-    /// <summary>Keys for which anybody waits, of all databases.</summary>
+    /// <summary>The number of keys with blocked clients, in all databases.</summary>
     public int Keys
     {
         get
@@ -40,9 +39,9 @@ internal sealed class WaitingRoom : IChangeListener
 
     public bool IsListening => Count > 0;
 
-    /// <summary>Takes a place in a line of each key. Whoever looks for the keys after that misses no change.</summary>
-    /// <param name="waiter">The client; it is told by <see cref="ClientSession.Wake"/>.</param>
-    /// <param name="arguments">Its command.</param>
+    /// <summary>Adds a client to a queue of each of its keys. If the caller reads the keys afterwards, it misses no change.</summary>
+    /// <param name="waiter">The client, which is notified through <see cref="ClientSession.Wake"/>.</param>
+    /// <param name="arguments">The blocked command.</param>
     public void Enter(Waiter waiter, RequestArguments arguments)
     {
         Interlocked.Increment(ref _waiters);
@@ -55,7 +54,7 @@ internal sealed class WaitingRoom : IChangeListener
         }
     }
 
-    /// <summary>Gives up all places; who is in front now is woken.</summary>
+    /// <summary>Removes a client from all its queues, and wakes the new first client of each.</summary>
     public void Leave(Waiter waiter)
     {
         for (var i = 0; i < waiter.Keys.Length; i++)
@@ -77,15 +76,16 @@ internal sealed class WaitingRoom : IChangeListener
     }
 
     /// <summary>
-    /// True if a key holds more than those in front will take, or holds what cannot be waited for: then the command says so itself.
+    /// Returns true if the client should make an attempt: a key holds more than the clients ahead will take, or has the wrong type, which
+    /// the command itself then reports.
     /// </summary>
     public bool HasTurn(Waiter waiter, RequestArguments arguments, KeyValueState state)
     {
         var (start, end) = waiter.TakeHint();
         for (var i = start; i < end; i++)
         {
-            // What was on its way when the first one came here is not told of. Whoever asks the log is behind it; but only who is in
-            // front may, or a newcomer would take what others have waited for.
+            // Writes that were in flight when the client blocked raise no notification, but an attempt through the log is ordered after
+            // them. Only the first client may make one, or a new client could overtake those that blocked earlier.
             waiter.Tries = i;
             var written = state.LastWriteTo(waiter.Keys[i]);
             if (waiter.IsNew)
@@ -94,7 +94,7 @@ internal sealed class WaitingRoom : IChangeListener
                 return true;
             var item = state.Find(waiter.Keys[i], waiter.Database);
             if (item is null && state.Peek(waiter.Keys[i], waiter.Database) is not null && IsInFront(waiter.Places[i], 1))
-                return true; // It is being written just now, and only the log knows what will be left.
+                return true; // The key is being written, so only the log knows the outcome.
             if (waiter.IsNew && item is not null && item.Type != waiter.Awaiting.Awaited)
                 return true;
             if (waiter.Awaiting.OfferIn(arguments, i, item, state.AppliedIndex) is > 0 and var offer && IsInFront(waiter.Places[i], offer))
@@ -105,7 +105,7 @@ internal sealed class WaitingRoom : IChangeListener
         return false;
     }
 
-    /// <summary>Its try is on its way: the next one may look.</summary>
+    /// <summary>Wakes the next client in the queue, once this client's attempt is in flight.</summary>
     public void Pass(Waiter waiter)
     {
         lock (_lock)
@@ -126,7 +126,7 @@ internal sealed class WaitingRoom : IChangeListener
         {
             if (change.Key is null)
             {
-                WakeAll(change.Database); // Keys may have come with other contents.
+                WakeAll(change.Database); // The whole database was replaced.
                 continue;
             }
 
