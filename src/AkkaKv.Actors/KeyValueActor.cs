@@ -377,7 +377,7 @@ public sealed class KeyValueActor : ReplicationShell
         _stopped = true;
         Options.View.Clear();
         if (failure is StoreWentBackException back && _store is { } store)
-            failure = store.Distrust(back.Message);
+            failure = store.MarkDistrusted(back.Message);
         base.Fail(failure);
     }
 

@@ -21,8 +21,8 @@ internal sealed class Backlog : IDisposable
     public int Bytes { get; private set; }
 
     /// <summary>Receives up to one block from the connection.</summary>
-    /// <returns>The result of <see cref="Connection.Receive"/>.</returns>
-    public int Fill(Connection connection)
+    /// <returns>The result of <see cref="PolledConnection.Receive"/>.</returns>
+    public int Fill(PolledConnection connection)
     {
         var end = _start + Bytes;
         if (end == _blocks.Count * BlockBytes)

@@ -81,8 +81,8 @@ internal sealed class ClientLoop : EventLoop
     /// </summary>
     public int MaySend()
     {
-        if (_round != Rounds)
-            (_round, _sentOfRound) = (Rounds, 0);
+        if (_round != Iterations)
+            (_round, _sentOfRound) = (Iterations, 0);
         return Math.Max(SentOfTurnMin, SentOfRoundMax - _sentOfRound);
     }
 
@@ -97,8 +97,8 @@ internal sealed class ClientLoop : EventLoop
     public void ResetFigures() => _figures = new LoopFigures();
 
     /// <inheritdoc/>
-    protected override void AfterEvents() => Arrivals.Serve();
+    protected override void OnBatchDispatched() => Arrivals.Serve();
 
     /// <inheritdoc/>
-    protected override void OnEnd() => Replies.Dispose();
+    protected override void OnStopped() => Replies.Dispose();
 }

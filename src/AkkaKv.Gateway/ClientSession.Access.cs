@@ -31,7 +31,7 @@ internal sealed partial class ClientSession
     public void LogIn(User user)
     {
         Client.User = user;
-        _parser.Use(Gateway.Settings.RespLimits);
+        _parser.SetLimits(Gateway.Settings.RespLimits);
     }
 
     /// <summary>
@@ -43,7 +43,7 @@ internal sealed partial class ClientSession
             _strangeSince = Loop.Now; // An unauthenticated client cannot extend its login timeout.
         Client.User = Gateway.FirstUser;
         if (Client.User is null)
-            _parser.Use(RespLimits.BeforeAuthentication);
+            _parser.SetLimits(RespLimits.BeforeAuthentication);
     }
 
     /// <summary>Notifies the session that the users have changed. Callable from any thread; the session rechecks on its loop.</summary>

@@ -36,11 +36,13 @@ internal sealed partial class ClientSession
     /// of all clients. A client that only waits for invalidations gets its replies even after a half-close.
     /// </summary>
     private void ListenMeanwhile() => Watch(
-        _hearsUntil != Never ? 0 : !_isHeldUp && UnusedBytes < AheadBytesMax ? LibC.In | LibC.PeerEnded : LibC.PeerEnded);
+        _hearsUntil != Never
+            ? 0
+            : !_isHeldUp && UnusedBytes < AheadBytesMax ? NativeSocket.In | NativeSocket.PeerClosed : NativeSocket.PeerClosed);
 
     private void ReadWhileWaiting()
     {
-        if (CountReceived(_ahead.Fill(_connection!)) is 0 or LibC.Broken)
+        if (CountReceived(_ahead.Fill(_connection!)) is 0 or NativeSocket.Broken)
             End(null);
         else if (HoldOrEnd(0))
             ListenMeanwhile();
@@ -51,9 +53,9 @@ internal sealed partial class ClientSession
     {
         var wantsInput = Loop.Now >= _stuckAt && !_hasSaidAll && Client.User is not null;
         _lacksRoom = wantsInput && !Gateway.HasRoomAhead;
-        Watch(wantsInput && !_lacksRoom ? LibC.In | LibC.Out : LibC.Out);
+        Watch(wantsInput && !_lacksRoom ? NativeSocket.In | NativeSocket.Out : NativeSocket.Out);
         if (Loop.Now < _stuckAt && Loop.Now >= _asksIfStuckAt)
-            Loop.CallAt(this, _asksIfStuckAt = _stuckAt);
+            Loop.ScheduleTimer(this, _asksIfStuckAt = _stuckAt);
     }
 
     private void ReadWhileSending()
@@ -63,7 +65,7 @@ internal sealed partial class ClientSession
         _hasSaidAll = received == 0;
         if (_ahead.Bytes / OutputBytesMax > before / OutputBytesMax)
             SetSendDeadline();
-        if (received == LibC.Broken)
+        if (received == NativeSocket.Broken)
             End(null);
         else if (HoldOrEnd(_unsentBytes))
             ListenWhileSending();

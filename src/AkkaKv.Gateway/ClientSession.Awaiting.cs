@@ -31,7 +31,7 @@ internal sealed partial class ClientSession
     /// <summary>
     /// The current command with relative arguments, such as the <c>$</c> of XREAD, replaced by absolute ones; null if it has none.
     /// </summary>
-    private KeptArguments? _fixed;
+    private OwnedArguments? _fixed;
 
     /// <summary>True once the relative arguments, or the end of the change log that the command reads, have been resolved.</summary>
     private bool _isFixed;

@@ -47,7 +47,7 @@ internal sealed partial class ClientSession
         var (unsent, unread) = (_unsentBytes, UnusedBytes);
         var free = Math.Max(0, _input.Bytes - unread);
         var watched = _connection?.Interest ?? 0;
-        var interest = ((watched & LibC.In) != 0 ? "r" : "") + ((watched & LibC.Out) != 0 ? "w" : "");
+        var interest = ((watched & NativeSocket.In) != 0 ? "r" : "") + ((watched & NativeSocket.Out) != 0 ? "w" : "");
         text.Append(
             CultureInfo.InvariantCulture,
             $"id={client.Id} addr={client.Address} laddr={client.LocalAddress} fd={_connection?.Descriptor ?? -1} name={client.Name} ");
@@ -60,7 +60,7 @@ internal sealed partial class ClientSession
             $"ssub={listens?.Count(ChannelKind.Shard) ?? 0} multi={(transaction is { IsOpen: true } ? transaction.Count : -1)} ");
         text.Append(
             CultureInfo.InvariantCulture,
-            $"watch={transaction?.Watched.Count ?? 0} qbuf={unread} qbuf-free={free} argv-mem={_parser.Bytes} "
+            $"watch={transaction?.Watched.Count ?? 0} qbuf={unread} qbuf-free={free} argv-mem={_parser.ExcessBytes} "
             + $"multi-mem={transaction?.Bytes ?? 0} ");
         text.Append(
             CultureInfo.InvariantCulture,

@@ -150,7 +150,7 @@ internal sealed partial class ClientSession
             if (message.Bytes > CopiedBytesMax)
             {
                 _long = message;
-                Replies.Lend(message.Rest);
+                Replies.RawBorrowed(message.Rest);
                 break;
             }
 

@@ -31,7 +31,7 @@ internal sealed partial class ClientSession
     /// <summary>Processes the received input: in a batch if the loop is handling socket events, otherwise immediately.</summary>
     private void Arrive()
     {
-        _hasArrived = Loop.IsAmongEvents;
+        _hasArrived = Loop.IsDispatchingBatch;
         if (_hasArrived)
             _loop.Arrivals.Add(this);
         else

@@ -74,14 +74,14 @@ internal sealed partial class ClientSession
         for (var left = _loop.MaySend(); _sent < Replies.Length;)
         {
             var piece = Replies.From(_sent).Span;
-            var sent = left <= 0 ? LibC.WouldBlock : _connection!.Send(piece[..Math.Min(piece.Length, left)]);
-            if (sent == LibC.WouldBlock)
+            var sent = left <= 0 ? NativeSocket.WouldBlock : _connection!.Send(piece[..Math.Min(piece.Length, left)]);
+            if (sent == NativeSocket.WouldBlock)
             {
                 WaitForRoom();
                 return false;
             }
 
-            if (sent == LibC.Broken)
+            if (sent == NativeSocket.Broken)
             {
                 End(null);
                 return false;
@@ -129,7 +129,7 @@ internal sealed partial class ClientSession
     private bool HoldOrEnd(long replyBytes)
     {
         _unsentBytes = replyBytes;
-        var request = UnusedBytes + _parser.Bytes;
+        var request = UnusedBytes + _parser.ExcessBytes;
         if (TryHold(replyBytes + request + (Client.Transaction?.Bytes ?? 0) + (Client.Subscriptions?.Bytes ?? 0)))
             return true;
         End(null);
@@ -174,7 +174,7 @@ internal sealed partial class ClientSession
         {
             case > 0:
                 return true;
-            case LibC.WouldBlock:
+            case NativeSocket.WouldBlock:
                 WaitForInput();
                 return false;
             default:
@@ -190,7 +190,7 @@ internal sealed partial class ClientSession
         if (_restUntil == Never)
         {
             _restUntil = Loop.Now + (long)Gateway.Settings.DrainGrace.TotalMilliseconds;
-            Loop.CallAt(this, _restUntil);
+            Loop.ScheduleTimer(this, _restUntil);
         }
 
         if (Loop.Now >= _restUntil)
@@ -210,10 +210,10 @@ internal sealed partial class ClientSession
             case > 0:
                 _nextUntil = 0;
                 return true;
-            case LibC.WouldBlock when !_input.IsEmpty || Loop.Now < _nextUntil:
+            case NativeSocket.WouldBlock when !_input.IsEmpty || Loop.Now < _nextUntil:
                 WaitForInput();
                 return false;
-            case LibC.Broken:
+            case NativeSocket.Broken:
                 End(null);
                 return false;
             default:
@@ -239,11 +239,11 @@ internal sealed partial class ClientSession
     private int Receive()
     {
         _hasReceived = true;
-        var received = _ahead.Bytes > 0 ? _ahead.Take(_input.Room()) : CountReceived(_connection!.Receive(_input.Room()));
+        var received = _ahead.Bytes > 0 ? _ahead.Take(_input.GetSpan()) : CountReceived(_connection!.Receive(_input.GetSpan()));
         if (received <= 0)
             return received;
 
-        _input.Filled(received);
+        _input.Advance(received);
         ForgetUsers();
         MarkChanges();
         return received;
@@ -262,15 +262,15 @@ internal sealed partial class ClientSession
     private void WaitForInput()
     {
         _input.Release();
-        _parser.Release();
+        _parser.TrimExcess();
         _loop.Replies.Return(Replies);
         _replies = null;
         _phase = Phase.Receiving;
-        Watch(LibC.In);
+        Watch(NativeSocket.In);
         SetReceiveDeadline();
     }
 
-    private void Watch(int interest) => _connection!.Watch(interest);
+    private void Watch(int interest) => _connection!.SetInterest(interest);
 
     private void SetReceiveDeadline()
     {
@@ -295,11 +295,11 @@ internal sealed partial class ClientSession
     {
         _isDraining = true;
         if (_connection is { } connection)
-            connection.IsNearTheEnd = true;
+            connection.IsCorked = true;
         if (_phase == Phase.Receiving && Stopwatch.GetElapsedTime(_since).TotalMilliseconds < BusyMilliseconds)
         {
             _nextUntil = Loop.Now + (2 * BusyMilliseconds);
-            Loop.CallAt(this, _nextUntil);
+            Loop.ScheduleTimer(this, _nextUntil);
         }
 
         if (_phase == Phase.Waiting)
@@ -324,17 +324,17 @@ internal sealed partial class ClientSession
     {
         _phase = Phase.Parting;
         LetMessagesGo();
-        _connection!.EndSending();
-        Watch(LibC.In);
+        _connection!.ShutdownSend();
+        Watch(NativeSocket.In);
         Volatile.Write(ref _abortAt, Never);
         _partUntil = Loop.Now + (long)Gateway.Settings.PartingGrace.TotalMilliseconds;
-        Loop.CallAt(this, _partUntil);
+        Loop.ScheduleTimer(this, _partUntil);
     }
 
     private void Discard()
     {
         _input.Consume(_input.Unread.Length);
-        if (_connection!.Receive(_input.Room()) is 0 or LibC.Broken)
+        if (_connection!.Receive(_input.GetSpan()) is 0 or NativeSocket.Broken)
             End(null);
     }
 }

@@ -97,7 +97,7 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
         if (_looksAt - Loop.Now > NearTime || (_calledAt > Loop.Now && _calledAt <= _looksAt))
             return;
         _calledAt = _looksAt;
-        Loop.CallAt(this, _calledAt);
+        Loop.ScheduleTimer(this, _calledAt);
     }
 
     private void LookAgain()

@@ -20,7 +20,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     private const long Never = long.MaxValue;
 
     private readonly Caller _caller;
-    private Connection? _connection;
+    private PolledConnection? _connection;
     private readonly Action<ClientSession, Exception?> _ended;
     private readonly ReceiveBuffer _input = new();
     private readonly RequestParser _parser;
@@ -113,7 +113,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     /// <summary>Serves the client until either side closes the connection. Call once, from any thread.</summary>
     public void Begin()
     {
-        Loop.Expect();
+        Loop.AddMember();
         Post(Signals.Begin);
     }
 
@@ -159,7 +159,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
                 if (TryReceive())
                     Arrive();
                 break;
-            case Phase.Sending when ready == LibC.In:
+            case Phase.Sending when ready == NativeSocket.In:
                 ReadWhileSending();
                 break;
             case Phase.Sending:
@@ -170,13 +170,13 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
             case Phase.Parting:
                 Discard();
                 break;
-            case Phase.Waiting when (ready & ~LibC.In) != 0:
+            case Phase.Waiting when (ready & ~NativeSocket.In) != 0:
                 End(null); // The blocked client has disconnected.
                 break;
             case Phase.Waiting:
                 ReadWhileWaiting();
                 break;
-            case Phase.Asking or Phase.Away or Phase.InLine when (ready & (LibC.Error | LibC.HangUp)) != 0:
+            case Phase.Asking or Phase.Away or Phase.InLine when (ready & (NativeSocket.Error | NativeSocket.HangUp)) != 0:
                 End(null); // The connection was reset, so no reply can be delivered.
                 break;
             case Phase.Asking or Phase.Away or Phase.InLine:
@@ -212,7 +212,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
             End(null);
     }
 
-    public override void OnTime()
+    public override void OnTimer()
     {
         if (_phase == Phase.Parting && Loop.Now >= _partUntil)
             End(null); // The client did not disconnect within the grace period.
@@ -224,7 +224,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
             GoOnDraining();
     }
 
-    public override void OnTurn()
+    public override void OnTimeSlice()
     {
         if (_phase != Phase.Queueing)
             return;
@@ -319,7 +319,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     private void Queue()
     {
         _phase = Phase.Queueing;
-        Loop.CallAgain(this);
+        Loop.ScheduleSlice(this);
     }
 
     /// <summary>Closes the connection. No other method does, because the connection belongs to the loop's thread.</summary>
@@ -365,7 +365,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         TryHold(0);
         Gateway.CountLeft(Interlocked.Exchange(ref _leavingBytes, -1)); // The value -1 prevents a later eviction.
         Dispose();
-        Loop.Leave();
+        Loop.RemoveMember();
         _ended(this, failure);
     }
 

@@ -112,7 +112,7 @@ internal sealed class GatewayContext
     public LongLine LongWrites { get; } = new(4);
 
     /// <summary>Runs the CPU-intensive part of TLS handshakes.</summary>
-    public Greeter Greeter { get; } = Greeter.ForThisMachine();
+    public HandshakeScheduler Greeter { get; } = HandshakeScheduler.ForThisMachine();
 
     /// <summary>The backup that a client is downloading; null if there is none.</summary>
     public Backup? Backup { get; private set; }

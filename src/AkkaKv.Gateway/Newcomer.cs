@@ -16,7 +16,7 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
     private const int Begun = 1;
     private const int Ended = 2;
 
-    private SecureConnection? _connection;
+    private TlsConnection? _connection;
     private bool _isOver;
     private string? _refusal;
 
@@ -28,7 +28,7 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
     /// <summary>Starts the handshake. Call once, from any thread.</summary>
     public void Begin()
     {
-        Loop.Expect();
+        Loop.AddMember();
         Post(Begun);
     }
 
@@ -46,8 +46,9 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
         if ((signals & Begun) != 0)
         {
             var settings = gateway.Settings;
-            _connection = SecureConnection.Accept(
-                this, socket, () => settings.Certificate!.Accept(settings.WantsClientCertificates), gateway.Greeter, LibC.Out);
+            _connection = TlsConnection.Accept(
+                this, socket, () => settings.Certificate!.CreateServerOptions(settings.WantsClientCertificates), gateway.Greeter,
+                NativeSocket.Out);
         }
 
         if ((signals & Ended) == 0)
@@ -55,7 +56,7 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
         if (_refusal is not null)
         {
             _connection?.Send(Encoding.ASCII.GetBytes(_refusal));
-            _connection?.EndSending();
+            _connection?.ShutdownSend();
         }
 
         _connection?.Dispose();
@@ -69,9 +70,9 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
             return;
         try
         {
-            if ((ready & (LibC.Error | LibC.HangUp)) == 0)
+            if ((ready & (NativeSocket.Error | NativeSocket.HangUp)) == 0)
             {
-                _connection!.Watch(0);
+                _connection!.SetInterest(0);
                 Finish(new Caller(socket.RemoteEndPoint, socket.LocalEndPoint, Connect));
                 return;
             }
@@ -92,12 +93,12 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
         Finish(null);
     }
 
-    private SecureConnection Connect(LoopMember session)
+    private TlsConnection Connect(LoopMember session)
     {
         var connection = _connection!;
         _connection = null;
         connection.Member = session;
-        connection.Watch(LibC.In);
+        connection.SetInterest(NativeSocket.In);
         return connection;
     }
 
@@ -106,7 +107,7 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
         if (_isOver)
             return;
         _isOver = true;
-        Loop.Leave();
+        Loop.RemoveMember();
         greeted(this, caller);
     }
 }

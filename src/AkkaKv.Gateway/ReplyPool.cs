@@ -11,7 +11,7 @@ internal sealed class ReplyPool : IDisposable
 {
     private readonly Stack<ReplyWriter> _writers = new();
 
-    public ReplyWriter Take() => _writers.TryPop(out var writer) ? writer : new ReplyWriter { IsInPieces = true };
+    public ReplyWriter Take() => _writers.TryPop(out var writer) ? writer : new ReplyWriter { IsChunked = true };
 
     /// <summary>Returns an empty writer to the pool.</summary>
     public void Return(ReplyWriter writer)

@@ -208,7 +208,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private void Prepare(Socket socket)
     {
         socket.NoDelay = true;
-        LibC.LimitUnsent(socket);
+        NativeSocket.LimitUnsent(socket);
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, _gateway.KeepAliveSeconds > 0);
         if (_gateway.KeepAliveSeconds > 0)
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, _gateway.KeepAliveSeconds);

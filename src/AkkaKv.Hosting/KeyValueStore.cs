@@ -102,7 +102,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
                 Server = Options.Self.Slot,
                 NewStoreId = new StoreId(Guid.NewGuid()),
                 SegmentBytes = Options.LogSegmentSize,
-                SegmentsKept = (int)((Options.LogKept + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
+                RetainedSegments = (int)((Options.LogKept + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
                 DiscardDamagedInto = Options.DiscardDamaged ? $"damaged-{DateTime.UtcNow:yyyyMMdd-HHmmss}" : null,
             });
     }

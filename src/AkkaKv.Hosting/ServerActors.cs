@@ -38,7 +38,7 @@ internal static class ServerActors
         var (view, options) = (store.View, store.Options);
         if (store.PortGuard.Warning is { } warning)
             LogOf(system).Warning("{0}", warning);
-        store.Certificate?.OnProblem =
+        store.Certificate?.OnReloadFailed =
             problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones stay in force: {0}", problem);
         var keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
         var gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), view, keyValue), "gateway");

@@ -16,29 +16,30 @@ internal sealed unsafe class EpollPoller : Poller
     /// <summary>The kernel packs its event on x64, and aligns the key to its size on other processors.</summary>
     private static readonly int EventBytes = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 12 : 16;
 
-    private readonly SafeFileHandle _handle = LibC.CreatePoll();
-    private readonly SafeFileHandle _wake = LibC.CreateEvent();
+    private readonly SafeFileHandle _handle = NativeSocket.CreatePoll();
+    private readonly SafeFileHandle _wake = NativeSocket.CreateEvent();
     private readonly byte[] _events = GC.AllocateUninitializedArray<byte>(EventsMax * EventBytes, pinned: true);
 
     // Edges: a wake-up is one write, and nobody has to read it.
-    public EpollPoller() => Control(LibC.Add, (int)_wake.DangerousGetHandle(), WakeKey, LibC.In | LibC.Edge);
+    public EpollPoller() => Control(NativeSocket.Add, (int)_wake.DangerousGetHandle(), WakeKey, NativeSocket.In | NativeSocket.Edge);
 
-    public override void Add(Socket socket, ulong key, int interest) => Control(LibC.Add, DescriptorOf(socket), key, interest);
+    public override void Add(Socket socket, ulong key, int interest) => Control(NativeSocket.Add, DescriptorOf(socket), key, interest);
 
-    public override void Change(Socket socket, ulong key, int interest) => Control(LibC.Modify, DescriptorOf(socket), key, interest);
+    public override void Change(Socket socket, ulong key, int interest) =>
+        Control(NativeSocket.Modify, DescriptorOf(socket), key, interest);
 
-    public override void Remove(Socket socket) => Control(LibC.Delete, DescriptorOf(socket), 0, 0);
+    public override void Remove(Socket socket) => Control(NativeSocket.Delete, DescriptorOf(socket), 0, 0);
 
-    public override int Wait(int milliseconds) => LibC.Poll(_handle, Place(0), EventsMax, milliseconds);
+    public override int Wait(int milliseconds) => NativeSocket.Poll(_handle, EventAddress(0), EventsMax, milliseconds);
 
-    public override int Event(int index, out ulong key)
+    public override int GetEvent(int index, out ulong key)
     {
-        var place = Place(index);
-        key = Unsafe.ReadUnaligned<ulong>(place + EventBytes - sizeof(ulong));
-        return *(int*)place;
+        var address = EventAddress(index);
+        key = Unsafe.ReadUnaligned<ulong>(address + EventBytes - sizeof(ulong));
+        return *(int*)address;
     }
 
-    public override void Wake() => LibC.Raise(_wake);
+    public override void Wake() => NativeSocket.SignalEvent(_wake);
 
     public override void Dispose()
     {
@@ -48,13 +49,13 @@ internal sealed unsafe class EpollPoller : Poller
 
     private static int DescriptorOf(Socket socket) => (int)socket.SafeHandle.DangerousGetHandle();
 
-    private byte* Place(int index) => (byte*)Unsafe.AsPointer(ref _events[index * EventBytes]); // It is pinned.
+    private byte* EventAddress(int index) => (byte*)Unsafe.AsPointer(ref _events[index * EventBytes]); // It is pinned.
 
     private void Control(int operation, int descriptor, ulong key, int interest)
     {
-        var description = stackalloc byte[16];
-        *(int*)description = interest;
-        Unsafe.WriteUnaligned(description + EventBytes - sizeof(ulong), key);
-        LibC.Control(_handle, operation, descriptor, description);
+        var epollEvent = stackalloc byte[16];
+        *(int*)epollEvent = interest;
+        Unsafe.WriteUnaligned(epollEvent + EventBytes - sizeof(ulong), key);
+        NativeSocket.Control(_handle, operation, descriptor, epollEvent);
     }
 }

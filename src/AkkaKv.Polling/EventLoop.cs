@@ -13,11 +13,11 @@ public class EventLoop : IDisposable
     public const string PortableVariable = "AKKAKV_TEST_PORTABLE";
 
     private readonly Poller _poller;
-    private readonly PriorityQueue<LoopMember, long> _times = new();
-    private List<LoopMember> _again = [];
-    private List<LoopMember> _turns = [];
+    private readonly PriorityQueue<LoopMember, long> _timers = new();
+    private List<LoopMember> _nextSlices = [];
+    private List<LoopMember> _currentSlices = [];
     private (LoopMember? Member, uint Generation)[] _members = [];
-    private readonly Stack<int> _free = new();
+    private readonly Stack<int> _freeSlots = new();
     private int _load;
 
     /// <summary>What was posted and not seen yet, the latest first.</summary>
@@ -55,13 +55,13 @@ public class EventLoop : IDisposable
     public long Now { get; private set; } = Clock;
 
     /// <summary>How often the loop has looked for events: all that are handled in between wait for one another.</summary>
-    public long Rounds { get; private set; }
+    public long Iterations { get; private set; }
 
     /// <summary>
-    /// Several members are being told that they are ready, and <see cref="AfterEvents"/> comes next. One may be told so at other times,
-    /// too: of what TLS has deciphered.
+    /// Several members are being told that they are ready, and <see cref="OnBatchDispatched"/> comes next. One may be told so at other
+    /// times, too: of what TLS has deciphered.
     /// </summary>
-    public bool IsAmongEvents { get; private set; }
+    public bool IsDispatchingBatch { get; private set; }
 
     /// <summary>It uses the calls that only Linux has.</summary>
     internal bool IsNative { get; }
@@ -70,7 +70,7 @@ public class EventLoop : IDisposable
     public bool IsCurrent => Thread.CurrentThread == _thread;
 
     /// <summary>Counts a member that is about to join. Callable from any thread.</summary>
-    public void Expect() => Interlocked.Increment(ref _load);
+    public void AddMember() => Interlocked.Increment(ref _load);
 
     /// <summary>Ends the thread when no member is left. Callable from any thread.</summary>
     public void Dispose()
@@ -82,50 +82,50 @@ public class EventLoop : IDisposable
 
     /// <summary>Ends the thread, and waits until it has ended. Not for the thread itself.</summary>
     /// <returns>False when it goes on after that time.</returns>
-    public bool End(TimeSpan limit)
+    public bool Stop(TimeSpan timeout)
     {
         Dispose();
-        return _thread.Join(limit);
+        return _thread.Join(timeout);
     }
 
     /// <summary>Begins to wait for a member's socket.</summary>
-    public void Join(LoopMember member, Socket socket, int interest)
+    public void Register(LoopMember member, Socket socket, int interest)
     {
-        if (_free.Count == 0)
+        if (_freeSlots.Count == 0)
             AddSlots();
 
         // Events that were fetched before a member left must not reach the one that takes its place.
-        var slot = _free.Peek();
+        var slot = _freeSlots.Peek();
         var generation = _members[slot].Generation + 1;
         member.Key = ((ulong)generation << 32) | (uint)slot;
         _poller.Add(socket, member.Key, interest);
         _members[slot] = (member, generation);
-        _free.Pop();
+        _freeSlots.Pop();
     }
 
     /// <summary>Waits for something else with a member's socket.</summary>
-    public void Watch(LoopMember member, Socket socket, int interest) => _poller.Change(socket, member.Key, interest);
+    public void SetInterest(LoopMember member, Socket socket, int interest) => _poller.Change(socket, member.Key, interest);
 
     /// <summary>Forgets a member's socket, which the member closes.</summary>
-    public void Forget(LoopMember member, Socket socket)
+    public void Unregister(LoopMember member, Socket socket)
     {
         var slot = (int)(uint)member.Key;
         _poller.Remove(socket);
         _members[slot].Member = null;
-        _free.Push(slot);
+        _freeSlots.Push(slot);
     }
 
     /// <summary>A member has nothing to do here any more.</summary>
-    public void Leave() => Interlocked.Decrement(ref _load);
+    public void RemoveMember() => Interlocked.Decrement(ref _load);
 
     /// <summary>Calls a member at a time, or a little later. A call that is not wanted any more comes all the same.</summary>
-    public void CallAt(LoopMember member, long time) => _times.Enqueue(member, time);
+    public void ScheduleTimer(LoopMember member, long time) => _timers.Enqueue(member, time);
 
     /// <summary>Calls a member when the others have had their turn.</summary>
-    public void CallAgain(LoopMember member) => _again.Add(member);
+    public void ScheduleSlice(LoopMember member) => _nextSlices.Add(member);
 
     /// <summary>Puts a member into the mail. It must not be there already.</summary>
-    public void Deliver(LoopMember member)
+    public void EnqueuePosted(LoopMember member)
     {
         var head = Volatile.Read(ref _posted);
         while (true)
@@ -141,21 +141,21 @@ public class EventLoop : IDisposable
     }
 
     /// <summary>Several members were ready in this round, and all have been told; mail and times come next. It must not throw.</summary>
-    protected virtual void AfterEvents()
+    protected virtual void OnBatchDispatched()
     {
     }
 
     /// <summary>The last thing that the thread does: nothing is called any more.</summary>
-    protected virtual void OnEnd()
+    protected virtual void OnStopped()
     {
     }
 
     private void AddSlots()
     {
-        var former = _members.Length;
-        Array.Resize(ref _members, Math.Max(64, former * 2));
-        for (var slot = _members.Length - 1; slot >= former; slot--)
-            _free.Push(slot);
+        var oldLength = _members.Length;
+        Array.Resize(ref _members, Math.Max(64, oldLength * 2));
+        for (var slot = _members.Length - 1; slot >= oldLength; slot--)
+            _freeSlots.Push(slot);
     }
 
     /// <summary>One write wakes the thread for all that was posted until it looks.</summary>
@@ -180,44 +180,44 @@ public class EventLoop : IDisposable
         {
             var count = Wait();
             Now = Clock;
-            Rounds++;
-            IsAmongEvents = count > 1;
+            Iterations++;
+            IsDispatchingBatch = count > 1;
             for (var i = 0; i < count; i++)
             {
-                var ready = _poller.Event(i, out var key);
+                var ready = _poller.GetEvent(i, out var key);
                 Dispatch(key, ready);
             }
 
-            if (IsAmongEvents)
+            if (IsDispatchingBatch)
             {
-                IsAmongEvents = false;
-                AfterEvents();
+                IsDispatchingBatch = false;
+                OnBatchDispatched();
             }
 
-            ReadMail();
-            CallTurns();
-            CallTimes();
+            DispatchSignals();
+            RunTimeSlices();
+            RunTimers();
         }
 
-        OnEnd();
+        OnStopped();
         _poller.Dispose();
     }
 
     private int Wait()
     {
-        if (_again.Count > 0)
+        if (_nextSlices.Count > 0)
             return _poller.Wait(0);
 
         // Whoever posts after this looks sees that the thread must be woken.
         Interlocked.Exchange(ref _isAsleep, 1);
         var hasWork = Volatile.Read(ref _posted) is not null || _isStopping;
-        var count = _poller.Wait(hasWork ? 0 : UntilNextTime());
+        var count = _poller.Wait(hasWork ? 0 : MillisecondsToNextTimer());
         Volatile.Write(ref _isAsleep, 0);
         return count;
     }
 
-    private int UntilNextTime() =>
-        _times.TryPeek(out _, out var time) ? (int)Math.Clamp(time - Clock, 0, int.MaxValue) : -1;
+    private int MillisecondsToNextTimer() =>
+        _timers.TryPeek(out _, out var time) ? (int)Math.Clamp(time - Clock, 0, int.MaxValue) : -1;
 
     private void Dispatch(ulong key, int ready)
     {
@@ -237,7 +237,7 @@ public class EventLoop : IDisposable
         }
     }
 
-    private void ReadMail()
+    private void DispatchSignals()
     {
         if (Volatile.Read(ref _posted) is null)
             return;
@@ -249,11 +249,11 @@ public class EventLoop : IDisposable
 
         while (first is { } member)
         {
-            // From TakeSignals on it may be in the mail again.
+            // From DeliverSignals on it may be in the mail again.
             (first, member.NextPosted) = (member.NextPosted, null);
             try
             {
-                member.TakeSignals();
+                member.DeliverSignals();
             }
             catch (Exception failure)
             {
@@ -262,14 +262,14 @@ public class EventLoop : IDisposable
         }
     }
 
-    private void CallTurns()
+    private void RunTimeSlices()
     {
-        (_turns, _again) = (_again, _turns);
-        foreach (var member in _turns)
+        (_currentSlices, _nextSlices) = (_nextSlices, _currentSlices);
+        foreach (var member in _currentSlices)
         {
             try
             {
-                member.OnTurn();
+                member.OnTimeSlice();
             }
             catch (Exception failure)
             {
@@ -277,17 +277,17 @@ public class EventLoop : IDisposable
             }
         }
 
-        _turns.Clear();
+        _currentSlices.Clear();
     }
 
-    private void CallTimes()
+    private void RunTimers()
     {
-        while (_times.TryPeek(out var member, out var time) && time <= Now)
+        while (_timers.TryPeek(out var member, out var time) && time <= Now)
         {
-            _times.Dequeue();
+            _timers.Dequeue();
             try
             {
-                member.OnTime();
+                member.OnTimer();
             }
             catch (Exception failure)
             {

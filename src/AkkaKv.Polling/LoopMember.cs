@@ -21,11 +21,11 @@ public abstract class LoopMember(EventLoop loop)
     public void Post(int signals)
     {
         if (Interlocked.Or(ref _signals, signals) == 0)
-            Loop.Deliver(this);
+            Loop.EnqueuePosted(this);
     }
 
     /// <summary>The descriptor is ready.</summary>
-    /// <param name="ready">Bits of <see cref="LibC"/>. Errors come unasked.</param>
+    /// <param name="ready">Bits of <see cref="NativeSocket"/>. Errors come unasked.</param>
     public virtual void OnReady(int ready)
     {
     }
@@ -35,18 +35,18 @@ public abstract class LoopMember(EventLoop loop)
     {
     }
 
-    /// <summary>A time has come that was asked for with <see cref="EventLoop.CallAt"/>.</summary>
-    public virtual void OnTime()
+    /// <summary>A time has come that was asked for with <see cref="EventLoop.ScheduleTimer"/>.</summary>
+    public virtual void OnTimer()
     {
     }
 
-    /// <summary>It is the member's turn again, as asked for with <see cref="EventLoop.CallAgain"/>.</summary>
-    public virtual void OnTurn()
+    /// <summary>It is the member's turn again, as asked for with <see cref="EventLoop.ScheduleSlice"/>.</summary>
+    public virtual void OnTimeSlice()
     {
     }
 
     /// <summary>One of the calls above threw.</summary>
     public abstract void OnFailure(Exception failure);
 
-    internal void TakeSignals() => OnSignals(Interlocked.Exchange(ref _signals, 0));
+    internal void DeliverSignals() => OnSignals(Interlocked.Exchange(ref _signals, 0));
 }

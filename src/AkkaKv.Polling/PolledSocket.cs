@@ -6,7 +6,7 @@ namespace AkkaKv.Polling;
 /// A socket for which a loop waits. It must be disposed of on the loop's thread, too: elsewhere the number of its descriptor could be given
 /// to a new connection while an event of the old one is still to be looked at.
 /// </summary>
-public sealed class PolledSocket : Connection
+public sealed class PolledSocket : PolledConnection
 {
     private readonly LoopMember _member;
     private readonly Socket _socket;
@@ -14,7 +14,7 @@ public sealed class PolledSocket : Connection
 
     /// <param name="member">Whom the loop tells what the socket is ready for. It has no other socket at the time.</param>
     /// <param name="socket">It is this one's from now on.</param>
-    /// <param name="interest">What the member waits for; bits of <see cref="LibC"/>.</param>
+    /// <param name="interest">What the member waits for; bits of <see cref="NativeSocket"/>.</param>
     public PolledSocket(LoopMember member, Socket socket, int interest)
     {
         _member = member;
@@ -24,31 +24,31 @@ public sealed class PolledSocket : Connection
         Interest = interest;
         if (!_isNative)
             socket.Blocking = false;
-        member.Loop.Join(member, socket, interest);
+        member.Loop.Register(member, socket, interest);
     }
 
     /// <inheritdoc/>
     public override int Descriptor { get; }
 
     /// <inheritdoc/>
-    public override int Receive(Span<byte> room) =>
-        _isNative ? LibC.Receive(Descriptor, room) : ResultOf(_socket.Receive(room, SocketFlags.None, out var error), error);
+    public override int Receive(Span<byte> buffer) =>
+        _isNative ? NativeSocket.Receive(Descriptor, buffer) : ResultOf(_socket.Receive(buffer, SocketFlags.None, out var error), error);
 
     /// <inheritdoc/>
     public override int Send(ReadOnlySpan<byte> bytes) =>
-        _isNative ? LibC.Send(Descriptor, bytes, IsNearTheEnd) : ResultOf(_socket.Send(bytes, SocketFlags.None, out var error), error);
+        _isNative ? NativeSocket.Send(Descriptor, bytes, IsCorked) : ResultOf(_socket.Send(bytes, SocketFlags.None, out var error), error);
 
     /// <inheritdoc/>
-    public override void Watch(int interest)
+    public override void SetInterest(int interest)
     {
         if (Interest == interest)
             return;
         Interest = interest;
-        _member.Loop.Watch(_member, _socket, interest);
+        _member.Loop.SetInterest(_member, _socket, interest);
     }
 
     /// <inheritdoc/>
-    public override void EndSending()
+    public override void ShutdownSend()
     {
         try
         {
@@ -63,10 +63,10 @@ public sealed class PolledSocket : Connection
     /// <inheritdoc/>
     public override void Dispose()
     {
-        _member.Loop.Forget(_member, _socket);
+        _member.Loop.Unregister(_member, _socket);
         _socket.Dispose();
     }
 
     private static int ResultOf(int count, SocketError error) =>
-        error == SocketError.Success ? count : error == SocketError.WouldBlock ? LibC.WouldBlock : LibC.Broken;
+        error == SocketError.Success ? count : error == SocketError.WouldBlock ? NativeSocket.WouldBlock : NativeSocket.Broken;
 }

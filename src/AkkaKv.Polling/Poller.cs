@@ -8,7 +8,7 @@ namespace AkkaKv.Polling;
 /// </summary>
 internal abstract class Poller : IDisposable
 {
-    /// <summary>Waits for a socket; <paramref name="interest"/> has bits of <see cref="LibC"/>.</summary>
+    /// <summary>Waits for a socket; <paramref name="interest"/> has bits of <see cref="NativeSocket"/>.</summary>
     public abstract void Add(Socket socket, ulong key, int interest);
 
     /// <summary>Waits for something else.</summary>
@@ -23,7 +23,7 @@ internal abstract class Poller : IDisposable
     /// <summary>One of the events of the last wait.</summary>
     /// <param name="key">Whose it is.</param>
     /// <returns>What the socket is ready for.</returns>
-    public abstract int Event(int index, out ulong key);
+    public abstract int GetEvent(int index, out ulong key);
 
     /// <summary>Ends the current wait, or the next one. Callable from any thread.</summary>
     /// <exception cref="ObjectDisposedException">Nobody waits any more.</exception>

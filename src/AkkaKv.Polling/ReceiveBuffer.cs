@@ -8,14 +8,14 @@ namespace AkkaKv.Polling;
 /// </summary>
 public sealed class ReceiveBuffer : IDisposable
 {
-    private const int BytesAtFirst = 4 * 1024;
-    private const int BytesUsual = 64 * 1024;
+    private const int InitialBytes = 4 * 1024;
+    private const int RetainedBytesMax = 64 * 1024;
 
     /// <summary>More is not taken at once: memory that is new takes its time, and other connections wait for that.</summary>
-    private const int RoomBytesMax = 512 * 1024;
+    private const int ReadBytesMax = 512 * 1024;
 
     private byte[] _buffer = [];
-    private int _bytesWanted = BytesAtFirst;
+    private int _nextRentBytes = InitialBytes;
     private int _start;
     private int _end;
     private bool _wasFilled;
@@ -36,19 +36,19 @@ public sealed class ReceiveBuffer : IDisposable
     public void Consume(int bytes) => _start += bytes;
 
     /// <summary>Room for more input. Moves or replaces the unread bytes, so spans taken before are void.</summary>
-    public Span<byte> Room()
+    public Span<byte> GetSpan()
     {
         if (IsEmpty)
         {
             _start = _end = 0;
             if (_buffer.Length == 0)
-                _buffer = ArrayPool<byte>.Shared.Rent(_bytesWanted);
-            else if (_buffer.Length > BytesUsual)
-                Replace(BytesUsual);
-            else if (_wasFilled && _buffer.Length < BytesUsual)
+                _buffer = ArrayPool<byte>.Shared.Rent(_nextRentBytes);
+            else if (_buffer.Length > RetainedBytesMax)
+                Replace(RetainedBytesMax);
+            else if (_wasFilled && _buffer.Length < RetainedBytesMax)
                 Replace(_buffer.Length * 2); // A pipelining client: fewer, larger reads.
         }
-        else if (_wasFilled && _buffer.Length < BytesUsual)
+        else if (_wasFilled && _buffer.Length < RetainedBytesMax)
         {
             Replace(_buffer.Length * 2); // The reads of a pipeline rarely end between two requests.
         }
@@ -60,10 +60,10 @@ public sealed class ReceiveBuffer : IDisposable
                 Replace(_buffer.Length * 2);
         }
 
-        return _buffer.AsSpan(_end, Math.Min(_buffer.Length - _end, RoomBytesMax));
+        return _buffer.AsSpan(_end, Math.Min(_buffer.Length - _end, ReadBytesMax));
     }
 
-    public void Filled(int bytes)
+    public void Advance(int bytes)
     {
         _end += bytes;
         _wasFilled = _end == _buffer.Length;
@@ -79,12 +79,12 @@ public sealed class ReceiveBuffer : IDisposable
             return;
         if (!IsEmpty)
         {
-            if (_buffer.Length > BytesAtFirst && UnreadBytes < _buffer.Length / 4)
-                Replace(Math.Max(BytesAtFirst, UnreadBytes * 2));
+            if (_buffer.Length > InitialBytes && UnreadBytes < _buffer.Length / 4)
+                Replace(Math.Max(InitialBytes, UnreadBytes * 2));
             return;
         }
 
-        _bytesWanted = Math.Min(_wasFilled ? _buffer.Length * 2 : _buffer.Length, BytesUsual); // Who pipelines needs fewer reads.
+        _nextRentBytes = Math.Min(_wasFilled ? _buffer.Length * 2 : _buffer.Length, RetainedBytesMax); // Who pipelines needs fewer reads.
         _wasFilled = false;
         Dispose();
     }

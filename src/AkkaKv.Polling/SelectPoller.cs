@@ -10,10 +10,10 @@ namespace AkkaKv.Polling;
 internal sealed class SelectPoller : Poller
 {
     /// <summary>Milliseconds between two looks for peers that have ended, which nothing announces while they may not be read.</summary>
-    private const int LookAgainAfter = 50;
+    private const int PeerCheckMilliseconds = 50;
 
     /// <summary>A longer wait ends for nothing: .NET counts it in microseconds, and has 31 bits for them. Milliseconds.</summary>
-    private const int WaitMax = 1_000_000;
+    private const int WaitMillisecondsMax = 1_000_000;
 
     private readonly Dictionary<Socket, (ulong Key, int Interest)> _sockets = [];
     private readonly List<(ulong Key, int Ready)> _events = [];
@@ -41,33 +41,33 @@ internal sealed class SelectPoller : Poller
         _readable.Clear();
         _writable.Clear();
         _failed.Clear();
-        var patience = milliseconds < 0 ? WaitMax : Math.Min(milliseconds, WaitMax);
+        var timeout = milliseconds < 0 ? WaitMillisecondsMax : Math.Min(milliseconds, WaitMillisecondsMax);
         foreach (var (socket, (_, interest)) in _sockets)
         {
-            if ((interest & LibC.In) != 0)
+            if ((interest & NativeSocket.In) != 0)
                 _readable.Add(socket);
-            if ((interest & LibC.Out) != 0)
+            if ((interest & NativeSocket.Out) != 0)
                 _writable.Add(socket);
-            if ((interest & LibC.PeerEnded) != 0)
-                patience = Math.Min(patience, LookAgainAfter);
+            if ((interest & NativeSocket.PeerClosed) != 0)
+                timeout = Math.Min(timeout, PeerCheckMilliseconds);
         }
 
         _readable.Add(_wake);
         _failed.AddRange(_writable);
-        Socket.Select(_readable, _writable, _failed, TimeSpan.FromMilliseconds(patience));
-        Span<byte> knock = stackalloc byte[1];
+        Socket.Select(_readable, _writable, _failed, TimeSpan.FromMilliseconds(timeout));
+        Span<byte> wakeByte = stackalloc byte[1];
         while (_wake.Available > 0)
-            _wake.Receive(knock);
+            _wake.Receive(wakeByte);
 
         _ready.Clear();
-        Note(_readable, LibC.In);
-        Note(_writable, LibC.Out);
-        Note(_failed, LibC.Error);
+        MarkReady(_readable, NativeSocket.In);
+        MarkReady(_writable, NativeSocket.Out);
+        MarkReady(_failed, NativeSocket.Error);
         _events.Clear();
         foreach (var (socket, (key, interest)) in _sockets)
         {
             var ready = _ready.GetValueOrDefault(socket)
-                | ((interest & LibC.PeerEnded) != 0 && HasEnded(socket) ? LibC.PeerEnded : 0);
+                | ((interest & NativeSocket.PeerClosed) != 0 && IsPeerClosed(socket) ? NativeSocket.PeerClosed : 0);
             if (ready != 0)
                 _events.Add((key, ready));
         }
@@ -75,7 +75,7 @@ internal sealed class SelectPoller : Poller
         return _events.Count;
     }
 
-    public override int Event(int index, out ulong key)
+    public override int GetEvent(int index, out ulong key)
     {
         (key, var ready) = _events[index];
         return ready;
@@ -85,9 +85,9 @@ internal sealed class SelectPoller : Poller
 
     public override void Dispose() => _wake.Dispose();
 
-    private static bool HasEnded(Socket socket) => socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
+    private static bool IsPeerClosed(Socket socket) => socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
 
-    private void Note(List<Socket> sockets, int ready)
+    private void MarkReady(List<Socket> sockets, int ready)
     {
         foreach (var socket in sockets)
             _ready[socket] = _ready.GetValueOrDefault(socket) | ready;

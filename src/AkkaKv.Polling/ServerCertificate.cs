@@ -11,16 +11,16 @@ namespace AkkaKv.Polling;
 public sealed class ServerCertificate
 {
     /// <summary>Milliseconds between two looks at the files.</summary>
-    private const int LookAgainAfter = 1000;
+    private const int ReloadMilliseconds = 1000;
 
     private readonly Lock _lock = new();
     private readonly string _certificateFile;
     private readonly string _keyFile;
     private readonly string _authorityFile;
     private Pem _pem;
-    private Known _known;
-    private string? _problem;
-    private long _lookAgainAt;
+    private ParsedPem _parsed;
+    private string? _lastError;
+    private long _nextReloadAt;
 
     /// <param name="certificateFile">The certificate, and behind it those of who signed it, if any are needed.</param>
     /// <param name="keyFile">Its private key.</param>
@@ -32,7 +32,7 @@ public sealed class ServerCertificate
         try
         {
             _pem = Read();
-            _known = new Known(_pem, authorityFile);
+            _parsed = new ParsedPem(_pem, authorityFile);
         }
         catch (Exception failure) when (failure is UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
@@ -41,7 +41,7 @@ public sealed class ServerCertificate
     }
 
     /// <summary>Told why changed files cannot be used: then the former ones stay in use.</summary>
-    public Action<string> OnProblem { get; set; } = static _ => { };
+    public Action<string> OnReloadFailed { get; set; } = static _ => { };
 
     /// <summary>The certificate with its private key.</summary>
     public X509Certificate2 Certificate => Current.Certificate;
@@ -49,47 +49,47 @@ public sealed class ServerCertificate
     /// <summary>Who must have signed the certificates of others; empty for whom this machine trusts.</summary>
     public X509Certificate2Collection Authority => Current.Authority;
 
-    private Known Current
+    private ParsedPem Current
     {
         get
         {
             lock (_lock)
             {
-                if (Environment.TickCount64 >= _lookAgainAt)
+                if (Environment.TickCount64 >= _nextReloadAt)
                 {
-                    LookAgain();
-                    _lookAgainAt = Environment.TickCount64 + LookAgainAfter;
+                    Reload();
+                    _nextReloadAt = Environment.TickCount64 + ReloadMilliseconds;
                 }
 
-                return _known;
+                return _parsed;
             }
         }
     }
 
     /// <summary>How to greet who connects.</summary>
     /// <param name="requiresCertificate">Who has none that the authority signed is sent away.</param>
-    public SslServerAuthenticationOptions Accept(bool requiresCertificate)
+    public SslServerAuthenticationOptions CreateServerOptions(bool requiresCertificate)
     {
-        var known = Current;
+        var parsed = Current;
         return new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = known.Context,
+            ServerCertificateContext = parsed.Context,
             ClientCertificateRequired = requiresCertificate,
-            CertificateChainPolicy = known.Policy(),
+            CertificateChainPolicy = parsed.CreatePolicy(),
             AllowRenegotiation = false,
         };
     }
 
     /// <summary>How to connect to another server, which must have a certificate for its name that the authority signed.</summary>
     /// <param name="host">Its name or address.</param>
-    public SslClientAuthenticationOptions Connect(string host)
+    public SslClientAuthenticationOptions CreateClientOptions(string host)
     {
-        var known = Current;
+        var parsed = Current;
         return new SslClientAuthenticationOptions
         {
             TargetHost = host,
-            ClientCertificateContext = known.Context,
-            CertificateChainPolicy = known.Policy(),
+            ClientCertificateContext = parsed.Context,
+            CertificateChainPolicy = parsed.CreatePolicy(),
             AllowRenegotiation = false,
         };
     }
@@ -98,21 +98,21 @@ public sealed class ServerCertificate
     /// Goes by what the files hold: of one that is reached by links, as in Kubernetes, the time does not change. While only one of two is
     /// renewed they do not suit each other, and the former ones stay in use.
     /// </summary>
-    private void LookAgain()
+    private void Reload()
     {
         try
         {
             var pem = Read();
             if (pem != _pem)
-                (_known, _pem) = (new Known(pem, _authorityFile), pem);
-            _problem = null;
+                (_parsed, _pem) = (new ParsedPem(pem, _authorityFile), pem);
+            _lastError = null;
         }
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            if (_problem != failure.Message)
-                OnProblem(failure.Message);
-            _problem = failure.Message;
+            if (_lastError != failure.Message)
+                OnReloadFailed(failure.Message);
+            _lastError = failure.Message;
         }
     }
 
@@ -123,17 +123,17 @@ public sealed class ServerCertificate
     private readonly record struct Pem(string Certificate, string Key, string Authority);
 
     /// <summary>What that means.</summary>
-    private sealed class Known
+    private sealed class ParsedPem
     {
-        public Known(Pem pem, string authorityFile)
+        public ParsedPem(Pem pem, string authorityFile)
         {
             Authority = authorityFile.Length == 0 ? [] : ParseAuthority(pem.Authority, authorityFile);
             Certificate = X509Certificate2.CreateFromPem(pem.Certificate, pem.Key);
             if (OperatingSystem.IsWindows()) // It cannot use a key that is nowhere but in memory.
                 Certificate = X509CertificateLoader.LoadPkcs12(Certificate.Export(X509ContentType.Pkcs12), null);
-            var signers = new X509Certificate2Collection();
-            signers.ImportFromPem(pem.Certificate);
-            Context = SslStreamCertificateContext.Create(Certificate, signers, offline: true);
+            var intermediates = new X509Certificate2Collection();
+            intermediates.ImportFromPem(pem.Certificate);
+            Context = SslStreamCertificateContext.Create(Certificate, intermediates, offline: true);
         }
 
         public X509Certificate2 Certificate { get; }
@@ -143,7 +143,7 @@ public sealed class ServerCertificate
         public SslStreamCertificateContext Context { get; }
 
         /// <summary>Nothing is fetched: a stranger's certificate may name any address to fetch others from.</summary>
-        public X509ChainPolicy Policy()
+        public X509ChainPolicy CreatePolicy()
         {
             var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
             if (Authority.Count == 0)

@@ -20,7 +20,7 @@ public ref struct InlineSplitter(ReadOnlySpan<byte> line, Span<byte> output)
     /// <param name="length">Its bytes.</param>
     public bool TryNext(out int start, out int length)
     {
-        while (_read < _line.Length && IsBlank(_line[_read]))
+        while (_read < _line.Length && IsWhitespace(_line[_read]))
             _read++;
 
         start = _written;
@@ -28,7 +28,7 @@ public ref struct InlineSplitter(ReadOnlySpan<byte> line, Span<byte> output)
         if (_read == _line.Length || IsUnbalanced)
             return false;
 
-        while (_read < _line.Length && !IsBlank(_line[_read]))
+        while (_read < _line.Length && !IsWhitespace(_line[_read]))
         {
             var quote = _line[_read];
             if (quote is not ((byte)'"' or (byte)'\''))
@@ -58,7 +58,7 @@ public ref struct InlineSplitter(ReadOnlySpan<byte> line, Span<byte> output)
             if (current == quote)
             {
                 _read++;
-                return _read == _line.Length || IsBlank(_line[_read]);
+                return _read == _line.Length || IsWhitespace(_line[_read]);
             }
 
             if (current == (byte)'\\' && _read + 1 < _line.Length && (quote == (byte)'"' || _line[_read + 1] == (byte)'\''))
@@ -79,7 +79,7 @@ public ref struct InlineSplitter(ReadOnlySpan<byte> line, Span<byte> output)
     {
         var code = _line[_read + 1];
         if (code == (byte)'x' && _read + 3 < _line.Length
-            && TryHex(_line[_read + 2], out var high) && TryHex(_line[_read + 3], out var low))
+            && TryParseHex(_line[_read + 2], out var high) && TryParseHex(_line[_read + 3], out var low))
         {
             _read += 4;
             return (byte)((high << 4) | low);
@@ -97,7 +97,7 @@ public ref struct InlineSplitter(ReadOnlySpan<byte> line, Span<byte> output)
         };
     }
 
-    private static bool TryHex(byte digit, out int value)
+    private static bool TryParseHex(byte digit, out int value)
     {
         value = digit switch
         {
@@ -109,5 +109,5 @@ public ref struct InlineSplitter(ReadOnlySpan<byte> line, Span<byte> output)
         return value >= 0;
     }
 
-    private static bool IsBlank(byte value) => value is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n' or 0 or 0x0b or 0x0c;
+    private static bool IsWhitespace(byte value) => value is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n' or 0 or 0x0b or 0x0c;
 }

@@ -42,7 +42,7 @@ public sealed class ReplyReader
             case (byte)'-': return new(RespKind.Error, line.ToArray(), 0, []);
             case (byte)',': return new(RespKind.Double, line.ToArray(), 0, []);
             case (byte)'(': return new(RespKind.BigNumber, line.ToArray(), 0, []);
-            case (byte)'_': return RespValue.Nothing;
+            case (byte)'_': return RespValue.Null;
             case (byte)'#' when line.Length == 1 && line[0] is (byte)'t' or (byte)'f':
                 return new(RespKind.Boolean, line.ToArray(), line[0] == (byte)'t' ? 1 : 0, []);
             case (byte)':':
@@ -53,32 +53,32 @@ public sealed class ReplyReader
             return null;
         return rest[0] switch
         {
-            (byte)'$' => Blob(RespKind.BulkString, frame, length, 0, ref position),
-            (byte)'!' => Blob(RespKind.Error, frame, length, 0, ref position),
-            (byte)'=' => Blob(RespKind.Verbatim, frame, length, 4, ref position),
-            (byte)'*' => Aggregate(RespKind.Array, frame, length, ref position),
-            (byte)'%' => Aggregate(RespKind.Map, frame, 2 * length, ref position),
-            (byte)'~' => Aggregate(RespKind.Set, frame, length, ref position),
-            (byte)'>' => Aggregate(RespKind.Push, frame, length, ref position),
-            (byte)'|' => Aggregate(RespKind.Map, frame, 2 * length, ref position) is null ? null : Parse(frame, ref position),
+            (byte)'$' => ParseBlob(RespKind.BulkString, frame, length, 0, ref position),
+            (byte)'!' => ParseBlob(RespKind.Error, frame, length, 0, ref position),
+            (byte)'=' => ParseBlob(RespKind.Verbatim, frame, length, 4, ref position),
+            (byte)'*' => ParseAggregate(RespKind.Array, frame, length, ref position),
+            (byte)'%' => ParseAggregate(RespKind.Map, frame, 2 * length, ref position),
+            (byte)'~' => ParseAggregate(RespKind.Set, frame, length, ref position),
+            (byte)'>' => ParseAggregate(RespKind.Push, frame, length, ref position),
+            (byte)'|' => ParseAggregate(RespKind.Map, frame, 2 * length, ref position) is null ? null : Parse(frame, ref position),
             _ => null,
         };
     }
 
-    private static RespValue? Blob(RespKind kind, ReadOnlySpan<byte> frame, long length, int mark, ref int position)
+    private static RespValue? ParseBlob(RespKind kind, ReadOnlySpan<byte> frame, long length, int prefixLength, ref int position)
     {
         if (length < 0)
-            return RespValue.Nothing;
+            return RespValue.Null;
 
         var bytes = frame.Slice(position, (int)length);
         position += (int)length + 2;
-        return length < mark ? null : new(kind, bytes[mark..].ToArray(), 0, []);
+        return length < prefixLength ? null : new(kind, bytes[prefixLength..].ToArray(), 0, []);
     }
 
-    private static RespValue? Aggregate(RespKind kind, ReadOnlySpan<byte> frame, long count, ref int position)
+    private static RespValue? ParseAggregate(RespKind kind, ReadOnlySpan<byte> frame, long count, ref int position)
     {
         if (count < 0)
-            return RespValue.Nothing;
+            return RespValue.Null;
 
         var items = new List<RespValue>();
         for (var i = 0L; i < count; i++)

@@ -31,7 +31,7 @@ public sealed class ReplyScanner
         while (true)
         {
             if (_depth > 0)
-                PassShortStrings(input, ref _remaining[_depth - 1]);
+                SkipShortStrings(input, ref _remaining[_depth - 1]);
             var status = ScanOne(input, out var children);
             if (status != OperationStatus.Done)
                 return status;
@@ -56,29 +56,30 @@ public sealed class ReplyScanner
     }
 
     /// <summary>What most arrays consist of, in a fraction of the time. The last element, and any that is unusual, is left.</summary>
-    private void PassShortStrings(ReadOnlySpan<byte> input, ref long remaining)
+    private void SkipShortStrings(ReadOnlySpan<byte> input, ref long remaining)
     {
         const int DigitsMax = 4;
-        var (at, left) = (_position, remaining);
-        for (; left > 1 && input.Length - at >= sizeof(ulong) && input[at] == '$' && input[at + 1] - '0' is > 0 and <= 9; left--)
+        var (offset, left) = (_position, remaining);
+        for (; left > 1 && input.Length - offset >= sizeof(ulong) && input[offset] == '$' && input[offset + 1] - '0' is > 0 and <= 9;
+            left--)
         {
-            var (length, end) = (0, at + 1);
-            for (; end <= at + DigitsMax && char.IsAsciiDigit((char)input[end]); end++)
+            var (length, end) = (0, offset + 1);
+            for (; end <= offset + DigitsMax && char.IsAsciiDigit((char)input[end]); end++)
                 length = (10 * length) + input[end] - '0';
             if (input[end] != '\r' || input[end + 1] != '\n' || input.Length - end < length + 4)
                 break;
 
             // Neighbours are often equally long, and then the processor need not wait for one to find the next.
-            var (step, shift) = (end + length + 4 - at, 64 - (8 * (end + 2 - at)));
-            var header = HeadOf(input, at) << shift;
-            for (at += step; left > 2 && input.Length - at > step && HeadOf(input, at) << shift == header; left--)
-                at += step;
+            var (step, shift) = (end + length + 4 - offset, 64 - (8 * (end + 2 - offset)));
+            var header = ReadEightBytes(input, offset) << shift;
+            for (offset += step; left > 2 && input.Length - offset > step && ReadEightBytes(input, offset) << shift == header; left--)
+                offset += step;
         }
 
-        (_position, remaining) = (at, left);
+        (_position, remaining) = (offset, left);
     }
 
-    private static ulong HeadOf(ReadOnlySpan<byte> input, int at) => BinaryPrimitives.ReadUInt64LittleEndian(input[at..]);
+    private static ulong ReadEightBytes(ReadOnlySpan<byte> input, int offset) => BinaryPrimitives.ReadUInt64LittleEndian(input[offset..]);
 
     private OperationStatus ScanOne(ReadOnlySpan<byte> input, out long children)
     {

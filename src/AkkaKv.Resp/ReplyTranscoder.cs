@@ -16,7 +16,7 @@ public static class ReplyTranscoder
         for (var left = count; left > 0; left--)
         {
             var end = replies.IndexOf((byte)'\n') + 1;
-            if (end < 3) throw new FormatException("These bytes are no replies.");
+            if (end < 3) throw new FormatException("Invalid reply: the line is incomplete.");
             var line = replies[1..(end - 2)];
             var type = replies[0];
             if (type is (byte)'+' or (byte)'-' or (byte)':')
@@ -28,27 +28,27 @@ public static class ReplyTranscoder
 
             if (type is (byte)'_' or (byte)'#' or (byte)',' or (byte)'(')
             {
-                Scalar(type, line, writer);
+                CopyScalar(type, line, writer);
                 replies = replies[end..];
                 continue;
             }
 
-            if (!RespNumber.TryParse(line, out var length)) throw new FormatException("A reply's length is no number.");
+            if (!RespNumber.TryParse(line, out var length)) throw new FormatException("Invalid reply: the length is not a number.");
             if (type is (byte)'$' or (byte)'=' or (byte)'!')
             {
                 var total = end + (int)length + 2;
-                if (total > replies.Length) throw new FormatException("A reply is cut.");
-                Blob(type, replies[..total], end, writer);
+                if (total > replies.Length) throw new FormatException("Invalid reply: the string is truncated.");
+                CopyBlob(type, replies[..total], end, writer);
                 replies = replies[total..];
                 continue;
             }
 
             replies = replies[end..];
-            left += Head(type, checked((int)length), ref replies, writer);
+            left += CopyAggregateHeader(type, checked((int)length), ref replies, writer);
         }
     }
 
-    private static void Scalar(byte type, ReadOnlySpan<byte> line, ReplyWriter writer)
+    private static void CopyScalar(byte type, ReadOnlySpan<byte> line, ReplyWriter writer)
     {
         if (type == (byte)'_')
         {
@@ -70,20 +70,20 @@ public static class ReplyTranscoder
         }
     }
 
-    private static void Blob(byte type, ReadOnlySpan<byte> reply, int start, ReplyWriter writer)
+    private static void CopyBlob(byte type, ReadOnlySpan<byte> reply, int start, ReplyWriter writer)
     {
-        const int MarkBytes = 4; // "txt:"
+        const int FormatPrefixBytes = 4; // "txt:"
 
         if (type == (byte)'$' || writer.IsResp3)
             writer.Raw(reply);
         else if (type == (byte)'=')
-            writer.Bulk(reply[(start + MarkBytes)..^2]);
+            writer.Bulk(reply[(start + FormatPrefixBytes)..^2]);
         else
             writer.Error(Encoding.UTF8.GetString(reply[start..^2]));
     }
 
     /// <summary>Writes what begins an aggregate, and says how many replies belong to it.</summary>
-    private static long Head(byte type, int count, scoped ref ReadOnlySpan<byte> replies, ReplyWriter writer)
+    private static long CopyAggregateHeader(byte type, int count, scoped ref ReadOnlySpan<byte> replies, ReplyWriter writer)
     {
         switch (type)
         {
@@ -122,15 +122,15 @@ public static class ReplyTranscoder
                 return 0;
             case (byte)'|':
                 // Attributes: they say something about the reply behind them, and RESP2 has no place for them.
-                var mark = writer.Length;
+                var lengthBefore = writer.Length;
                 if (writer.IsResp3)
                     writer.Attributes(count);
                 Copy(ref replies, 2L * count, writer);
                 if (!writer.IsResp3)
-                    writer.Truncate(mark);
+                    writer.Truncate(lengthBefore);
                 return 1;
             default:
-                throw new FormatException("A reply is of no known type.");
+                throw new FormatException("Invalid reply: unknown type.");
         }
     }
 }

@@ -10,18 +10,18 @@ namespace AkkaKv.Resp;
 /// </summary>
 public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
 {
-    private const int BytesKept = 64 * 1024;
+    private const int RetainedBytesMax = 64 * 1024;
 
     /// <summary>Buffers do not grow beyond this when a reply may be in pieces.</summary>
-    private const int PieceBytes = 256 * 1024;
+    private const int ChunkBytes = 256 * 1024;
 
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(initialBytes);
 
     /// <summary>What was written before the present buffer's part; null until something was.</summary>
-    private ReplyPieces? _pieces;
+    private ReplyChunks? _chunks;
 
     /// <summary>Bytes of that.</summary>
-    private int _before;
+    private int _chunkedBytes;
 
     /// <summary>Where in the buffer its part begins: what is in front belongs to a piece.</summary>
     private int _start;
@@ -39,26 +39,26 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     public bool IsTranscoded { get; init; }
 
     /// <summary>What is long may be in pieces, each of which <see cref="From"/> gives. Otherwise all is in one.</summary>
-    public bool IsInPieces { get; init; }
+    public bool IsChunked { get; init; }
 
     /// <summary>Bytes written since <see cref="Clear"/>.</summary>
-    public int Length => _before + _end - _start;
+    public int Length => _chunkedBytes + _end - _start;
 
     /// <summary>What was written since <see cref="Clear"/>, if it is in one piece; valid until the next write.</summary>
     public ReadOnlyMemory<byte> Written => From(0);
 
     /// <summary>What was written from an offset on, or the first piece of that; valid until the next write.</summary>
     public ReadOnlyMemory<byte> From(int offset) =>
-        offset < _before ? _pieces!.From(offset) : _buffer.AsMemory(_start, _end - _start)[(offset - _before)..];
+        offset < _chunkedBytes ? _chunks!.From(offset) : _buffer.AsMemory(_start, _end - _start)[(offset - _chunkedBytes)..];
 
     /// <summary>What was written since <see cref="Clear"/>, in pieces that stay as they are. What was lent is not copied.</summary>
-    public ReadOnlyMemory<byte>[] Keep() => EndPiece().Keep();
+    public ReadOnlyMemory<byte>[] DetachChunks() => EndChunk().Detach();
 
     /// <summary>Forgets everything that was written, and gives back the memory of an unusually large reply.</summary>
     public void Clear()
     {
-        ClearPieces();
-        if (_buffer.Length <= BytesKept)
+        ClearChunks();
+        if (_buffer.Length <= RetainedBytesMax)
             return;
 
         ArrayPool<byte>.Shared.Return(_buffer);
@@ -69,11 +69,11 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     public void Truncate(int length)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(length, Length);
-        _end = _start + Math.Max(0, length - _before);
-        if (length >= _before)
+        _end = _start + Math.Max(0, length - _chunkedBytes);
+        if (length >= _chunkedBytes)
             return;
-        _pieces!.Truncate(length);
-        _before = length;
+        _chunks!.Truncate(length);
+        _chunkedBytes = length;
     }
 
     /// <summary><c>+OK</c>.</summary>
@@ -102,20 +102,20 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     /// <summary>A binary-safe string.</summary>
     public void Bulk(ReadOnlySpan<byte> value)
     {
-        if (value.Length > PieceBytes)
+        if (value.Length > ChunkBytes)
         {
             Blob((byte)'$', default, value);
             return;
         }
 
-        Advance(RespBytes.Bulk(Reserve(RespBytes.HeaderBytesMax + value.Length), value));
+        Advance(RespBytes.WriteBulk(Reserve(RespBytes.HeaderBytesMax + value.Length), value));
     }
 
     /// <summary>The same of a value that never changes: where replies may be in pieces it is not copied.</summary>
     public void Bulk(ReadOnlyMemory<byte> value)
     {
         Header((byte)'$', value.Length);
-        Lend(value);
+        RawBorrowed(value);
         Raw("\r\n"u8);
     }
 
@@ -124,8 +124,8 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     {
         var bytes = Encoding.UTF8.GetByteCount(text);
         Header((byte)'$', bytes);
-        var room = Reserve(bytes); // Which may move the end.
-        _end += Encoding.UTF8.GetBytes(text, room);
+        var destination = Reserve(bytes); // Which may move the end.
+        _end += Encoding.UTF8.GetBytes(text, destination);
         Raw("\r\n"u8);
     }
 
@@ -251,10 +251,10 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     /// <summary>Bytes that are a reply already, or a part of one.</summary>
     public void Raw(ReadOnlySpan<byte> bytes)
     {
-        for (; IsInPieces && bytes.Length > PieceBytes; bytes = bytes[PieceBytes..])
+        for (; IsChunked && bytes.Length > ChunkBytes; bytes = bytes[ChunkBytes..])
         {
-            bytes[..PieceBytes].CopyTo(Reserve(PieceBytes));
-            _end += PieceBytes;
+            bytes[..ChunkBytes].CopyTo(Reserve(ChunkBytes));
+            _end += ChunkBytes;
         }
 
         bytes.CopyTo(Reserve(bytes.Length));
@@ -262,16 +262,16 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     }
 
     /// <summary>The same of bytes that never change: where replies may be in pieces they are not copied.</summary>
-    public void Lend(ReadOnlyMemory<byte> bytes)
+    public void RawBorrowed(ReadOnlyMemory<byte> bytes)
     {
-        if (!IsInPieces)
+        if (!IsChunked)
         {
             Raw(bytes.Span);
             return;
         }
 
-        EndPiece().Add(bytes, isLent: true);
-        _before += bytes.Length;
+        EndChunk().Add(bytes, isBorrowed: true);
+        _chunkedBytes += bytes.Length;
     }
 
     /// <summary>Room for so many bytes or more, for who writes by <see cref="RespBytes"/>; valid until the next write.</summary>
@@ -289,12 +289,12 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        ClearPieces();
+        ClearChunks();
         ArrayPool<byte>.Shared.Return(_buffer);
         _buffer = [];
     }
 
-    private void Header(byte type, long number) => Advance(RespBytes.Header(Reserve(RespBytes.HeaderBytesMax), type, number));
+    private void Header(byte type, long number) => Advance(RespBytes.WriteHeader(Reserve(RespBytes.HeaderBytesMax), type, number));
 
     private void Line(byte type, ReadOnlySpan<byte> text)
     {
@@ -305,44 +305,44 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         _end += text.Length + 3;
     }
 
-    private void Blob(byte type, ReadOnlySpan<byte> mark, ReadOnlySpan<byte> value)
+    private void Blob(byte type, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> value)
     {
-        Header(type, mark.Length + value.Length);
-        Raw(mark);
+        Header(type, prefix.Length + value.Length);
+        Raw(prefix);
         Raw(value);
         Raw("\r\n"u8);
     }
 
     private void Grow(int bytes)
     {
-        if (IsInPieces && (_start > 0 || _buffer.Length >= PieceBytes))
+        if (IsChunked && (_start > 0 || _buffer.Length >= ChunkBytes))
         {
-            EndPiece().Own(_buffer);
-            _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(bytes, PieceBytes));
+            EndChunk().TakeOwnership(_buffer);
+            _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(bytes, ChunkBytes));
             _start = _end = 0;
             return;
         }
 
-        var wanted = Math.Max((long)_end + bytes, Math.Min(2L * _buffer.Length, System.Array.MaxLength));
-        var larger = ArrayPool<byte>.Shared.Rent(checked((int)wanted));
+        var capacity = Math.Max((long)_end + bytes, Math.Min(2L * _buffer.Length, System.Array.MaxLength));
+        var larger = ArrayPool<byte>.Shared.Rent(checked((int)capacity));
         _buffer.AsSpan(0, _end).CopyTo(larger);
         ArrayPool<byte>.Shared.Return(_buffer);
         _buffer = larger;
     }
 
     /// <summary>What is in the buffer becomes a piece; the rest of the buffer is still free.</summary>
-    private ReplyPieces EndPiece()
+    private ReplyChunks EndChunk()
     {
-        _pieces ??= new ReplyPieces();
-        _pieces.Add(_buffer.AsMemory(_start, _end - _start));
-        _before += _end - _start;
+        _chunks ??= new ReplyChunks();
+        _chunks.Add(_buffer.AsMemory(_start, _end - _start));
+        _chunkedBytes += _end - _start;
         _start = _end;
-        return _pieces;
+        return _chunks;
     }
 
-    private void ClearPieces()
+    private void ClearChunks()
     {
-        _pieces?.Clear();
-        _before = _start = _end = 0;
+        _chunks?.Clear();
+        _chunkedBytes = _start = _end = 0;
     }
 }

@@ -34,13 +34,13 @@ public readonly ref struct RequestArguments
     public RequestArguments Slice(int index, int count) => new(_data, _ranges.Slice(index, count));
 
     /// <summary>Some of the arguments, as if the client had sent no others.</summary>
-    /// <param name="areWanted">Says so of each.</param>
-    public RequestArguments Where(ReadOnlySpan<bool> areWanted)
+    /// <param name="isIncluded">Says so of each.</param>
+    public RequestArguments Where(ReadOnlySpan<bool> isIncluded)
     {
         var ranges = new List<ArgumentRange>();
         for (var i = 0; i < Count; i++)
         {
-            if (areWanted[i])
+            if (isIncluded[i])
                 ranges.Add(_ranges[i]);
         }
 
@@ -48,22 +48,22 @@ public readonly ref struct RequestArguments
     }
 
     /// <summary>True when an argument is this word, in any case.</summary>
-    public bool Is(int index, ReadOnlySpan<byte> word) => Ascii.EqualsIgnoreCase(this[index], word);
+    public bool Is(int index, ReadOnlySpan<byte> token) => Ascii.EqualsIgnoreCase(this[index], token);
 }
 
 /// <summary>Arguments in memory of their own.</summary>
-public sealed class KeptArguments
+public sealed class OwnedArguments
 {
     private readonly ArrayBufferWriter<byte> _data = new();
     private readonly List<ArgumentRange> _ranges = [];
 
     /// <summary>Those of a request, with another one in a place.</summary>
-    public static KeptArguments Of(RequestArguments arguments, int place, ReadOnlySpan<byte> other)
+    public static OwnedArguments CopyReplacing(RequestArguments arguments, int index, ReadOnlySpan<byte> replacement)
     {
-        var kept = new KeptArguments();
+        var copy = new OwnedArguments();
         for (var i = 0; i < arguments.Count; i++)
-            kept.Add(i == place ? other : arguments[i]);
-        return kept;
+            copy.Add(i == index ? replacement : arguments[i]);
+        return copy;
     }
 
     /// <summary>Valid until the next is added.</summary>

@@ -27,8 +27,8 @@ public enum RequestStatus
 /// </remarks>
 public sealed class RequestParser(RespLimits limits)
 {
-    private const int RangesKept = 256;
-    private const int InlineBytesKept = 4096;
+    private const int RetainedRangesMax = 256;
+    private const int RetainedInlineBytesMax = 4096;
     private const int ArgumentBytesMin = 6; // "$0", a line end, no bytes, a line end.
 
     private RespLimits _limits = limits;
@@ -38,7 +38,7 @@ public sealed class RequestParser(RespLimits limits)
     private bool _started;
     private int _scanned;
     private int _count;
-    private int _announced;
+    private int _argumentCount;
     private int _bulkLength;
 
     /// <summary>What was wrong, without the <c>ERR</c> prefix. Only set after <see cref="RequestStatus.Malformed"/>.</summary>
@@ -48,13 +48,13 @@ public sealed class RequestParser(RespLimits limits)
     public bool IsInline => _isInline;
 
     /// <summary>True while a request has begun and not ended: its sender owes the rest.</summary>
-    public bool IsMidway => _started || _scanned > 0;
+    public bool HasPartialRequest => _started || _scanned > 0;
 
     /// <summary>The memory that an unusually long request takes here, besides its bytes; 0 for others.</summary>
-    public int Bytes => _ranges.Length > RangesKept ? _ranges.Length * Unsafe.SizeOf<ArgumentRange>() : 0;
+    public int ExcessBytes => _ranges.Length > RetainedRangesMax ? _ranges.Length * Unsafe.SizeOf<ArgumentRange>() : 0;
 
     /// <summary>Changes the limits, from the next request on.</summary>
-    public void Use(RespLimits limits) => _limits = limits;
+    public void SetLimits(RespLimits limits) => _limits = limits;
 
     /// <summary>Reads one request from the front of <paramref name="input"/>.</summary>
     /// <param name="consumed">Bytes of the request when it is complete, otherwise 0.</param>
@@ -70,19 +70,19 @@ public sealed class RequestParser(RespLimits limits)
             if (input[0] != (byte)'*')
                 return ReadInline(input, out consumed);
 
-            var status = ReadHeader(input, "too big mbulk count string", "invalid multibulk length", out var announced);
+            var status = ReadHeader(input, "too big mbulk count string", "invalid multibulk length", out var declared);
             if (status != RequestStatus.Complete)
                 return status;
-            if (announced > _limits.ArgumentsMax || announced * ArgumentBytesMin > _limits.RequestBytesMax)
+            if (declared > _limits.ArgumentsMax || declared * ArgumentBytesMin > _limits.RequestBytesMax)
                 return Fail("invalid multibulk length");
 
             _isInline = false;
-            _announced = (int)Math.Max(announced, 0);
+            _argumentCount = (int)Math.Max(declared, 0);
             _bulkLength = -1;
             _started = true;
         }
 
-        while (_count < _announced)
+        while (_count < _argumentCount)
         {
             var status = ReadArgument(input);
             if (status != RequestStatus.Complete)
@@ -100,13 +100,13 @@ public sealed class RequestParser(RespLimits limits)
     public void Reset() => (_scanned, _started) = (0, false);
 
     /// <summary>Gives back what an unusually long request has taken, unless one is under way: it must not be paid for ever after.</summary>
-    public void Release()
+    public void TrimExcess()
     {
-        if (IsMidway)
+        if (HasPartialRequest)
             return;
-        if (_ranges.Length > RangesKept)
+        if (_ranges.Length > RetainedRangesMax)
             _ranges = new ArgumentRange[16];
-        if (_inline.Length > InlineBytesKept)
+        if (_inline.Length > RetainedInlineBytesMax)
             _inline = [];
     }
 
@@ -152,11 +152,11 @@ public sealed class RequestParser(RespLimits limits)
         // Nearly all have one digit or two.
         if (rest is [_, >= (byte)'1' and <= (byte)'9' and var first, var second, var third, var fourth, ..])
         {
-            var isOne = second == '\r' && third == '\n';
-            if (isOne || (char.IsAsciiDigit((char)second) && third == '\r' && fourth == '\n'))
+            var isOneDigit = second == '\r' && third == '\n';
+            if (isOneDigit || (char.IsAsciiDigit((char)second) && third == '\r' && fourth == '\n'))
             {
-                number = isOne ? first - '0' : (10 * (first - '0')) + second - '0';
-                _scanned += isOne ? 4 : 5;
+                number = isOneDigit ? first - '0' : (10 * (first - '0')) + second - '0';
+                _scanned += isOneDigit ? 4 : 5;
                 return RequestStatus.Complete;
             }
         }

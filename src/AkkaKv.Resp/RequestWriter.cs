@@ -8,12 +8,12 @@ namespace AkkaKv.Resp;
 public static class RequestWriter
 {
     /// <summary>Writes the head of a request of <paramref name="arguments"/> arguments, its name included.</summary>
-    public static void Begin(IBufferWriter<byte> output, int arguments) => Header(output, (byte)'*', arguments);
+    public static void Begin(IBufferWriter<byte> output, int arguments) => WriteHeader(output, (byte)'*', arguments);
 
     /// <summary>Writes one argument.</summary>
     public static void Argument(IBufferWriter<byte> output, ReadOnlySpan<byte> value)
     {
-        Header(output, (byte)'$', value.Length);
+        WriteHeader(output, (byte)'$', value.Length);
         output.Write(value);
         output.Write("\r\n"u8);
     }
@@ -34,7 +34,7 @@ public static class RequestWriter
             Argument(output, argument.Span);
     }
 
-    private static void Header(IBufferWriter<byte> output, byte type, int number)
+    private static void WriteHeader(IBufferWriter<byte> output, byte type, int number)
     {
         var span = output.GetSpan(RespLimits.HeaderBytesMax);
         span[0] = type;

@@ -10,31 +10,31 @@ public static class RespBytes
     /// <summary>The type of a reply, a number, and the end of the line.</summary>
     public const int HeaderBytesMax = RespNumber.DigitsMax + 3;
 
-    /// <summary>Of what <see cref="ShortBulk"/> takes.</summary>
+    /// <summary>Of what <see cref="WriteShortBulk"/> takes.</summary>
     public const int ShortBytesMax = 127;
 
     /// <summary>Headers of small numbers, each in one word: room for the type in its first byte, and its length in the last.</summary>
     private static readonly ulong[] ShortHeaders = MakeShortHeaders();
 
     /// <summary>Writes a binary-safe string.</summary>
-    /// <param name="room">Longer than the value by <see cref="HeaderBytesMax"/> or more, any of which may be written.</param>
+    /// <param name="buffer">Longer than the value by <see cref="HeaderBytesMax"/> or more, any of which may be written.</param>
     /// <returns>How long it is.</returns>
-    public static int Bulk(Span<byte> room, ReadOnlySpan<byte> value)
+    public static int WriteBulk(Span<byte> buffer, ReadOnlySpan<byte> value)
     {
         if (value.Length <= ShortBytesMax)
-            return ShortBulk(room, value);
+            return WriteShortBulk(buffer, value);
 
-        var at = LongHeader(room, (byte)'$', value.Length);
-        value.CopyTo(room[at..]);
-        return EndLine(room, at + value.Length);
+        var offset = WriteLongHeader(buffer, (byte)'$', value.Length);
+        value.CopyTo(buffer[offset..]);
+        return EndLine(buffer, offset + value.Length);
     }
 
     /// <summary>The same for up to <see cref="ShortBytesMax"/>. It calls nothing, so a loop around it keeps all in registers.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static int ShortBulk(Span<byte> room, ReadOnlySpan<byte> value)
+    public static int WriteShortBulk(Span<byte> buffer, ReadOnlySpan<byte> value)
     {
-        var at = ShortHeader(room, (byte)'$', value.Length);
-        var body = room.Slice(at, value.Length);
+        var offset = WriteShortHeader(buffer, (byte)'$', value.Length);
+        var body = buffer.Slice(offset, value.Length);
         if (value.Length >= 64)
             CopyEnds(value, body, 64);
         else if (value.Length >= 32)
@@ -49,28 +49,28 @@ public static class RespBytes
             CopyEnds(value, body, 2);
         else if (value.Length == 1)
             body[0] = value[0];
-        return EndLine(room, at + value.Length);
+        return EndLine(buffer, offset + value.Length);
     }
 
-    /// <param name="room">Of <see cref="HeaderBytesMax"/> or more, any of which may be written.</param>
+    /// <param name="buffer">Of <see cref="HeaderBytesMax"/> or more, any of which may be written.</param>
     /// <returns>How long it is.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static int Header(Span<byte> room, byte type, long number) =>
-        (ulong)number <= ShortBytesMax ? ShortHeader(room, type, (int)number) : LongHeader(room, type, number);
+    internal static int WriteHeader(Span<byte> buffer, byte type, long number) =>
+        (ulong)number <= ShortBytesMax ? WriteShortHeader(buffer, type, (int)number) : WriteLongHeader(buffer, type, number);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int ShortHeader(Span<byte> room, byte type, int number)
+    private static int WriteShortHeader(Span<byte> buffer, byte type, int number)
     {
         var header = ShortHeaders[number];
-        BinaryPrimitives.WriteUInt64LittleEndian(room, header | type);
+        BinaryPrimitives.WriteUInt64LittleEndian(buffer, header | type);
         return (int)(header >> 56);
     }
 
-    private static int LongHeader(Span<byte> room, byte type, long number)
+    private static int WriteLongHeader(Span<byte> buffer, byte type, long number)
     {
-        room[0] = type;
-        Utf8Formatter.TryFormat(number, room[1..], out var digits);
-        return EndLine(room, digits + 1);
+        buffer[0] = type;
+        Utf8Formatter.TryFormat(number, buffer[1..], out var digits);
+        return EndLine(buffer, digits + 1);
     }
 
     /// <summary>Copies of a constant length are a few instructions; the two of them may overlap.</summary>
@@ -82,10 +82,10 @@ public static class RespBytes
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int EndLine(Span<byte> room, int at)
+    private static int EndLine(Span<byte> buffer, int offset)
     {
-        "\r\n"u8.CopyTo(room.Slice(at, 2));
-        return at + 2;
+        "\r\n"u8.CopyTo(buffer.Slice(offset, 2));
+        return offset + 2;
     }
 
     private static ulong[] MakeShortHeaders()
@@ -94,7 +94,7 @@ public static class RespBytes
         for (var number = 0; number < headers.Length; number++)
         {
             var header = new byte[sizeof(ulong)];
-            header[^1] = (byte)LongHeader(header, 0, number);
+            header[^1] = (byte)WriteLongHeader(header, 0, number);
             headers[number] = BinaryPrimitives.ReadUInt64LittleEndian(header);
         }
 

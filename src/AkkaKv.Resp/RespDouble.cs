@@ -20,9 +20,9 @@ public static class RespDouble
     {
         if (double.IsInfinity(value))
         {
-            var word = value > 0 ? "inf"u8 : "-inf"u8;
-            word.CopyTo(target);
-            return word.Length;
+            var text = value > 0 ? "inf"u8 : "-inf"u8;
+            text.CopyTo(target);
+            return text.Length;
         }
 
         if (Math.Abs(value) < IntegerMax && value == Math.Truncate(value))
@@ -32,14 +32,14 @@ public static class RespDouble
         }
 
         Span<byte> digits = stackalloc byte[CharsMax];
-        var count = Digits(Math.Abs(value), digits, out var zeros);
+        var count = ExtractDigits(Math.Abs(value), digits, out var zeros);
         var sign = value < 0 ? 1 : 0;
         target[0] = (byte)'-';
         return sign + Write(digits[..count], zeros, target[sign..]);
     }
 
     /// <summary>The digits of a number without zeros at the ends, and how many zeros follow; less than none behind a point.</summary>
-    private static int Digits(double value, Span<byte> digits, out int zeros)
+    private static int ExtractDigits(double value, Span<byte> digits, out int zeros)
     {
         Span<byte> text = stackalloc byte[CharsMax];
         value.TryFormat(text, out var length, "R", CultureInfo.InvariantCulture);
@@ -55,9 +55,9 @@ public static class RespDouble
         var count = 0;
         var point = text.IndexOf((byte)'.');
         if (point >= 0) zeros -= text.Length - point - 1;
-        foreach (var letter in text)
+        foreach (var character in text)
         {
-            if (letter != '.' && (letter != '0' || count > 0)) digits[count++] = letter;
+            if (character != '.' && (character != '0' || count > 0)) digits[count++] = character;
         }
 
         for (; digits[count - 1] == '0'; count--) zeros++;
@@ -76,13 +76,13 @@ public static class RespDouble
 
         if (zeros < 0 && (zeros > -7 || Math.Abs(exponent) < 4))
         {
-            var whole = Math.Max(0, exponent + 1);
-            var front = exponent < 0 ? -exponent : whole; // "0.00", or what is in front of the point.
-            if (exponent < 0) target[..(front + 1)].Fill((byte)'0');
-            else digits[..whole].CopyTo(target);
-            target[exponent < 0 ? 1 : whole] = (byte)'.';
-            digits[whole..].CopyTo(target[(front + 1)..]);
-            return front + 1 + digits.Length - whole;
+            var integerDigits = Math.Max(0, exponent + 1);
+            var prefixLength = exponent < 0 ? -exponent : integerDigits; // "0.00", or what is in front of the point.
+            if (exponent < 0) target[..(prefixLength + 1)].Fill((byte)'0');
+            else digits[..integerDigits].CopyTo(target);
+            target[exponent < 0 ? 1 : integerDigits] = (byte)'.';
+            digits[integerDigits..].CopyTo(target[(prefixLength + 1)..]);
+            return prefixLength + 1 + digits.Length - integerDigits;
         }
 
         target[0] = digits[0];

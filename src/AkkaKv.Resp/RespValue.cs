@@ -48,7 +48,7 @@ public enum RespKind
 /// <summary>One reply as a tree, for consoles and tests. Servers and load generators scan replies without building it.</summary>
 public sealed record RespValue(RespKind Kind, ReadOnlyMemory<byte> Bytes, long Integer, IReadOnlyList<RespValue> Items)
 {
-    internal static readonly RespValue Nothing = new(RespKind.Null, default, 0, []);
+    internal static readonly RespValue Null = new(RespKind.Null, default, 0, []);
 
     /// <summary>The bytes as UTF-8 text; the number of an <see cref="RespKind.Integer"/>.</summary>
     public string Text => Kind == RespKind.Integer

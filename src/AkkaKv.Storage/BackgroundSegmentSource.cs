@@ -11,13 +11,13 @@ internal sealed class BackgroundSegmentSource : ISegmentSource
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>A server that starts has better things to do: a segment of zeroes was a fifteenth of it.</summary>
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan StartupDelay = TimeSpan.FromSeconds(3);
 
     private readonly object _lock = new();
     private readonly SegmentFactory _factory;
     private readonly Thread _thread;
-    private bool _isWanted;
-    private bool _isAwaited;
+    private bool _isRequested;
+    private bool _isWriterWaiting;
     private IFile? _ready;
     private bool _isFull;
     private Exception? _failure;
@@ -35,7 +35,7 @@ internal sealed class BackgroundSegmentSource : ISegmentSource
         lock (_lock)
         {
             Invariant.Holds(_ready is null);
-            _isWanted = true;
+            _isRequested = true;
             _isFull = false;
             Monitor.PulseAll(_lock);
         }
@@ -46,16 +46,16 @@ internal sealed class BackgroundSegmentSource : ISegmentSource
     {
         lock (_lock)
         {
-            Invariant.Holds(_isWanted);
-            _isAwaited = true;
+            Invariant.Holds(_isRequested);
+            _isWriterWaiting = true;
             Monitor.PulseAll(_lock);
             while (_ready is null && !_isFull && _failure is null && !_isDisposed) Monitor.Wait(_lock);
-            _isAwaited = false;
+            _isWriterWaiting = false;
             if (_failure is not null) throw new StorageFailureException(_failure.Message, _failure);
 
             var file = _ready;
             _ready = null;
-            if (file is not null) _isWanted = false;
+            if (file is not null) _isRequested = false;
             return file;
         }
     }
@@ -75,18 +75,18 @@ internal sealed class BackgroundSegmentSource : ISegmentSource
 
     private void Run()
     {
-        Rest(StartLimit);
-        while (WaitUntilWanted())
+        Pause(StartupDelay);
+        while (WaitForRequest())
         {
             IFile? file = null;
             Exception? failure = null;
             try
             {
-                file = _factory.Make(new Pace(Rest), () => Volatile.Read(ref _isAwaited));
+                file = _factory.CreateOrReuse(new IoThrottle(Pause), () => Volatile.Read(ref _isWriterWaiting));
             }
-            catch (Exception problem)
+            catch (Exception exception)
             {
-                failure = problem; // Rethrown on the writer's thread, which ends the process.
+                failure = exception; // Rethrown on the writer's thread, which ends the process.
             }
 
             lock (_lock)
@@ -99,15 +99,15 @@ internal sealed class BackgroundSegmentSource : ISegmentSource
 
     /// <summary>Waits for something to make.</summary>
     /// <returns>False when this ends.</returns>
-    private bool WaitUntilWanted()
+    private bool WaitForRequest()
     {
         lock (_lock)
         {
             while (!_isDisposed)
             {
-                if (_isFull) Waiting.While(_lock, RetryInterval, () => _isFull && !_isDisposed);
+                if (_isFull) TimedWait.While(_lock, RetryInterval, () => _isFull && !_isDisposed);
                 if (_isDisposed) break;
-                if (_isWanted && _ready is null && _failure is null) return true;
+                if (_isRequested && _ready is null && _failure is null) return true;
                 if (!_isFull) Monitor.Wait(_lock);
             }
 
@@ -115,5 +115,5 @@ internal sealed class BackgroundSegmentSource : ISegmentSource
         }
     }
 
-    private void Rest(TimeSpan time) => Waiting.While(_lock, time, () => !_isAwaited && !_isDisposed);
+    private void Pause(TimeSpan time) => TimedWait.While(_lock, time, () => !_isWriterWaiting && !_isDisposed);
 }

@@ -11,40 +11,40 @@ namespace AkkaKv.Storage;
 internal sealed class BatchBuilder
 {
     /// <summary>A buffer that many records made larger than this is given back.</summary>
-    private const int BufferBytesKept = 8 * 1024 * 1024;
+    private const int RetainedBytesMax = 8 * 1024 * 1024;
 
     /// <summary>Shorter payloads are copied: a write for each would cost more.</summary>
-    private const int LentBytesMin = 256 * 1024;
+    private const int BorrowedBytesMin = 256 * 1024;
 
-    private readonly List<Loan> _loans = [];
+    private readonly List<BorrowedPayload> _borrowed = [];
     private byte[] _buffer = new byte[64 * 1024];
     private uint _segmentSeed;
     private long _offset;
 
     /// <summary>Bytes in the buffer.</summary>
     private int _length;
-    private int _lentBytes;
+    private int _borrowedBytes;
     private int _records;
 
     /// <summary>Bytes of the batch so far.</summary>
-    private int Length => _length + _lentBytes;
+    private int Length => _length + _borrowedBytes;
 
     /// <summary>Starts a batch at <paramref name="offset"/> of a segment.</summary>
     public void Begin(uint segmentSeed, long offset)
     {
-        if (_buffer.Length > BufferBytesKept) _buffer = new byte[64 * 1024];
+        if (_buffer.Length > RetainedBytesMax) _buffer = new byte[64 * 1024];
         _segmentSeed = segmentSeed;
         _offset = offset;
         _length = LogFormat.BatchHeaderBytes;
-        _lentBytes = 0;
+        _borrowedBytes = 0;
         _records = 0;
-        _loans.Clear();
+        _borrowed.Clear();
     }
 
     /// <returns>Where the record begins in the segment.</returns>
     public long Add(in DurableRecord record)
     {
-        if (record is { Kind: DurableRecordKind.Append, Entry: { } entry } && entry.Payload.Length >= LentBytesMin)
+        if (record is { Kind: DurableRecordKind.Append, Entry: { } entry } && entry.Payload.Length >= BorrowedBytesMin)
         {
             EntryCodec.WriteHeader(entry, Reserve(EntryCodec.HeaderBytes));
             return Seal(LogRecordKind.Append, EntryCodec.HeaderBytes, entry.Payload);
@@ -54,11 +54,11 @@ internal sealed class BatchBuilder
         return Seal(LogRecord.WriteContent(record, content), content.Length);
     }
 
-    public void AddHead(in LogHead head)
+    public void AddSegmentHeader(in SegmentHeader header)
     {
-        var content = Reserve(LogHead.Bytes);
-        head.Write(content);
-        Seal(LogRecordKind.Head, content.Length);
+        var content = Reserve(SegmentHeader.Bytes);
+        header.Write(content);
+        Seal(LogRecordKind.Header, content.Length);
     }
 
     public void AddStart(long incarnation)
@@ -78,7 +78,7 @@ internal sealed class BatchBuilder
     /// <param name="file">The segment.</param>
     /// <param name="checksum">Of the header: the chain of the next batch.</param>
     /// <returns>Bytes that it has in the file.</returns>
-    public int Write(IFile file, long sequence, LogPlace durable, uint chain, out uint checksum)
+    public int Write(IFile file, long sequence, LogAddress durable, uint chain, out uint checksum)
     {
         var header = new BatchHeader(sequence, durable, Length - LogFormat.BatchHeaderBytes, _records, PayloadChecksum(), chain);
         checksum = header.Write(LogFormat.Seed(_segmentSeed, _offset), _buffer);
@@ -88,27 +88,27 @@ internal sealed class BatchBuilder
         _length += padding;
 
         var (from, offset) = (0, _offset);
-        foreach (var loan in _loans)
+        foreach (var payload in _borrowed)
         {
-            file.Write(offset, _buffer.AsSpan(from, loan.At - from));
-            offset += loan.At - from;
-            file.Write(offset, loan.Bytes.Span);
-            offset += loan.Bytes.Length;
-            from = loan.At;
+            file.Write(offset, _buffer.AsSpan(from, payload.Offset - from));
+            offset += payload.Offset - from;
+            file.Write(offset, payload.Bytes.Span);
+            offset += payload.Bytes.Length;
+            from = payload.Offset;
         }
 
         file.Write(offset, _buffer.AsSpan(from, _length - from));
-        _loans.Clear();
+        _borrowed.Clear();
         return header.Bytes;
     }
 
     private uint PayloadChecksum()
     {
         var (checksum, from) = (0u, LogFormat.BatchHeaderBytes);
-        foreach (var loan in _loans)
+        foreach (var payload in _borrowed)
         {
-            checksum = Crc32C.Append(Crc32C.Append(checksum, _buffer.AsSpan(from, loan.At - from)), loan.Bytes.Span);
-            from = loan.At;
+            checksum = Crc32C.Append(Crc32C.Append(checksum, _buffer.AsSpan(from, payload.Offset - from)), payload.Bytes.Span);
+            from = payload.Offset;
         }
 
         return Crc32C.Append(checksum, _buffer.AsSpan(from, _length - from));
@@ -122,20 +122,20 @@ internal sealed class BatchBuilder
 
     /// <param name="kind">Of the record.</param>
     /// <param name="contentBytes">Of its content, in the buffer.</param>
-    /// <param name="rest">What comes behind that.</param>
-    private long Seal(LogRecordKind kind, int contentBytes, ReadOnlyMemory<byte> rest = default)
+    /// <param name="borrowed">What comes behind that.</param>
+    private long Seal(LogRecordKind kind, int contentBytes, ReadOnlyMemory<byte> borrowed = default)
     {
         var recordOffset = _offset + Length;
         var record = _buffer.AsSpan(_length, LogFormat.RecordHeaderBytes + contentBytes);
-        BinaryPrimitives.WriteInt32LittleEndian(record, contentBytes + rest.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(record, contentBytes + borrowed.Length);
         BinaryPrimitives.WriteInt32LittleEndian(record[8..], (byte)kind);
-        var checksum = Crc32C.Append(RecordCursor.Checksum(_segmentSeed, recordOffset, record), rest.Span);
+        var checksum = Crc32C.Append(RecordCursor.Checksum(_segmentSeed, recordOffset, record), borrowed.Span);
         BinaryPrimitives.WriteUInt32LittleEndian(record[4..], checksum);
         _length += record.Length;
         _records++;
-        if (rest.IsEmpty) return recordOffset;
-        _loans.Add(new Loan(_length, rest));
-        _lentBytes += rest.Length;
+        if (borrowed.IsEmpty) return recordOffset;
+        _borrowed.Add(new BorrowedPayload(_length, borrowed));
+        _borrowedBytes += borrowed.Length;
         return recordOffset;
     }
 
@@ -146,7 +146,7 @@ internal sealed class BatchBuilder
     }
 
     /// <summary>Bytes that are not in the buffer.</summary>
-    /// <param name="At">They come in front of what is there.</param>
+    /// <param name="Offset">They come in front of what is there.</param>
     /// <param name="Bytes">Nobody writes to them any more.</param>
-    private readonly record struct Loan(int At, ReadOnlyMemory<byte> Bytes);
+    private readonly record struct BorrowedPayload(int Offset, ReadOnlyMemory<byte> Bytes);
 }

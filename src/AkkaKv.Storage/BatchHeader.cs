@@ -13,7 +13,7 @@ namespace AkkaKv.Storage;
 /// <param name="PayloadChecksum">CRC32C of the payload.</param>
 /// <param name="Chain">Checksum in the header of the batch before; 0 in the first.</param>
 internal readonly record struct BatchHeader(
-    long Sequence, LogPlace Durable, int PayloadLength, int Records, uint PayloadChecksum, uint Chain)
+    long Sequence, LogAddress Durable, int PayloadLength, int Records, uint PayloadChecksum, uint Chain)
 {
     private const uint Magic = 0x424C_4B41; // "AKLB"
 
@@ -60,7 +60,7 @@ internal readonly record struct BatchHeader(
 
         header = new BatchHeader(
             BinaryPrimitives.ReadInt64LittleEndian(source[8..]),
-            new LogPlace(BinaryPrimitives.ReadInt64LittleEndian(source[16..]), BinaryPrimitives.ReadInt64LittleEndian(source[24..])),
+            new LogAddress(BinaryPrimitives.ReadInt64LittleEndian(source[16..]), BinaryPrimitives.ReadInt64LittleEndian(source[24..])),
             BinaryPrimitives.ReadInt32LittleEndian(source[32..]),
             BinaryPrimitives.ReadInt32LittleEndian(source[36..]),
             BinaryPrimitives.ReadUInt32LittleEndian(source[40..]),

@@ -11,7 +11,7 @@ namespace AkkaKv.Storage;
 /// <param name="NeedsSegment">The first entry goes before the first of the current segment.</param>
 internal readonly record struct BatchPlan(int Count, int Bytes, bool HasEntries, bool WithoutEntries, bool NeedsSegment)
 {
-    public static BatchPlan Small(int contentBytes) => new(1, LogFormat.RecordHeaderBytes + contentBytes, false, false, false);
+    public static BatchPlan ForControlRecord(int contentBytes) => new(1, LogFormat.RecordHeaderBytes + contentBytes, false, false, false);
 
     public bool Skips(in DurableRecord record, LogIndex last) =>
         WithoutEntries && (record.Kind == DurableRecordKind.Append

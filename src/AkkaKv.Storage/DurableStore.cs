@@ -19,32 +19,33 @@ public sealed class DurableStore : IDisposable
 {
     private readonly IDisposable _lock;
     private readonly IFileSystem _files;
-    private readonly Reserve _reserve;
+    private readonly DiskReserve _reserve;
     private readonly int _segmentBytes;
-    private readonly int _segmentsKept;
+    private readonly int _retainedSegments;
     private KeyValueState? _state;
-    private DiskRoom _room = DiskRoom.Enough;
-    private long _tidyDueAt;
+    private DiskRoom _diskSpace = DiskRoom.Enough;
+    private long _cleanupDueAt;
 
     private DurableStore(
-        IDisposable held, IFileSystem files, StoreOptions options, StoreIdentity identity, Func<SnapshotFileReader, KeyValueState>? load)
+        IDisposable directoryLock, IFileSystem files, StoreOptions options, StoreIdentity identity,
+        Func<SnapshotFileReader, KeyValueState>? load)
     {
-        _lock = held;
+        _lock = directoryLock;
         _files = files;
-        _reserve = new Reserve(files);
-        (_segmentBytes, _segmentsKept) = (options.SegmentBytes, options.SegmentsKept);
+        _reserve = new DiskReserve(files);
+        (_segmentBytes, _retainedSegments) = (options.SegmentBytes, options.RetainedSegments);
         Snapshots = new SnapshotStore(files, options.PrepareInBackground ? Thread.Sleep : null, _reserve);
         var newest = Snapshots.Newest();
-        var ahead = load is null || newest == LogIndex.Zero ? null : new SnapshotAhead(Snapshots, newest, load);
+        var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
         var recovered = LogRecovery.Run(files, identity.StoreId, newest);
         try
         {
             var content = recovered.Content;
-            if (ahead?.Take(content.Base) is { } loaded) (_state, SnapshotLength) = (loaded.State, loaded.Length);
+            if (preloader?.Take(content.Base) is { } loaded) (_state, SnapshotLength) = (loaded.State, loaded.Length);
             else VerifySnapshot(content.Base);
-            Snapshots.KeepOnly(content.Base.Index);
+            Snapshots.DropAllExcept(content.Base.Index);
             Entries = recovered.Entries;
-            Identity = Confirm(identity, content);
+            Identity = UpdateIdentity(identity, content);
             Log = new WriteAheadLog(files, options, recovered, Snapshots, OpenSource(files, _reserve, options, recovered.HasSpare));
             Log.Start();
         }
@@ -77,17 +78,17 @@ public sealed class DurableStore : IDisposable
     /// <exception cref="StorageFailureException">The disk failed.</exception>
     /// <param name="files">The directory.</param>
     /// <param name="options">Whose it is.</param>
-    /// <param name="loadAhead">
+    /// <param name="preload">
     /// Reads the state from a snapshot, on a thread of its own, while the log is being read; <see cref="Load"/> has it then. Null where
     /// everything must happen on the caller's thread.
     /// </param>
     public static DurableStore Open(
-        IFileSystem files, StoreOptions options, Func<SnapshotFileReader, KeyValueState>? loadAhead = null)
+        IFileSystem files, StoreOptions options, Func<SnapshotFileReader, KeyValueState>? preload = null)
     {
         Invariant.Holds(options.SegmentBytes >= SegmentFactory.SegmentBytesMin);
         Invariant.Holds(options.SegmentBytes % LogFormat.BlockBytes == 0);
         Invariant.Holds(options.EntryBytesMax > 0);
-        var held = files.Lock(FileNames.Lock);
+        var directoryLock = files.Lock(FileNames.Lock);
         try
         {
             RemoveTemporaries(files);
@@ -96,19 +97,19 @@ public sealed class DurableStore : IDisposable
             files.SyncDirectory();
             try
             {
-                return Recover(held, files, options, loadAhead);
+                return Recover(directoryLock, files, options, preload);
             }
             catch (DamagedDataException) when (options.DiscardDamagedInto is not null)
             {
-                SetAside(files, options.DiscardDamagedInto);
-                var store = Recover(held, files, options, loadAhead);
+                Quarantine(files, options.DiscardDamagedInto);
+                var store = Recover(directoryLock, files, options, preload);
                 store.DiscardedInto = options.DiscardDamagedInto;
                 return store;
             }
         }
         catch
         {
-            held.Dispose();
+            directoryLock.Dispose();
             throw;
         }
     }
@@ -165,27 +166,29 @@ public sealed class DurableStore : IDisposable
         }
     }
 
-    /// <summary>The log has grown so much that <see cref="Tidy"/> must keep more room for the next snapshot. Any thread may ask.</summary>
-    public bool IsTidyDue => Volatile.Read(ref _tidyDueAt) <= Log.Written;
+    /// <summary>
+    /// The log has grown so much that <see cref="CleanUp"/> must keep more room for the next snapshot. Any thread may ask.
+    /// </summary>
+    public bool IsCleanupDue => Volatile.Read(ref _cleanupDueAt) <= Log.Written;
 
     /// <summary>
     /// To be called once at first, when records that change the cluster or the snapshot in force became durable, when much was logged, and
     /// every now and then while there is not enough room: repeats the cluster id in the identity file, deletes older snapshots and the log
     /// that only they needed, and keeps room for the next snapshot. Any thread may call it, one at a time.
     /// </summary>
-    /// <param name="rest">How it leaves the disk to others; null for no rests. See <see cref="IFileSystem.DeleteDurably"/>.</param>
+    /// <param name="pause">How it leaves the disk to others; null for no rests. See <see cref="IFileSystem.DeleteDurably"/>.</param>
     /// <returns>What there is room for.</returns>
-    public DiskRoom Tidy(Action<TimeSpan>? rest = null)
+    public DiskRoom CleanUp(Action<TimeSpan>? pause = null)
     {
-        Identity = Confirm(Identity, Log.Content);
+        Identity = UpdateIdentity(Identity, Log.Content);
         Snapshots.DropBefore(Log.Base.Index);
 
         // Who is sent an older snapshot goes on with the log behind it, or would need the next one after it, and so on for ever.
-        Log.DropThrough(LogIndex.Min(Log.Base.Index, Snapshots.OldestRead()), rest, _segmentsKept);
-        _room = KeepRoom();
-        if (_room == DiskRoom.Enough) return _room;
-        Log.DropThrough(Log.Base.Index, rest);
-        return _room = KeepRoom();
+        Log.DropThrough(LogIndex.Min(Log.Base.Index, Snapshots.OldestOpen()), pause, _retainedSegments);
+        _diskSpace = UpdateReserve();
+        if (_diskSpace == DiskRoom.Enough) return _diskSpace;
+        Log.DropThrough(Log.Base.Index, pause);
+        return _diskSpace = UpdateReserve();
     }
 
     /// <summary>
@@ -194,7 +197,7 @@ public sealed class DurableStore : IDisposable
     /// </summary>
     /// <param name="reason">Why, for the operator.</param>
     /// <returns>What a start will say.</returns>
-    public DamagedDataException Distrust(string reason)
+    public DamagedDataException MarkDistrusted(string reason)
     {
         try
         {
@@ -218,10 +221,14 @@ public sealed class DurableStore : IDisposable
     }
 
     private static DurableStore Recover(
-        IDisposable held, IFileSystem files, StoreOptions options, Func<SnapshotFileReader, KeyValueState>? loadAhead)
+        IDisposable directoryLock, IFileSystem files, StoreOptions options, Func<SnapshotFileReader, KeyValueState>? preload)
     {
         var names = files.List();
-        if (names.Contains(FileNames.Distrusted)) throw new DamagedDataException(files.PathOf(FileNames.Distrusted), 0, ReasonIn(files));
+        if (names.Contains(FileNames.Distrusted))
+        {
+            throw new DamagedDataException(files.PathOf(FileNames.Distrusted), 0, ReadDistrustReason(files));
+        }
+
         if (!names.Contains(FileNames.Identity)) StoreCreation.Run(files, options, names);
 
         var identity = StoreIdentity.Read(files);
@@ -232,10 +239,10 @@ public sealed class DurableStore : IDisposable
                 + $"and this is number {options.Server.Slot + 1}");
         }
 
-        return new DurableStore(held, files, options, identity, loadAhead);
+        return new DurableStore(directoryLock, files, options, identity, preload);
     }
 
-    private static string ReasonIn(IFileSystem files)
+    private static string ReadDistrustReason(IFileSystem files)
     {
         using var file = files.Open(FileNames.Distrusted);
         Span<byte> reason = stackalloc byte[512];
@@ -243,7 +250,7 @@ public sealed class DurableStore : IDisposable
         return length > 0 ? Encoding.UTF8.GetString(reason[..length]) : "these files are older than what was acknowledged";
     }
 
-    private static ISegmentSource OpenSource(IFileSystem files, Reserve reserve, StoreOptions options, bool hasSpare)
+    private static ISegmentSource OpenSource(IFileSystem files, DiskReserve reserve, StoreOptions options, bool hasSpare)
     {
         var factory = new SegmentFactory(files, reserve, options.SegmentBytes, hasSpare);
         return options.PrepareInBackground ? new BackgroundSegmentSource(factory) : factory;
@@ -256,15 +263,15 @@ public sealed class DurableStore : IDisposable
     }
 
     /// <summary>The identity goes first: without it nothing that is left can be taken for a store in order.</summary>
-    private static void SetAside(IFileSystem files, string folder)
+    private static void Quarantine(IFileSystem files, string folder)
     {
         var names = files.List().Where(name => name is not (FileNames.Lock or FileNames.Reserve)).ToList();
         if (names.Remove(FileNames.Identity)) names.Insert(0, FileNames.Identity);
-        foreach (var name in names) files.SetAside(name, folder);
+        foreach (var name in names) files.Quarantine(name, folder);
     }
 
     /// <summary>A nomination is no membership yet, and may change: the file names the cluster of a voter only.</summary>
-    private StoreIdentity Confirm(StoreIdentity identity, LogContent content)
+    private StoreIdentity UpdateIdentity(StoreIdentity identity, LogState content)
     {
         var cluster = content.Mode == StoreMode.Voter ? content.ClusterId : ClusterId.None;
         if (identity.ClusterId == cluster) return identity;
@@ -276,28 +283,28 @@ public sealed class DurableStore : IDisposable
                 _files.PathOf(FileNames.Identity), 0, $"it names cluster {identity.ClusterId}, the log says {cluster}");
         }
 
-        var confirmed = identity with { ClusterId = cluster };
-        _reserve.Spend(() => confirmed.Write(_files));
-        return confirmed;
+        var updated = identity with { ClusterId = cluster };
+        _reserve.RunWithReserve(() => updated.Write(_files));
+        return updated;
     }
 
     /// <summary>
     /// The next snapshot is hardly larger than the one before it and all that was logged since. An eighth more is kept, so that it is time
     /// for a snapshot before room is short, and a state as large as half of the disk is not written anew for every few bytes.
     /// </summary>
-    private DiskRoom KeepRoom()
+    private DiskRoom UpdateReserve()
     {
         var written = Log.Written;
-        var (inForce, ahead) = Snapshots.Measure(Log.Base.Index);
-        var next = inForce + Log.BytesAfterSnapshot;
-        var needed = Math.Max(0, next - ahead);
-        var more = Math.Max(_segmentBytes / 2, next / 8);
-        Volatile.Write(ref _tidyDueAt, written + (more / 2));
-        if (_reserve.TryKeep(needed + more, _segmentBytes)) return DiskRoom.Enough;
+        var (current, pending) = Snapshots.Measure(Log.Base.Index);
+        var next = current + Log.BytesAfterSnapshot;
+        var needed = Math.Max(0, next - pending);
+        var headroom = Math.Max(_segmentBytes / 2, next / 8);
+        Volatile.Write(ref _cleanupDueAt, written + (headroom / 2));
+        if (_reserve.TryResize(needed + headroom, _segmentBytes)) return DiskRoom.Enough;
 
         // Once it is short there must be a little more, or it would be short again at once.
-        if (_room == DiskRoom.Short) needed += more / 2;
-        return _reserve.Has(needed + _segmentBytes) || _reserve.TryKeep(needed, _segmentBytes) ? DiskRoom.Low : DiskRoom.Short;
+        if (_diskSpace == DiskRoom.Short) needed += headroom / 2;
+        return _reserve.Has(needed + _segmentBytes) || _reserve.TryResize(needed, _segmentBytes) ? DiskRoom.Low : DiskRoom.Short;
     }
 
     private void VerifySnapshot(LogPosition position)

@@ -13,7 +13,7 @@ internal static class FileNames
     /// <summary>See <see cref="InsecureClusterExemption"/>.</summary>
     public const string InsecureCluster = "insecure-cluster";
 
-    /// <summary>See <see cref="Storage.Reserve"/>.</summary>
+    /// <summary>See <see cref="Storage.DiskReserve"/>.</summary>
     public const string Reserve = "reserve";
 
     /// <summary>

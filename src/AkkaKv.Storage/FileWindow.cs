@@ -2,12 +2,12 @@ namespace AkkaKv.Storage;
 
 /// <summary>Reads a file from front to back in large pieces and hands out small ones.</summary>
 /// <param name="file">The file.</param>
-/// <param name="pieceBytes">How much is read at a time, where no more is asked for.</param>
-internal sealed class FileWindow(IFile file, int pieceBytes = FileWindow.PieceBytes)
+/// <param name="chunkBytes">How much is read at a time, where no more is asked for.</param>
+internal sealed class FileWindow(IFile file, int chunkBytes = FileWindow.ChunkBytes)
 {
-    public const int PieceBytes = 1024 * 1024;
+    public const int ChunkBytes = 1024 * 1024;
 
-    private byte[] _buffer = new byte[(int)Math.Min(pieceBytes, file.Length)];
+    private byte[] _buffer = new byte[(int)Math.Min(chunkBytes, file.Length)];
     private long _start;
     private int _count;
 
@@ -18,10 +18,10 @@ internal sealed class FileWindow(IFile file, int pieceBytes = FileWindow.PieceBy
     /// <summary>
     /// The bytes at <paramref name="offset"/>: fewer than asked for only at the end of the file. Valid until the next call.
     /// </summary>
-    public ReadOnlySpan<byte> At(long offset, int bytes) => MemoryAt(offset, bytes).Span;
+    public ReadOnlySpan<byte> GetSpan(long offset, int bytes) => GetMemory(offset, bytes).Span;
 
-    /// <summary>As <see cref="At"/>, for whoever goes through the bytes piece by piece.</summary>
-    public ReadOnlyMemory<byte> MemoryAt(long offset, int bytes)
+    /// <summary>As <see cref="GetSpan"/>, for whoever goes through the bytes piece by piece.</summary>
+    public ReadOnlyMemory<byte> GetMemory(long offset, int bytes)
     {
         if (offset < _start || offset + bytes > _start + _count) Fill(offset, bytes);
         var from = (int)(offset - _start);
@@ -33,11 +33,11 @@ internal sealed class FileWindow(IFile file, int pieceBytes = FileWindow.PieceBy
     {
         while (offset < Length)
         {
-            var piece = At(offset, (int)Math.Min(PieceBytes, Length - offset));
-            var found = piece.IndexOfAnyExcept((byte)0);
+            var chunk = GetSpan(offset, (int)Math.Min(ChunkBytes, Length - offset));
+            var found = chunk.IndexOfAnyExcept((byte)0);
             if (found >= 0) return offset + found;
-            if (piece.IsEmpty) break;
-            offset += piece.Length;
+            if (chunk.IsEmpty) break;
+            offset += chunk.Length;
         }
 
         return Length;
@@ -51,9 +51,9 @@ internal sealed class FileWindow(IFile file, int pieceBytes = FileWindow.PieceBy
             _count = file.Read(offset, _buffer);
             _start = offset;
         }
-        catch (StorageFailureException problem) when (problem.IsUnreadable)
+        catch (StorageFailureException exception) when (exception.IsUnreadable)
         {
-            throw new DamagedDataException(problem.File, offset, "the disk cannot read it back");
+            throw new DamagedDataException(exception.File, offset, "the disk cannot read it back");
         }
     }
 }

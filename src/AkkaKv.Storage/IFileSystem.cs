@@ -33,8 +33,8 @@ public interface IFileSystem
     /// disk in pieces, with a rest after each.
     /// </summary>
     /// <param name="name">The file.</param>
-    /// <param name="rest">Waits so long, or shorter when there is no time; null for no rests.</param>
-    void DeleteDurably(string name, Action<TimeSpan>? rest)
+    /// <param name="pause">Waits so long, or shorter when there is no time; null for no rests.</param>
+    void DeleteDurably(string name, Action<TimeSpan>? pause)
     {
         Delete(name);
         SyncDirectory();
@@ -45,10 +45,10 @@ public interface IFileSystem
     /// Where the disk does not fit it all, it stays as it is. A file system that keeps no room for anybody may keep none: then it may be
     /// shorter.
     /// </summary>
-    void Occupy(string name, long bytes);
+    void Preallocate(string name, long bytes);
 
     /// <summary>Moves a file into a folder of the directory, which is created when needed; both are synced.</summary>
-    void SetAside(string name, string folder);
+    void Quarantine(string name, string folder);
 
     /// <summary>Makes created, renamed and deleted names durable.</summary>
     void SyncDirectory();

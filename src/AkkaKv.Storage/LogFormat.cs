@@ -32,7 +32,7 @@ namespace AkkaKv.Storage;
 /// then it is damage, and the server does not start. A batch without records is such a statement alone; it follows the
 /// last batch when the log falls idle, costs no fdatasync, and is overwritten by the next batch.
 /// </para>
-/// The first record of a segment, a batch of its own, is a <see cref="LogHead"/>: it repeats what must outlive older segments.
+/// The first record of a segment, a batch of its own, is a <see cref="SegmentHeader"/>: it repeats what must outlive older segments.
 /// <para>
 /// <em>Names.</em> A segment is made ahead as <c>log-next.wal</c>. When its turn comes, first its head is made durable, then it
 /// gets the name of the first entry that it may hold, then the following one may be made; so whatever has the name of a
@@ -58,17 +58,17 @@ internal static class LogFormat
     /// <summary>Where all checksums of one segment start.</summary>
     public static uint Seed(StoreId store, long segment)
     {
-        Span<byte> place = stackalloc byte[24];
-        store.Value.TryWriteBytes(place);
-        BinaryPrimitives.WriteInt64LittleEndian(place[16..], segment);
-        return Crc32C.Compute(place);
+        Span<byte> address = stackalloc byte[24];
+        store.Value.TryWriteBytes(address);
+        BinaryPrimitives.WriteInt64LittleEndian(address[16..], segment);
+        return Crc32C.Compute(address);
     }
 
     /// <summary>Where the checksum of something at <paramref name="offset"/> of a segment starts.</summary>
     public static uint Seed(uint segmentSeed, long offset)
     {
-        Span<byte> place = stackalloc byte[8];
-        BinaryPrimitives.WriteInt64LittleEndian(place, offset);
-        return Crc32C.Append(segmentSeed, place);
+        Span<byte> address = stackalloc byte[8];
+        BinaryPrimitives.WriteInt64LittleEndian(address, offset);
+        return Crc32C.Append(segmentSeed, address);
     }
 }

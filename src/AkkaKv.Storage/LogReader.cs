@@ -35,20 +35,20 @@ internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, 
     private bool ReadRun(EntryRun run, LogSegment segment, LogIndex from, int bytesMax)
     {
         if (_window?.File != segment.File)
-            _window = new FileWindow(segment.File, Math.Clamp(bytesMax, WindowBytesMin, FileWindow.PieceBytes));
+            _window = new FileWindow(segment.File, Math.Clamp(bytesMax, WindowBytesMin, FileWindow.ChunkBytes));
         var offset = run.BatchOffset;
-        var wanted = run.First;
-        while (wanted <= run.Last)
+        var next = run.First;
+        while (next <= run.Last)
         {
             var cursor = OpenBatch(segment, offset, out var header);
-            while (wanted <= run.Last && cursor.TryNext(out var record))
+            while (next <= run.Last && cursor.TryNext(out var record))
             {
                 if (record.Kind != LogRecordKind.Append || record.Offset < run.RecordOffset) continue;
-                if (wanted >= from && !Take(segment, record, wanted, bytesMax)) return false;
-                wanted = wanted.Next;
+                if (next >= from && !TryAddEntry(segment, record, next, bytesMax)) return false;
+                next = next.Next;
             }
 
-            if (wanted <= run.Last && !cursor.IsAtEnd) throw Damage(segment, cursor.Offset);
+            if (next <= run.Last && !cursor.IsAtEnd) throw Damage(segment, cursor.Offset);
             offset += header.Bytes;
         }
 
@@ -58,17 +58,17 @@ internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, 
     private RecordCursor OpenBatch(LogSegment segment, long offset, out BatchHeader header)
     {
         var seed = LogFormat.Seed(segment.Seed, offset);
-        if (!BatchHeader.TryRead(seed, _window!.At(offset, LogFormat.BatchHeaderBytes), out header, out _) || header.Records == 0)
+        if (!BatchHeader.TryRead(seed, _window!.GetSpan(offset, LogFormat.BatchHeaderBytes), out header, out _) || header.Records == 0)
             throw Damage(segment, offset);
 
-        var payload = _window.At(offset + LogFormat.BatchHeaderBytes, header.PayloadLength).ToArray();
+        var payload = _window.GetSpan(offset + LogFormat.BatchHeaderBytes, header.PayloadLength).ToArray();
         return new RecordCursor(payload, segment.Seed, offset + LogFormat.BatchHeaderBytes);
     }
 
-    private bool Take(LogSegment segment, in LogRecord record, LogIndex wanted, int bytesMax)
+    private bool TryAddEntry(LogSegment segment, in LogRecord record, LogIndex next, int bytesMax)
     {
         var status = EntryCodec.TryRead(record.Content, int.MaxValue, out var entry, out _);
-        if (status != OperationStatus.Done || entry!.Index != wanted) throw Damage(segment, record.Offset);
+        if (status != OperationStatus.Done || entry!.Index != next) throw Damage(segment, record.Offset);
         if (_entries.Count > 0 && _bytes + entry.EncodedLength > bytesMax) return false;
 
         _bytes += entry.EncodedLength;

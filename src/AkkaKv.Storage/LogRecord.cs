@@ -7,8 +7,8 @@ namespace AkkaKv.Storage;
 /// <summary>What a record on disk says. The numbers are part of the format.</summary>
 internal enum LogRecordKind : byte
 {
-    /// <summary>First in a segment: <see cref="LogHead"/>.</summary>
-    Head = 1,
+    /// <summary>First in a segment: <see cref="SegmentHeader"/>.</summary>
+    Header = 1,
 
     /// <summary>Content: the entry, in the form of EntryCodec.</summary>
     Append = 2,
@@ -41,14 +41,14 @@ internal enum LogRecordKind : byte
 internal readonly record struct LogRecord(LogRecordKind Kind, long Offset, ReadOnlyMemory<byte> Content)
 {
     public const int IdentityBytes = 17;
-    public const int PositionBytes = LogHead.EpochBytes + 8;
+    public const int PositionBytes = SegmentHeader.EpochBytes + 8;
 
     /// <summary>Bytes of a record's content on disk.</summary>
     public static int ContentBytes(in DurableRecord record) => record.Kind switch
     {
         DurableRecordKind.Append => record.Entry!.EncodedLength,
         DurableRecordKind.Truncate => 8,
-        DurableRecordKind.Promise => LogHead.EpochBytes,
+        DurableRecordKind.Promise => SegmentHeader.EpochBytes,
         DurableRecordKind.Identity => IdentityBytes,
         DurableRecordKind.Restart => PositionBytes,
         _ => throw new InvariantException($"unknown durable record {record.Kind}"),
@@ -67,7 +67,7 @@ internal readonly record struct LogRecord(LogRecordKind Kind, long Offset, ReadO
                 BinaryPrimitives.WriteInt64LittleEndian(content, record.From.Value);
                 return LogRecordKind.Truncate;
             case DurableRecordKind.Promise:
-                LogHead.WriteEpoch(record.Promised, content);
+                SegmentHeader.WriteEpoch(record.Promised, content);
                 return LogRecordKind.Promise;
             case DurableRecordKind.Identity:
                 record.ClusterId.Value.TryWriteBytes(content);
@@ -83,10 +83,10 @@ internal readonly record struct LogRecord(LogRecordKind Kind, long Offset, ReadO
 
     public static void WritePosition(LogPosition position, Span<byte> content)
     {
-        LogHead.WriteEpoch(position.Epoch, content);
-        BinaryPrimitives.WriteInt64LittleEndian(content[LogHead.EpochBytes..], position.Index.Value);
+        SegmentHeader.WriteEpoch(position.Epoch, content);
+        BinaryPrimitives.WriteInt64LittleEndian(content[SegmentHeader.EpochBytes..], position.Index.Value);
     }
 
     public static LogPosition ReadPosition(ReadOnlySpan<byte> content) =>
-        new(LogHead.ReadEpoch(content), new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(content[LogHead.EpochBytes..])));
+        new(SegmentHeader.ReadEpoch(content), new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(content[SegmentHeader.EpochBytes..])));
 }

@@ -5,7 +5,7 @@ namespace AkkaKv.Storage;
 /// <summary>What the log says after a start, and where to go on.</summary>
 /// <param name="HasSpare">The next segment is there, unused.</param>
 internal sealed record RecoveredLog(
-    LogContent Content,
+    LogState Content,
     IReadOnlyList<Entry> Entries,
     IReadOnlyList<LogSegment> Segments,
     LogTail Tail,
@@ -19,15 +19,15 @@ internal sealed class LogRecovery
 {
     private readonly IFileSystem _files;
     private readonly StoreId _store;
-    private readonly LogIndex _unwanted;
-    private readonly bool _onlyReads;
+    private readonly LogIndex _skipThrough;
+    private readonly bool _isReadOnly;
     private readonly List<LogSegment> _segments = [];
     private LogReplay? _replay;
     private long _sequence;
     private uint _chain;
 
-    private LogRecovery(IFileSystem files, StoreId store, LogIndex unwanted, bool onlyReads) =>
-        (_files, _store, _unwanted, _onlyReads) = (files, store, unwanted, onlyReads);
+    private LogRecovery(IFileSystem files, StoreId store, LogIndex skipThrough, bool isReadOnly) =>
+        (_files, _store, _skipThrough, _isReadOnly) = (files, store, skipThrough, isReadOnly);
 
     /// <summary>Recovers the log of a store.</summary>
     /// <param name="files">The directory.</param>
@@ -35,11 +35,11 @@ internal sealed class LogRecovery
     /// <param name="newestSnapshot">
     /// The log is first read as if this were in force, which it nearly always is: then the entries before it need no memory. Zero without.
     /// </param>
-    /// <param name="onlyReads">Nothing is written again, nor renamed: for who only looks at it.</param>
+    /// <param name="isReadOnly">Nothing is written again, nor renamed: for who only looks at it.</param>
     /// <exception cref="DamagedDataException">Something durable is missing or does not verify.</exception>
-    public static RecoveredLog Run(IFileSystem files, StoreId store, LogIndex newestSnapshot, bool onlyReads = false) =>
-        (newestSnapshot > LogIndex.Zero ? new LogRecovery(files, store, newestSnapshot, onlyReads).TryRun() : null)
-        ?? new LogRecovery(files, store, LogIndex.Zero, onlyReads).Run();
+    public static RecoveredLog Run(IFileSystem files, StoreId store, LogIndex newestSnapshot, bool isReadOnly = false) =>
+        (newestSnapshot > LogIndex.Zero ? new LogRecovery(files, store, newestSnapshot, isReadOnly).TryRun() : null)
+        ?? new LogRecovery(files, store, LogIndex.Zero, isReadOnly).Run();
 
     /// <summary>Null if the log has to be read with all entries.</summary>
     private RecoveredLog? TryRun()
@@ -82,10 +82,10 @@ internal sealed class LogRecovery
             throw Damage(found.InUse[0].Name, "entries between the snapshot and this segment are missing");
 
         // Nothing was changed until here.
-        if (!_onlyReads)
+        if (!_isReadOnly)
         {
             MakeTailDurable(scanner, _segments[^1].File);
-            TidyNames(found);
+            FinishRotation(found);
         }
 
         var tail = new LogTail(scanner.Offset, _sequence + 1, _chain);
@@ -94,11 +94,11 @@ internal sealed class LogRecovery
 
     private SegmentScanner ReadSegment(FoundSegment found, SegmentScanner? previous)
     {
-        if (previous is not null && found.Head.Previous.Offset != previous.Offset)
+        if (previous is not null && found.Header.Previous.Offset != previous.Offset)
             throw previous.Damage(previous.Offset, "a batch that was durable does not verify");
 
         var file = _files.Open(found.Name);
-        var segment = new LogSegment(found.Number, file, file.Length, found.Head.Last, LogFormat.Seed(_store, found.Number));
+        var segment = new LogSegment(found.Number, file, file.Length, found.Header.Last, LogFormat.Seed(_store, found.Number));
         if (_segments is [.., var before])
             _segments[^1] = before with { Tail = new LogTail(previous!.Offset, _sequence + 1, _chain) };
         _segments.Add(segment);
@@ -109,26 +109,26 @@ internal sealed class LogRecovery
         while (scanner.TryNext(_sequence + 1, _chain, out var payload, out _, out var checksum))
         {
             var cursor = new RecordCursor(payload, scanner.Seed, offset + LogFormat.BatchHeaderBytes);
-            if (offset == 0) ReadHead(ref cursor, found, scanner);
-            ReadRecords(ref cursor, scanner, new LogPlace(found.Number, offset));
+            if (offset == 0) ReadHeader(ref cursor, found, scanner);
+            ReadRecords(ref cursor, scanner, new LogAddress(found.Number, offset));
             (_sequence, _chain, offset) = (_sequence + 1, checksum, scanner.Offset);
         }
 
         return scanner;
     }
 
-    private void ReadHead(ref RecordCursor cursor, FoundSegment found, SegmentScanner scanner)
+    private void ReadHeader(ref RecordCursor cursor, FoundSegment found, SegmentScanner scanner)
     {
         cursor.TryNext(out _);
-        var head = found.Head;
-        if (head.SegmentBytes != scanner.Length) throw scanner.Damage(scanner.Length, "the file was cut or has grown");
+        var header = found.Header;
+        if (header.SegmentBytes != scanner.Length) throw scanner.Damage(scanner.Length, "the file was cut or has grown");
 
-        _replay ??= new LogReplay(head, _unwanted);
-        if (head.StoreId != _store || !_replay.TryContinue(head, isNext: found.Number == head.Previous.Segment + 1))
+        _replay ??= new LogReplay(header, _skipThrough);
+        if (header.StoreId != _store || !_replay.TryContinue(header, isNext: found.Number == header.Previous.Segment + 1))
             throw scanner.Damage(0, "the segment does not continue the one before it");
     }
 
-    private void ReadRecords(ref RecordCursor cursor, SegmentScanner scanner, LogPlace batch)
+    private void ReadRecords(ref RecordCursor cursor, SegmentScanner scanner, LogAddress batch)
     {
         while (cursor.TryNext(out var record))
         {
@@ -147,43 +147,43 @@ internal sealed class LogRecovery
         var buffer = new byte[64 * 1024];
         for (var offset = scanner.DurableOffset; offset < scanner.Offset; offset += buffer.Length)
         {
-            var piece = buffer.AsSpan(0, (int)Math.Min(buffer.Length, scanner.Offset - offset));
-            file.Read(offset, piece);
-            file.Write(offset, piece);
+            var chunk = buffer.AsSpan(0, (int)Math.Min(buffer.Length, scanner.Offset - offset));
+            file.Read(offset, chunk);
+            file.Write(offset, chunk);
         }
 
         Array.Clear(buffer);
         var dirty = scanner.FirstNonZero(scanner.Offset);
         while (dirty < scanner.Length)
         {
-            var piece = buffer.AsSpan(0, (int)Math.Min(buffer.Length, scanner.Length - dirty));
-            file.Write(dirty, piece);
-            dirty = scanner.FirstNonZero(dirty + piece.Length);
+            var chunk = buffer.AsSpan(0, (int)Math.Min(buffer.Length, scanner.Length - dirty));
+            file.Write(dirty, chunk);
+            dirty = scanner.FirstNonZero(dirty + chunk.Length);
         }
 
         file.Sync();
     }
 
     /// <summary>The head of the last segment is durable now: it gets its name, and what it gave up goes.</summary>
-    private void TidyNames(FoundLog found)
+    private void FinishRotation(FoundLog found)
     {
         var last = found.InUse[^1];
-        var unwanted = found.Unwanted.Select(segment => segment.Name).ToList();
-        if (found.Next == NextSegmentState.Torn) unwanted.Add(FileNames.NextSegment);
+        var obsolete = found.Obsolete.Select(segment => segment.Name).ToList();
+        if (found.Next == NextSegmentState.Torn) obsolete.Add(FileNames.NextSegment);
         if (found.Next == NextSegmentState.InUse)
         {
             _segments[^1].File.Dispose();
-            var name = FileNames.Segment(last.Head.First);
+            var name = FileNames.Segment(last.Header.First);
             _files.Rename(last.Name, name);
-            unwanted.Remove(name);
+            obsolete.Remove(name);
             _segments[^1] = _segments[^1] with { File = _files.Open(name) };
         }
-        else if (unwanted.Count == 0)
+        else if (obsolete.Count == 0)
         {
             return;
         }
 
-        foreach (var name in unwanted) _files.Delete(name);
+        foreach (var name in obsolete) _files.Delete(name);
         _files.SyncDirectory();
     }
 

@@ -5,16 +5,16 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>Adds up the records of a log that is being recovered, and keeps the entries that are still wanted.</summary>
-/// <param name="head">Of the first segment.</param>
-/// <param name="unwanted">
+/// <param name="header">Of the first segment.</param>
+/// <param name="skipThrough">
 /// Entries up to here are not kept. What comes out holds only if the base is there at the end, see <see cref="IsComplete"/>.
 /// </param>
-internal sealed class LogReplay(LogHead head, LogIndex unwanted)
+internal sealed class LogReplay(SegmentHeader header, LogIndex skipThrough)
 {
-    private LogPosition _lastUnwanted;
+    private LogPosition _lastSkipped;
     private bool _isUncertain;
 
-    public LogContent Content { get; } = new(head);
+    public LogState Content { get; } = new(header);
 
     /// <summary>Entries that follow each other and end with the last one.</summary>
     public List<Entry> Entries { get; } = [];
@@ -23,17 +23,17 @@ internal sealed class LogReplay(LogHead head, LogIndex unwanted)
     public bool IsComplete => Entries.Count == Content.Last - Content.Base.Index && !_isUncertain;
 
     /// <summary>Goes on with the next segment.</summary>
-    /// <param name="head">Its head.</param>
+    /// <param name="header">Its head.</param>
     /// <param name="isNext">No segment was given up between the one before and this one.</param>
     /// <returns>False when the head contradicts what came before.</returns>
-    public bool TryContinue(in LogHead head, bool isNext)
+    public bool TryContinue(in SegmentHeader header, bool isNext)
     {
-        if (head == Content.Head(head.SegmentBytes, head.Previous)) return true;
+        if (header == Content.CreateHeader(header.SegmentBytes, header.Previous)) return true;
         if (isNext) return false;
         try
         {
-            Adopt(head);
-            return head == Content.Head(head.SegmentBytes, head.Previous);
+            Adopt(header);
+            return header == Content.CreateHeader(header.SegmentBytes, header.Previous);
         }
         catch (InvariantException)
         {
@@ -42,7 +42,7 @@ internal sealed class LogReplay(LogHead head, LogIndex unwanted)
     }
 
     /// <returns>False for a record that no version of this format writes there.</returns>
-    public bool TryApply(in LogRecord record, LogPlace batch)
+    public bool TryApply(in LogRecord record, LogAddress batch)
     {
         try
         {
@@ -55,15 +55,15 @@ internal sealed class LogReplay(LogHead head, LogIndex unwanted)
     }
 
     /// <summary>The segments that were given up had undone entries, or had put a snapshot in force.</summary>
-    private void Adopt(in LogHead head)
+    private void Adopt(in SegmentHeader header)
     {
-        _isUncertain |= unwanted > LogIndex.Zero; // Whether the base is of this history is known by its entry.
-        if (head.Last < Content.Last) Truncate(head.Last.Next);
-        if (head.Base != Content.Base && !(head.Base.Index <= Content.Last && Checkpoint(head.Base))) Restart(head.Base);
-        Content.Adopt(head);
+        _isUncertain |= skipThrough > LogIndex.Zero; // Whether the base is of this history is known by its entry.
+        if (header.Last < Content.Last) Truncate(header.Last.Next);
+        if (header.Base != Content.Base && !(header.Base.Index <= Content.Last && Checkpoint(header.Base))) Restart(header.Base);
+        Content.Adopt(header);
     }
 
-    private bool Apply(in LogRecord record, LogPlace batch)
+    private bool Apply(in LogRecord record, LogAddress batch)
     {
         var content = record.Content.Span;
         switch (record.Kind)
@@ -73,8 +73,8 @@ internal sealed class LogReplay(LogHead head, LogIndex unwanted)
             case LogRecordKind.Truncate when content.Length == 8:
                 Truncate(new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(content)));
                 return true;
-            case LogRecordKind.Promise when content.Length == LogHead.EpochBytes:
-                Content.Promise(LogHead.ReadEpoch(content));
+            case LogRecordKind.Promise when content.Length == SegmentHeader.EpochBytes:
+                Content.Promise(SegmentHeader.ReadEpoch(content));
                 return true;
             case LogRecordKind.Identity when content.Length == LogRecord.IdentityBytes:
                 Content.Join(new ClusterId(new Guid(content[..16])), (StoreMode)content[16]);
@@ -92,16 +92,16 @@ internal sealed class LogReplay(LogHead head, LogIndex unwanted)
         }
     }
 
-    private bool Append(in LogRecord record, LogPlace batch)
+    private bool Append(in LogRecord record, LogAddress batch)
     {
         var content = record.Content.Span;
         if (EntryCodec.TryReadPosition(content, int.MaxValue, out var position, out var consumed) != OperationStatus.Done) return false;
         if (consumed != content.Length) return false;
 
         Content.Append(position.Index, batch.Segment, batch.Offset, record.Offset);
-        if (position.Index <= unwanted)
+        if (position.Index <= skipThrough)
         {
-            _lastUnwanted = position;
+            _lastSkipped = position;
             return true;
         }
 
@@ -125,7 +125,7 @@ internal sealed class LogReplay(LogHead head, LogIndex unwanted)
     private bool Checkpoint(LogPosition position)
     {
         Content.Checkpoint(position);
-        if (position.Index == _lastUnwanted.Index) return position == _lastUnwanted;
+        if (position.Index == _lastSkipped.Index) return position == _lastSkipped;
         if (Entries is not [var first, ..] || first.Index > position.Index) return true;
 
         var covered = (int)(position.Index - first.Index) + 1;

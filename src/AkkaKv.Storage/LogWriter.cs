@@ -20,7 +20,7 @@ public interface ILogWriterListener
     /// There is less room now, or more. With none, entries wait. Promises and truncations go on: a truncation from the first entry that
     /// waits cancels those that wait, and what comes after it can be durable at once.
     /// </summary>
-    void OnRoom(DiskRoom room);
+    void OnDiskSpaceChanged(DiskRoom space);
 
     /// <summary>The disk failed, or an invariant did: the process must stop (rule R13). Nothing is written any more.</summary>
     void OnFailed(Exception failure);
@@ -50,31 +50,31 @@ public sealed class LogWriter : IDisposable
     public static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(50);
 
     /// <summary>How often it is tried again when there is too little room.</summary>
-    private static readonly TimeSpan RoomRetry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DiskFullRetryInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Under a steady stream the next batch says that the one before it was synced, so a mark would only cost a write.</summary>
-    private static readonly TimeSpan MarkAfter = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MarkerDelay = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _lock = new();
     private readonly WriterSignal _work = new();
-    private readonly Lock _roomLock = new();
-    private readonly object _tidyLock = new();
+    private readonly Lock _spaceLock = new();
+    private readonly object _cleanupLock = new();
     private readonly DurableStore _store;
     private readonly ILogWriterListener _listener;
     private readonly Thread _thread;
-    private readonly Thread _tidyThread;
+    private readonly Thread _cleanupThread;
     private readonly Histogram _times = new();
     private List<DurableRecord> _incoming = [];
-    private List<DurableRecord> _taken = [];
+    private List<DurableRecord> _pending = [];
     private LogPosition? _checkpoint;
     private bool _isCheckpointStuck;
     private bool _isStopping;
     private bool _hasFailed;
-    private bool _tidyWanted = true;
-    private bool _tidyEnds;
+    private bool _isCleanupRequested = true;
+    private bool _isCleanupStopping;
     private bool _isFull;
-    private DiskRoom _kept = DiskRoom.Enough;
-    private DiskRoom _told = DiskRoom.Enough;
+    private DiskRoom _reserveSpace = DiskRoom.Enough;
+    private DiskRoom _reportedSpace = DiskRoom.Enough;
     private LogWriterCounters _counters;
 
     public LogWriter(DurableStore store, ILogWriterListener listener)
@@ -82,9 +82,9 @@ public sealed class LogWriter : IDisposable
         _store = store;
         _listener = listener;
         _thread = new Thread(Run) { IsBackground = true, Name = "log writer" };
-        _tidyThread = new Thread(RunTidy) { IsBackground = true, Name = "log tidy", Priority = ThreadPriority.BelowNormal };
+        _cleanupThread = new Thread(RunCleanup) { IsBackground = true, Name = "log cleanup", Priority = ThreadPriority.BelowNormal };
         _thread.Start();
-        _tidyThread.Start();
+        _cleanupThread.Start();
     }
 
     /// <summary>What it has done so far.</summary>
@@ -92,7 +92,7 @@ public sealed class LogWriter : IDisposable
     {
         get
         {
-            lock (_lock) return _counters with { Waiting = _incoming.Count + _taken.Count, Times = _times };
+            lock (_lock) return _counters with { Waiting = _incoming.Count + _pending.Count, Times = _times };
         }
     }
 
@@ -130,8 +130,8 @@ public sealed class LogWriter : IDisposable
 
         _work.Set();
         _thread.Join();
-        EndTidy();
-        _tidyThread.Join();
+        StopCleanup();
+        _cleanupThread.Join();
         _work.Dispose();
     }
 
@@ -146,8 +146,8 @@ public sealed class LogWriter : IDisposable
                 if (work == Work.Stop) break;
                 isMarked = work == Work.Mark;
                 if (isMarked) _store.Log.MarkDurable();
-                else WriteTaken();
-                PutCheckpointInForce();
+                else WritePending();
+                WriteCheckpoint();
             }
 
             if (!_hasFailed) _store.Log.MarkDurable();
@@ -162,16 +162,16 @@ public sealed class LogWriter : IDisposable
     {
         while (true)
         {
-            TimeSpan? patience;
+            TimeSpan? timeout;
             lock (_lock)
             {
                 if (_hasFailed) return Work.Stop;
                 if (TakeIncoming() || (IsCheckpointReady && !_isCheckpointStuck)) return Work.Write;
                 if (_isStopping) return Work.Stop;
-                patience = !isMarked ? MarkAfter : _taken.Count > 0 || _isCheckpointStuck ? RoomRetry : null;
+                timeout = !isMarked ? MarkerDelay : _pending.Count > 0 || _isCheckpointStuck ? DiskFullRetryInterval : null;
             }
 
-            if (!_work.Wait(patience)) return isMarked ? Work.Write : Work.Mark;
+            if (!_work.Wait(timeout)) return isMarked ? Work.Write : Work.Mark;
         }
     }
 
@@ -180,7 +180,7 @@ public sealed class LogWriter : IDisposable
     /// takes away: recovery would believe them to follow the snapshot.
     /// </summary>
     private bool IsCheckpointReady => _checkpoint is { } position && position.Index <= _store.Log.Last
-        && !Replaces(_taken, position) && !Replaces(_incoming, position);
+        && !Replaces(_pending, position) && !Replaces(_incoming, position);
 
     private static bool Replaces(List<DurableRecord> waiting, LogPosition position)
     {
@@ -196,40 +196,40 @@ public sealed class LogWriter : IDisposable
     private bool TakeIncoming()
     {
         if (_incoming.Count == 0) return false;
-        if (_taken.Count == 0)
+        if (_pending.Count == 0)
         {
-            (_taken, _incoming) = (_incoming, _taken);
+            (_pending, _incoming) = (_incoming, _pending);
         }
         else
         {
-            _taken.AddRange(_incoming);
+            _pending.AddRange(_incoming);
             _incoming.Clear();
         }
 
         return true;
     }
 
-    private void WriteTaken()
+    private void WritePending()
     {
         var done = 0;
-        var needsTidy = false;
-        while (done < _taken.Count)
+        var needsCleanup = false;
+        while (done < _pending.Count)
         {
-            var records = CollectionsMarshal.AsSpan(_taken)[done..];
+            var records = CollectionsMarshal.AsSpan(_pending)[done..];
             var start = Stopwatch.GetTimestamp();
             var count = _store.Log.Write(records);
-            Count(count, Stopwatch.GetElapsedTime(start));
+            RecordBatch(count, Stopwatch.GetElapsedTime(start));
             if (count == 0) break;
 
             foreach (ref readonly var record in records[..count])
-                needsTidy |= record.Kind is DurableRecordKind.Restart or DurableRecordKind.Identity;
+                needsCleanup |= record.Kind is DurableRecordKind.Restart or DurableRecordKind.Identity;
             done += count;
             _listener.OnPersisted(records[count - 1].Ticket);
         }
 
-        lock (_lock) _taken.RemoveRange(0, done);
-        Tell(isFull: _taken.Count > 0, kept: null);
-        if (needsTidy || _store.IsTidyDue) WantTidy();
+        lock (_lock) _pending.RemoveRange(0, done);
+        ReportDiskSpace(isFull: _pending.Count > 0, reserveSpace: null);
+        if (needsCleanup || _store.IsCleanupDue) RequestCleanup();
     }
 
     /// <summary>A snapshot of a diverged state may be completed after the newer one that repairs it, and must not displace it.</summary>
@@ -238,7 +238,7 @@ public sealed class LogWriter : IDisposable
         if (_checkpoint is not { } waiting || waiting.Index < checkpoint.Index) _checkpoint = checkpoint;
     }
 
-    private void PutCheckpointInForce()
+    private void WriteCheckpoint()
     {
         LogPosition position;
         lock (_lock)
@@ -259,10 +259,10 @@ public sealed class LogWriter : IDisposable
         }
 
         _listener.OnCheckpoint(position);
-        WantTidy();
+        RequestCleanup();
     }
 
-    private void Count(int records, TimeSpan elapsed)
+    private void RecordBatch(int records, TimeSpan elapsed)
     {
         if (records == 0) return;
         _times.Add((long)elapsed.TotalNanoseconds, 1);
@@ -279,43 +279,43 @@ public sealed class LogWriter : IDisposable
     }
 
     /// <summary>The two threads notice different things.</summary>
-    private void Tell(bool? isFull, DiskRoom? kept)
+    private void ReportDiskSpace(bool? isFull, DiskRoom? reserveSpace)
     {
-        lock (_roomLock)
+        lock (_spaceLock)
         {
-            (_isFull, _kept) = (isFull ?? _isFull, kept ?? _kept);
-            var room = _isFull ? DiskRoom.None : _kept;
-            if (room == _told) return;
-            _told = room;
-            _listener.OnRoom(room);
+            (_isFull, _reserveSpace) = (isFull ?? _isFull, reserveSpace ?? _reserveSpace);
+            var space = _isFull ? DiskRoom.None : _reserveSpace;
+            if (space == _reportedSpace) return;
+            _reportedSpace = space;
+            _listener.OnDiskSpaceChanged(space);
         }
     }
 
-    private void WantTidy()
+    private void RequestCleanup()
     {
-        lock (_tidyLock)
+        lock (_cleanupLock)
         {
-            _tidyWanted = true;
-            Monitor.Pulse(_tidyLock);
+            _isCleanupRequested = true;
+            Monitor.Pulse(_cleanupLock);
         }
     }
 
-    private void EndTidy()
+    private void StopCleanup()
     {
-        lock (_tidyLock)
+        lock (_cleanupLock)
         {
-            _tidyEnds = true;
-            Monitor.Pulse(_tidyLock);
+            _isCleanupStopping = true;
+            Monitor.Pulse(_cleanupLock);
         }
     }
 
     /// <summary>Deleting large files takes the file system a while, which must not be the writer's.</summary>
-    private void RunTidy()
+    private void RunCleanup()
     {
         try
         {
-            while (IsTidyWanted())
-                Tell(isFull: null, _store.Tidy(RestFromTidying));
+            while (WaitForCleanupRequest())
+                ReportDiskSpace(isFull: null, _store.CleanUp(PauseCleanup));
         }
         catch (Exception failure)
         {
@@ -324,18 +324,19 @@ public sealed class LogWriter : IDisposable
     }
 
     /// <summary>Waits on a lock of its own: the writer's is pulsed for every batch.</summary>
-    private bool IsTidyWanted()
+    private bool WaitForCleanupRequest()
     {
-        Waiting.While(_tidyLock, _kept == DiskRoom.Enough ? TimeSpan.FromHours(1) : RoomRetry, () => !_tidyWanted && !_tidyEnds);
-        lock (_tidyLock)
+        TimedWait.While(_cleanupLock, _reserveSpace == DiskRoom.Enough ? TimeSpan.FromHours(1) : DiskFullRetryInterval, () =>
+            !_isCleanupRequested && !_isCleanupStopping);
+        lock (_cleanupLock)
         {
-            var isWanted = _tidyWanted || !_tidyEnds;
-            _tidyWanted = false;
-            return isWanted;
+            var shouldRun = _isCleanupRequested || !_isCleanupStopping;
+            _isCleanupRequested = false;
+            return shouldRun;
         }
     }
 
-    private void RestFromTidying(TimeSpan time) => Waiting.While(_tidyLock, time, () => !_tidyEnds);
+    private void PauseCleanup(TimeSpan time) => TimedWait.While(_cleanupLock, time, () => !_isCleanupStopping);
 
     private void Fail(Exception failure)
     {
@@ -346,7 +347,7 @@ public sealed class LogWriter : IDisposable
         }
 
         _work.Set();
-        EndTidy();
+        StopCleanup();
         _listener.OnFailed(failure);
     }
 

@@ -7,7 +7,7 @@ namespace AkkaKv.Storage;
 /// <summary>The data directory on a real disk, through system calls of Linux.</summary>
 public sealed class OsFileSystem : IFileSystem
 {
-    private const int DeletedPieceBytes = 4 * 1024 * 1024;
+    private const int TruncateStepBytes = 4 * 1024 * 1024;
 
     private readonly string _root;
 
@@ -21,9 +21,9 @@ public sealed class OsFileSystem : IFileSystem
             Directory.CreateDirectory(_root);
             SyncPath(Path.GetDirectoryName(_root) ?? _root);
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or StorageFailureException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or StorageFailureException)
         {
-            throw new StoreRefusedException($"the data directory {_root} cannot be used: {problem.Message}", problem);
+            throw new StoreRefusedException($"the data directory {_root} cannot be used: {exception.Message}", exception);
         }
     }
 
@@ -34,23 +34,23 @@ public sealed class OsFileSystem : IFileSystem
         SafeFileHandle handle;
         try
         {
-            handle = LibC.OpenHandle(PathOf(name), LibC.ReadWrite | LibC.CreateFile);
+            handle = NativeFile.OpenHandle(PathOf(name), NativeFile.ReadWrite | NativeFile.CreateFile);
         }
-        catch (StorageFailureException problem)
+        catch (StorageFailureException exception)
         {
-            throw new StoreRefusedException($"the data directory {_root} cannot be used: {problem.Message}", problem);
+            throw new StoreRefusedException($"the data directory {_root} cannot be used: {exception.Message}", exception);
         }
 
-        while (LibC.Lock(handle, LibC.LockExclusive | LibC.LockNonBlocking) != 0)
+        while (NativeFile.Lock(handle, NativeFile.LockExclusive | NativeFile.LockNonBlocking) != 0)
         {
             var error = Marshal.GetLastPInvokeError();
-            if (error == LibC.Interrupted) continue;
+            if (error == NativeFile.Interrupted) continue;
             handle.Dispose();
-            if (error != LibC.WouldBlock) throw new StorageFailureException("flock", PathOf(name), error);
+            if (error != NativeFile.WouldBlock) throw new StorageFailureException("flock", PathOf(name), error);
             throw new StoreRefusedException($"the data directory {_root} is in use by another process");
         }
 
-        SayWho(handle);
+        WriteProcessId(handle);
         return new HeldLock(handle);
     }
 
@@ -62,55 +62,56 @@ public sealed class OsFileSystem : IFileSystem
             Array.Sort(names, StringComparer.Ordinal);
             return names;
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new StoreRefusedException($"the data directory {_root} cannot be read: {problem.Message}", problem);
+            throw new StoreRefusedException($"the data directory {_root} cannot be read: {exception.Message}", exception);
         }
     }
 
     public IFile Open(string name) => OpenFile(name);
 
     public IFile Create(string name) =>
-        new OsFile(PathOf(name), name, LibC.OpenHandle(PathOf(name), LibC.ReadWrite | LibC.CreateFile | LibC.Truncate));
+        new OsFile(
+            PathOf(name), name, NativeFile.OpenHandle(PathOf(name), NativeFile.ReadWrite | NativeFile.CreateFile | NativeFile.Truncate));
 
     public void Rename(string name, string newName)
     {
-        while (LibC.Rename(PathOf(name), PathOf(newName)) != 0) LibC.ThrowUnlessInterrupted("rename", PathOf(name));
+        while (NativeFile.Rename(PathOf(name), PathOf(newName)) != 0) NativeFile.ThrowUnlessInterrupted("rename", PathOf(name));
     }
 
     public void Delete(string name)
     {
-        while (LibC.Delete(PathOf(name)) != 0) LibC.ThrowUnlessInterrupted("unlink", PathOf(name));
+        while (NativeFile.Delete(PathOf(name)) != 0) NativeFile.ThrowUnlessInterrupted("unlink", PathOf(name));
     }
 
     /// <remarks>
     /// Measured on ext4 with three files that are written and synced like a log: while another of 64 MiB was deleted, their fdatasync took
     /// up to 23 ms instead of 5, as the file system gives up 16,384 pages and as many blocks at once. In pieces of 4 MiB it took 7.
     /// </remarks>
-    public void DeleteDurably(string name, Action<TimeSpan>? rest)
+    public void DeleteDurably(string name, Action<TimeSpan>? pause)
     {
-        using var file = rest is null ? null : OpenFile(name);
+        using var file = pause is null ? null : OpenFile(name);
         Delete(name);
         SyncDirectory();
         if (file is null) return;
 
         // Without a name it is nobody's: whatever happens from here on, the kernel gives the rest back.
-        var pace = new Pace(rest);
-        for (var left = file.Length - DeletedPieceBytes; left > 0; left -= DeletedPieceBytes)
+        var throttle = new IoThrottle(pause);
+        for (var left = file.Length - TruncateStepBytes; left > 0; left -= TruncateStepBytes)
         {
-            file.Shorten(left);
+            file.Truncate(left);
             file.Sync();
-            pace.Rest();
+            throttle.Pause();
         }
     }
 
-    public void Occupy(string name, long bytes)
+    public void Preallocate(string name, long bytes)
     {
-        using var file = new OsFile(PathOf(name), name, LibC.OpenHandle(PathOf(name), LibC.ReadWrite | LibC.CreateFile));
+        using var file = new OsFile(PathOf(name), name, NativeFile.OpenHandle(PathOf(name), NativeFile.ReadWrite | NativeFile.CreateFile));
         var before = file.Length;
         if (bytes <= before)
         {
-            file.Shorten(bytes);
+            file.Truncate(bytes);
             return;
         }
 
@@ -120,21 +121,21 @@ public sealed class OsFileSystem : IFileSystem
         }
         catch (StorageFailureException)
         {
-            file.Shorten(before);
+            file.Truncate(before);
             throw;
         }
     }
 
-    public void SetAside(string name, string folder)
+    public void Quarantine(string name, string folder)
     {
         var target = PathOf(folder);
         try
         {
             Directory.CreateDirectory(target);
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new StorageFailureException($"mkdir failed on {target}: {problem.Message}", problem);
+            throw new StorageFailureException($"mkdir failed on {target}: {exception.Message}", exception);
         }
 
         Rename(name, Path.Combine(folder, name));
@@ -146,14 +147,14 @@ public sealed class OsFileSystem : IFileSystem
 
     private static void SyncPath(string path)
     {
-        using var handle = LibC.OpenHandle(path, LibC.ReadOnly);
-        while (LibC.SyncAll(handle) != 0) LibC.ThrowUnlessInterrupted("fsync", path);
+        using var handle = NativeFile.OpenHandle(path, NativeFile.ReadOnly);
+        while (NativeFile.SyncAll(handle) != 0) NativeFile.ThrowUnlessInterrupted("fsync", path);
     }
 
-    private OsFile OpenFile(string name) => new(PathOf(name), name, LibC.OpenHandle(PathOf(name), LibC.ReadWrite));
+    private OsFile OpenFile(string name) => new(PathOf(name), name, NativeFile.OpenHandle(PathOf(name), NativeFile.ReadWrite));
 
     /// <summary>The number of the process, for people who look for it; a full disk holds up nobody who starts.</summary>
-    private static void SayWho(SafeFileHandle handle)
+    private static void WriteProcessId(SafeFileHandle handle)
     {
         try
         {
@@ -176,7 +177,7 @@ public sealed class OsFileSystem : IFileSystem
     {
         public void Dispose()
         {
-            if (!handle.IsClosed) _ = LibC.Lock(handle, LibC.Unlock);
+            if (!handle.IsClosed) _ = NativeFile.Lock(handle, NativeFile.Unlock);
             handle.Dispose();
         }
     }

@@ -19,7 +19,7 @@ public sealed class PortableFileSystem : IFileSystem
     public PortableFileSystem(string directory)
     {
         Root = Path.GetFullPath(directory);
-        Refuse(Root, () => Directory.CreateDirectory(Root));
+        RunOrRefuse(Root, () => Directory.CreateDirectory(Root));
     }
 
     public string Root { get; }
@@ -35,35 +35,35 @@ public sealed class PortableFileSystem : IFileSystem
             file.Flush();
             return file;
         }
-        catch (IOException problem)
+        catch (IOException exception)
         {
-            throw new StoreRefusedException($"the data directory {Root} is in use by another process", problem);
+            throw new StoreRefusedException($"the data directory {Root} is in use by another process", exception);
         }
     }
 
     public IReadOnlyList<string> List() =>
-        Refuse(Root, () => Directory.GetFiles(Root).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal).ToArray());
+        RunOrRefuse(Root, () => Directory.GetFiles(Root).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal).ToArray());
 
     public IFile Open(string name) => OpenFile(name, FileMode.Open);
 
     public IFile Create(string name) => OpenFile(name, FileMode.Create);
 
-    public void Rename(string name, string newName) => Do("rename", name, path => File.Move(path, PathOf(newName), overwrite: true));
+    public void Rename(string name, string newName) => RunOrFail("rename", name, path => File.Move(path, PathOf(newName), overwrite: true));
 
     public void Delete(string name)
     {
         if (!File.Exists(PathOf(name))) throw new StorageFailureException("unlink", PathOf(name), NoEntry);
-        Do("unlink", name, File.Delete);
+        RunOrFail("unlink", name, File.Delete);
     }
 
     /// <summary>Keeps no room.</summary>
-    public void Occupy(string name, long bytes)
+    public void Preallocate(string name, long bytes)
     {
     }
 
-    public void SetAside(string name, string folder)
+    public void Quarantine(string name, string folder)
     {
-        Do("mkdir", folder, path => Directory.CreateDirectory(path));
+        RunOrFail("mkdir", folder, path => Directory.CreateDirectory(path));
         Rename(name, Path.Combine(folder, name));
     }
 
@@ -72,42 +72,42 @@ public sealed class PortableFileSystem : IFileSystem
     {
     }
 
-    private static T Refuse<T>(string root, Func<T> use)
+    private static T RunOrRefuse<T>(string root, Func<T> action)
     {
         try
         {
-            return use();
+            return action();
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new StoreRefusedException($"the data directory {root} cannot be used: {problem.Message}", problem);
+            throw new StoreRefusedException($"the data directory {root} cannot be used: {exception.Message}", exception);
         }
     }
 
-    private void Do(string operation, string name, Action<string> action)
+    private void RunOrFail(string operation, string name, Action<string> action)
     {
         try
         {
             action(PathOf(name));
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw Failure(operation, PathOf(name), problem);
+            throw Failure(operation, PathOf(name), exception);
         }
     }
 
-    private static StorageFailureException Failure(string operation, string path, Exception problem)
+    private static StorageFailureException Failure(string operation, string path, Exception exception)
     {
-        var error = problem is FileNotFoundException ? NoEntry
-            : (problem.HResult & 0xFFFF) is StorageFailureException.NoSpace or WindowsDiskFull ? StorageFailureException.NoSpace
+        var error = exception is FileNotFoundException ? NoEntry
+            : (exception.HResult & 0xFFFF) is StorageFailureException.NoSpace or WindowsDiskFull ? StorageFailureException.NoSpace
             : IoError;
-        return new StorageFailureException(operation, path, error, problem.Message);
+        return new StorageFailureException(operation, path, error, exception.Message);
     }
 
     private PortableFile OpenFile(string name, FileMode mode)
     {
         SafeFileHandle? handle = null;
-        Do("open", name, path => handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+        RunOrFail("open", name, path => handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
         return new PortableFile(PathOf(name), name, handle!);
     }
 
@@ -128,9 +128,9 @@ public sealed class PortableFileSystem : IFileSystem
                     total += count;
                 return total;
             }
-            catch (IOException problem)
+            catch (IOException exception)
             {
-                throw Failure("pread", path, problem);
+                throw Failure("pread", path, exception);
             }
         }
 
@@ -140,9 +140,9 @@ public sealed class PortableFileSystem : IFileSystem
             {
                 RandomAccess.Write(handle, source, offset);
             }
-            catch (IOException problem)
+            catch (IOException exception)
             {
-                throw Failure("pwrite", path, problem);
+                throw Failure("pwrite", path, exception);
             }
         }
 
@@ -158,9 +158,9 @@ public sealed class PortableFileSystem : IFileSystem
             {
                 RandomAccess.FlushToDisk(handle);
             }
-            catch (IOException problem)
+            catch (IOException exception)
             {
-                throw Failure("FlushFileBuffers", path, problem);
+                throw Failure("FlushFileBuffers", path, exception);
             }
         }
 
@@ -169,13 +169,13 @@ public sealed class PortableFileSystem : IFileSystem
         {
             if (OperatingSystem.IsMacOS())
             {
-                if (LibC.Control(handle, LibC.MacFullSync) >= 0) return;
+                if (NativeFile.Control(handle, NativeFile.MacFullSync) >= 0) return;
                 var error = Marshal.GetLastPInvokeError();
-                var isFault = error is not (LibC.Invalid or LibC.MacNotSupported or LibC.NoTerminal);
+                var isFault = error is not (NativeFile.Invalid or NativeFile.MacNotSupported or NativeFile.NoTerminal);
                 if (isFault) throw new StorageFailureException("fcntl", path, error);
             }
 
-            if (LibC.SyncAll(handle) != 0) throw new StorageFailureException("fsync", path, Marshal.GetLastPInvokeError());
+            if (NativeFile.SyncAll(handle) != 0) throw new StorageFailureException("fsync", path, Marshal.GetLastPInvokeError());
         }
 
         public void Dispose() => handle.Dispose();

@@ -27,12 +27,12 @@ internal struct RecordCursor(ReadOnlyMemory<byte> payload, uint segmentSeed, lon
         var length = BinaryPrimitives.ReadInt32LittleEndian(rest);
         if (length < 0 || length > rest.Length - LogFormat.RecordHeaderBytes) return false;
 
-        var whole = rest[..(LogFormat.RecordHeaderBytes + length)];
-        if (BinaryPrimitives.ReadUInt32LittleEndian(rest[4..]) != Checksum(segmentSeed, Offset, whole)) return false;
+        var recordBytes = rest[..(LogFormat.RecordHeaderBytes + length)];
+        if (BinaryPrimitives.ReadUInt32LittleEndian(rest[4..]) != Checksum(segmentSeed, Offset, recordBytes)) return false;
 
         record = new LogRecord(
             (LogRecordKind)rest[8], Offset, payload.Slice(_position + LogFormat.RecordHeaderBytes, length));
-        _position += whole.Length;
+        _position += recordBytes.Length;
         return true;
     }
 

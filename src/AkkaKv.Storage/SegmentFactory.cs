@@ -21,12 +21,12 @@ internal interface ISegmentSource : IDisposable
 /// reservation everywhere. But it takes no time: whoever writes 8 MiB after 8 MiB may fill segments faster than they are made at their
 /// pace, and then all who write would wait for the rest of the zeroes.
 /// </remarks>
-internal sealed class SegmentFactory(IFileSystem files, Reserve reserve, int segmentBytes, bool hasSpare = false) : ISegmentSource
+internal sealed class SegmentFactory(IFileSystem files, DiskReserve reserve, int segmentBytes, bool hasSpare = false) : ISegmentSource
 {
     /// <summary>The shortest segment: a head, a reserve and a few records.</summary>
     public const int SegmentBytesMin = 16 * 1024;
 
-    private static readonly byte[] Zeroes = new byte[Pace.PieceBytes];
+    private static readonly byte[] Zeroes = new byte[IoThrottle.ChunkBytes];
 
     private bool _hasSpare = hasSpare;
 
@@ -34,28 +34,28 @@ internal sealed class SegmentFactory(IFileSystem files, Reserve reserve, int seg
     {
     }
 
-    public IFile? Take() => Make(new Pace(rest: null), isAwaited: static () => false);
+    public IFile? Take() => CreateOrReuse(new IoThrottle(pause: null), isWriterWaiting: static () => false);
 
     /// <summary>The same at a pace.</summary>
-    /// <param name="pace">How it is filled with zeroes.</param>
-    /// <param name="isAwaited">The log cannot go on without it: then it is not filled any more, only its room is reserved.</param>
-    public IFile? Make(Pace pace, Func<bool> isAwaited)
+    /// <param name="throttle">How it is filled with zeroes.</param>
+    /// <param name="isWriterWaiting">The log cannot go on without it: then it is not filled any more, only its room is reserved.</param>
+    public IFile? CreateOrReuse(IoThrottle throttle, Func<bool> isWriterWaiting)
     {
-        if (!_hasSpare) return Create(pace, isAwaited);
+        if (!_hasSpare) return Create(throttle, isWriterWaiting);
 
         _hasSpare = false;
         var spare = files.Open(FileNames.NextSegment);
         if (spare.Length == segmentBytes) return spare;
 
         spare.Dispose(); // Made when the setting was another one.
-        return Create(pace, isAwaited);
+        return Create(throttle, isWriterWaiting);
     }
 
     public void Dispose()
     {
     }
 
-    private IFile? Create(Pace pace, Func<bool> isAwaited)
+    private IFile? Create(IoThrottle throttle, Func<bool> isWriterWaiting)
     {
         var temporary = FileNames.TemporaryFor(FileNames.NextSegment);
         try
@@ -65,12 +65,12 @@ internal sealed class SegmentFactory(IFileSystem files, Reserve reserve, int seg
             using (var file = files.Create(temporary))
             {
                 // Piece by piece, so that the log's own fdatasync never waits behind the whole file.
-                for (var offset = 0; offset < segmentBytes; offset += Pace.PieceBytes)
+                for (var offset = 0; offset < segmentBytes; offset += IoThrottle.ChunkBytes)
                 {
-                    if (isAwaited() && TryReserve(file)) break;
-                    reserve.WriteLog(file, offset, Zeroes.AsSpan(0, Math.Min(Pace.PieceBytes, segmentBytes - offset)));
+                    if (isWriterWaiting() && TryReserve(file)) break;
+                    reserve.WriteLog(file, offset, Zeroes.AsSpan(0, Math.Min(IoThrottle.ChunkBytes, segmentBytes - offset)));
                     file.Sync();
-                    pace.Rest();
+                    throttle.Pause();
                 }
             }
 
@@ -78,7 +78,7 @@ internal sealed class SegmentFactory(IFileSystem files, Reserve reserve, int seg
             files.SyncDirectory();
             return files.Open(FileNames.NextSegment);
         }
-        catch (StorageFailureException problem) when (problem.IsDiskFull)
+        catch (StorageFailureException exception) when (exception.IsDiskFull)
         {
             // Whatever was made is only zeroes: without it there is more room for what matters.
             foreach (var leftover in files.List())
@@ -92,9 +92,9 @@ internal sealed class SegmentFactory(IFileSystem files, Reserve reserve, int seg
     {
         try
         {
-            files.Occupy(file.Name, segmentBytes);
+            files.Preallocate(file.Name, segmentBytes);
         }
-        catch (StorageFailureException problem) when (problem.IsDiskFull)
+        catch (StorageFailureException exception) when (exception.IsDiskFull)
         {
             return false;
         }

@@ -15,7 +15,7 @@ internal sealed class SegmentScanner
     {
         _window = new FileWindow(file);
         _path = path;
-        _number = number ?? BatchHeader.PeekSegment(_window.At(0, LogFormat.BatchHeaderBytes));
+        _number = number ?? BatchHeader.PeekSegment(_window.GetSpan(0, LogFormat.BatchHeaderBytes));
         _seed = LogFormat.Seed(store, _number);
     }
 
@@ -25,7 +25,7 @@ internal sealed class SegmentScanner
     public long Offset { get; private set; }
 
     /// <summary>The newest statement seen of what was durable; never after <see cref="Offset"/>.</summary>
-    public LogPlace Durable { get; private set; }
+    public LogAddress Durable { get; private set; }
 
     public long Length => _window.Length;
 
@@ -51,12 +51,12 @@ internal sealed class SegmentScanner
     /// <exception cref="DamagedDataException">A batch stands here, but it does not belong after the one before it.</exception>
     public bool TryNext(long sequence, uint chain, out ReadOnlyMemory<byte> payload, out BatchHeader header, out uint checksum)
     {
-        var whole = TryReadBatch(Offset, out payload, out header, out checksum);
+        var isComplete = TryReadBatch(Offset, out payload, out header, out checksum);
         if (header == default) return false;
         if (header.Durable > Durable) Durable = header.Durable;
         if (header.Sequence != sequence || header.Chain != chain)
             throw Damage(Offset, "this batch does not follow the one before it");
-        if (!whole) return false;
+        if (!isComplete) return false;
 
         Offset += header.Bytes;
         return true;
@@ -70,7 +70,7 @@ internal sealed class SegmentScanner
     /// </summary>
     public void ThrowIfDurableAfterEnd()
     {
-        var end = new LogPlace(_number, Offset);
+        var end = new LogAddress(_number, Offset);
         var offset = _window.FirstNonZero(Offset) / LogFormat.BlockBytes * LogFormat.BlockBytes;
         while (offset < Length)
         {
@@ -82,7 +82,7 @@ internal sealed class SegmentScanner
 
     /// <summary>At the end stands nothing, or a statement that the log ends here.</summary>
     public bool EndsCleanly =>
-        _window.At(Offset, LogFormat.BlockBytes).IndexOfAnyExcept((byte)0) < 0
+        _window.GetSpan(Offset, LogFormat.BlockBytes).IndexOfAnyExcept((byte)0) < 0
         || (TryReadHeader(Offset, out var header, out _) && header.Records == 0);
 
     public DamagedDataException Damage(long offset, string reason) => new(_path, offset, reason);
@@ -94,7 +94,7 @@ internal sealed class SegmentScanner
         if (!TryReadHeader(offset, out header, out checksum) || header.Records == 0) return false;
         if (header.Bytes > Length - offset) throw Damage(Length, "the file was cut");
 
-        var bytes = _window.MemoryAt(offset + LogFormat.BatchHeaderBytes, header.PayloadLength);
+        var bytes = _window.GetMemory(offset + LogFormat.BatchHeaderBytes, header.PayloadLength);
         if (Crc32C.Compute(bytes.Span) != header.PayloadChecksum) return false;
         payload = bytes;
         return true;
@@ -102,5 +102,5 @@ internal sealed class SegmentScanner
 
     private bool TryReadHeader(long offset, out BatchHeader header, out uint checksum) =>
         BatchHeader.TryRead(
-            LogFormat.Seed(_seed, offset), _window.At(offset, LogFormat.BatchHeaderBytes), out header, out checksum);
+            LogFormat.Seed(_seed, offset), _window.GetSpan(offset, LogFormat.BatchHeaderBytes), out header, out checksum);
 }

@@ -3,7 +3,7 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>A file that is a segment by its own account: its first batch verifies, and is a head.</summary>
-internal sealed record FoundSegment(string Name, long Number, LogHead Head);
+internal sealed record FoundSegment(string Name, long Number, SegmentHeader Header);
 
 /// <summary>What the file <see cref="FileNames.NextSegment"/> is.</summary>
 internal enum NextSegmentState
@@ -21,8 +21,8 @@ internal enum NextSegmentState
 }
 
 /// <param name="InUse">In the order in which they were written; at least one.</param>
-/// <param name="Unwanted">Given up, or being dropped when the power went.</param>
-internal sealed record FoundLog(List<FoundSegment> InUse, List<FoundSegment> Unwanted, NextSegmentState Next);
+/// <param name="Obsolete">Given up, or being dropped when the power went.</param>
+internal sealed record FoundLog(List<FoundSegment> InUse, List<FoundSegment> Obsolete, NextSegmentState Next);
 
 /// <summary>
 /// Finds the segments of a log. The newest is the last one in use, and each names the one that it continues, so names, and the
@@ -40,7 +40,7 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId store)
             if (FileNames.IsSegment(name, out var first)) Add(ReadNamed(name, first));
 
         var newest = _found.Count == 0 ? 0 : _found.Keys.Max();
-        var next = names.Contains(FileNames.NextSegment) ? LookAtNext(newest) : NextSegmentState.Missing;
+        var next = names.Contains(FileNames.NextSegment) ? InspectNext(newest) : NextSegmentState.Missing;
         if (_found.Count == 0)
             throw new DamagedDataException(files.PathOf(FileNames.Segment(LogIndex.Zero.Next)), 0, "the store has an identity but no log");
 
@@ -49,7 +49,7 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId store)
         while (_found.Remove(number, out var segment))
         {
             inUse.Add(segment);
-            number = segment.Head.Previous.Segment;
+            number = segment.Header.Previous.Segment;
         }
 
         inUse.Reverse();
@@ -66,32 +66,36 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId store)
     {
         using var file = files.Open(name);
         var scanner = new SegmentScanner(file, files.PathOf(name), store);
-        var segment = ReadHead(name, scanner) ?? throw Damage(name, "the first batch of the segment does not verify");
-        return segment.Head.First == first ? segment : throw Damage(name, $"this is the segment of entry {segment.Head.First}");
+        var segment = ReadHeader(name, scanner) ?? throw Damage(name, "the first batch of the segment does not verify");
+        return segment.Header.First == first ? segment : throw Damage(name, $"this is the segment of entry {segment.Header.First}");
     }
 
-    private static FoundSegment? ReadHead(string name, SegmentScanner scanner)
+    private static FoundSegment? ReadHeader(string name, SegmentScanner scanner)
     {
         if (!scanner.TryReadFirst(out var payload)) return null;
 
         var cursor = new RecordCursor(payload, scanner.Seed, LogFormat.BatchHeaderBytes);
-        if (!cursor.TryNext(out var record) || record.Kind != LogRecordKind.Head || !LogHead.TryRead(record.Content.Span, out var head))
+        if (!cursor.TryNext(out var record) || record.Kind != LogRecordKind.Header
+            || !SegmentHeader.TryRead(record.Content.Span, out var header))
+        {
             throw scanner.Damage(0, "the segment does not begin with its head");
-        return head.Previous.Segment < scanner.Number
-            ? new FoundSegment(name, scanner.Number, head)
+        }
+
+        return header.Previous.Segment < scanner.Number
+            ? new FoundSegment(name, scanner.Number, header)
             : throw scanner.Damage(0, "the segment does not continue the one before it");
     }
 
-    private NextSegmentState LookAtNext(long newest)
+    private NextSegmentState InspectNext(long newest)
     {
         const string name = FileNames.NextSegment;
         using var file = files.Open(name);
         var path = files.PathOf(name);
-        var head = ReadHead(name, new SegmentScanner(file, path, store));
-        if (head is not null)
+        var header = ReadHeader(name, new SegmentScanner(file, path, store));
+        if (header is not null)
         {
-            if (head.Number != newest + 1) throw Damage(name, "the segment does not continue the one before it");
-            Add(head);
+            if (header.Number != newest + 1) throw Damage(name, "the segment does not continue the one before it");
+            Add(header);
             return NextSegmentState.InUse;
         }
 

@@ -9,26 +9,26 @@ public sealed class SnapshotFileReader : IDisposable
 {
     private readonly IFile _file;
     private readonly string _path;
-    private readonly byte[] _frame = new byte[SnapshotFormat.FrameHeaderBytes + SnapshotFormat.FrameBytes];
-    private readonly Action? _closed;
+    private readonly byte[] _frame = new byte[SnapshotFileFormat.FrameHeaderBytes + SnapshotFileFormat.FrameBytes];
+    private readonly Action? _onClosed;
     private readonly uint _seed;
     private readonly long _frames;
     private long _loaded = -1;
 
     /// <exception cref="DamagedDataException">The header or the length is wrong.</exception>
-    internal SnapshotFileReader(IFile file, string path, Action? closed = null)
+    internal SnapshotFileReader(IFile file, string path, Action? onClosed = null)
     {
         _file = file;
-        _closed = closed;
+        _onClosed = onClosed;
         _path = path;
-        Span<byte> header = stackalloc byte[SnapshotFormat.HeaderBytes];
-        if (ReadFile(0, header) < header.Length || !SnapshotFormat.TryReadHeader(header, out var cluster, out var position, out _seed))
+        Span<byte> header = stackalloc byte[SnapshotFileFormat.HeaderBytes];
+        if (ReadFile(0, header) < header.Length || !SnapshotFileFormat.TryReadHeader(header, out var cluster, out var position, out _seed))
             throw new DamagedDataException(path, 0, "the header of the snapshot does not verify");
 
-        var body = file.Length - SnapshotFormat.HeaderBytes;
+        var body = file.Length - SnapshotFileFormat.HeaderBytes;
         _frames = (body + _frame.Length - 1) / _frame.Length;
-        Length = body - (_frames * SnapshotFormat.FrameHeaderBytes);
-        if (_frames == 0 || body - ((_frames - 1) * _frame.Length) < SnapshotFormat.FrameHeaderBytes)
+        Length = body - (_frames * SnapshotFileFormat.FrameHeaderBytes);
+        if (_frames == 0 || body - ((_frames - 1) * _frame.Length) < SnapshotFileFormat.FrameHeaderBytes)
             throw new DamagedDataException(path, file.Length, "the snapshot was cut");
         ClusterId = cluster;
         Position = position;
@@ -50,8 +50,8 @@ public sealed class SnapshotFileReader : IDisposable
         var total = 0;
         while (total < destination.Length && offset < Length)
         {
-            var number = offset / SnapshotFormat.FrameBytes;
-            var content = Load(number)[(int)(offset % SnapshotFormat.FrameBytes)..];
+            var number = offset / SnapshotFileFormat.FrameBytes;
+            var content = Load(number)[(int)(offset % SnapshotFileFormat.FrameBytes)..];
             var count = Math.Min(content.Length, destination.Length - total);
             content[..count].CopyTo(destination[total..]);
             total += count;
@@ -63,15 +63,15 @@ public sealed class SnapshotFileReader : IDisposable
 
     /// <summary>Reads the whole file once.</summary>
     /// <exception cref="DamagedDataException">Something does not verify.</exception>
-    public void Verify() => Verify(new Pace(rest: null));
+    public void Verify() => Verify(new IoThrottle(pause: null));
 
-    internal void Verify(Pace pace)
+    internal void Verify(IoThrottle throttle)
     {
-        const int framesPerPiece = Pace.PieceBytes / SnapshotFormat.FrameBytes;
+        const int framesPerChunk = IoThrottle.ChunkBytes / SnapshotFileFormat.FrameBytes;
         for (var number = 0L; number < _frames; number++)
         {
             Load(number);
-            if ((number + 1) % framesPerPiece == 0) pace.Rest();
+            if ((number + 1) % framesPerChunk == 0) throttle.Pause();
         }
     }
 
@@ -81,22 +81,22 @@ public sealed class SnapshotFileReader : IDisposable
     public void Dispose()
     {
         _file.Dispose();
-        _closed?.Invoke();
+        _onClosed?.Invoke();
     }
 
     private ReadOnlySpan<byte> Load(long number)
     {
-        var offset = SnapshotFormat.FrameOffset(number);
+        var offset = SnapshotFileFormat.FrameOffset(number);
         var frame = _frame.AsSpan(0, (int)Math.Min(_frame.Length, _file.Length - offset));
         if (_loaded != number)
         {
             _loaded = -1;
-            if (ReadFile(offset, frame) < frame.Length || !SnapshotFormat.IsFrame(_seed, number, number == _frames - 1, frame))
+            if (ReadFile(offset, frame) < frame.Length || !SnapshotFileFormat.IsValidFrame(_seed, number, number == _frames - 1, frame))
                 throw new DamagedDataException(_path, offset, "this part of the snapshot does not verify");
             _loaded = number;
         }
 
-        return frame[SnapshotFormat.FrameHeaderBytes..];
+        return frame[SnapshotFileFormat.FrameHeaderBytes..];
     }
 
     private int ReadFile(long offset, Span<byte> destination)
@@ -105,7 +105,7 @@ public sealed class SnapshotFileReader : IDisposable
         {
             return _file.Read(offset, destination);
         }
-        catch (StorageFailureException problem) when (problem.IsUnreadable)
+        catch (StorageFailureException exception) when (exception.IsUnreadable)
         {
             throw new DamagedDataException(_path, offset, "the disk cannot read it back");
         }

@@ -11,23 +11,23 @@ public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 {
     private readonly SnapshotStore _store;
     private readonly IFile _file;
-    private readonly Pace _pace;
-    private readonly byte[] _frame = new byte[SnapshotFormat.FrameHeaderBytes + SnapshotFormat.FrameBytes];
+    private readonly IoThrottle _throttle;
+    private readonly byte[] _frame = new byte[SnapshotFileFormat.FrameHeaderBytes + SnapshotFileFormat.FrameBytes];
     private readonly uint _seed;
-    private byte[] _loose = [];
+    private byte[] _scratch = [];
     private int _fill;
     private long _frames;
     private long _unsynced;
     private bool _isClosed;
 
-    internal SnapshotFileWriter(SnapshotStore store, IFile file, ClusterId cluster, LogPosition position, Pace pace)
+    internal SnapshotFileWriter(SnapshotStore store, IFile file, ClusterId cluster, LogPosition position, IoThrottle throttle)
     {
         _store = store;
         _file = file;
-        _pace = pace;
+        _throttle = throttle;
         Position = position;
-        Span<byte> header = stackalloc byte[SnapshotFormat.HeaderBytes];
-        _seed = SnapshotFormat.WriteHeader(cluster, position, header);
+        Span<byte> header = stackalloc byte[SnapshotFileFormat.HeaderBytes];
+        _seed = SnapshotFileFormat.WriteHeader(cluster, position, header);
         try
         {
             store.Reserve.WriteSnapshot(file, 0, header);
@@ -43,7 +43,7 @@ public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     public LogPosition Position { get; }
 
     /// <summary>Bytes of content so far.</summary>
-    public long Length => (Volatile.Read(ref _frames) * SnapshotFormat.FrameBytes) + _fill;
+    public long Length => (Volatile.Read(ref _frames) * SnapshotFileFormat.FrameBytes) + _fill;
 
     internal string TemporaryName => _file.Name;
 
@@ -53,9 +53,9 @@ public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     {
         while (!content.IsEmpty)
         {
-            if (_fill == SnapshotFormat.FrameBytes) WriteFrame(isLast: false);
-            var count = Math.Min(content.Length, SnapshotFormat.FrameBytes - _fill);
-            content[..count].CopyTo(_frame.AsSpan(SnapshotFormat.FrameHeaderBytes + _fill));
+            if (_fill == SnapshotFileFormat.FrameBytes) WriteFrame(isLast: false);
+            var count = Math.Min(content.Length, SnapshotFileFormat.FrameBytes - _fill);
+            content[..count].CopyTo(_frame.AsSpan(SnapshotFileFormat.FrameHeaderBytes + _fill));
             _fill += count;
             content = content[count..];
         }
@@ -68,7 +68,7 @@ public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         WriteFrame(isLast: true);
         _file.Sync();
         _file.Dispose();
-        _store.Publish(this, _pace);
+        _store.Publish(this, _throttle);
         _isClosed = true;
     }
 
@@ -81,13 +81,13 @@ public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Advance(int count) => Append(_loose.AsSpan(0, count));
+    public void Advance(int count) => Append(_scratch.AsSpan(0, count));
 
     /// <inheritdoc/>
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
-        if (_loose.Length < Math.Max(sizeHint, 4096)) _loose = new byte[Math.Max(sizeHint, 4096)];
-        return _loose;
+        if (_scratch.Length < Math.Max(sizeHint, 4096)) _scratch = new byte[Math.Max(sizeHint, 4096)];
+        return _scratch;
     }
 
     /// <inheritdoc/>
@@ -95,17 +95,17 @@ public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 
     private void WriteFrame(bool isLast)
     {
-        var frame = _frame.AsSpan(0, SnapshotFormat.FrameHeaderBytes + _fill);
-        SnapshotFormat.SealFrame(_seed, _frames, isLast, frame);
-        _store.Reserve.WriteSnapshot(_file, SnapshotFormat.FrameOffset(_frames), frame);
+        var frame = _frame.AsSpan(0, SnapshotFileFormat.FrameHeaderBytes + _fill);
+        SnapshotFileFormat.SealFrame(_seed, _frames, isLast, frame);
+        _store.Reserve.WriteSnapshot(_file, SnapshotFileFormat.FrameOffset(_frames), frame);
         _frames++;
         _fill = 0;
         _unsynced += frame.Length;
-        if (_unsynced < Pace.PieceBytes) return;
+        if (_unsynced < IoThrottle.ChunkBytes) return;
 
         // Piece by piece, so that the log's own fdatasync never waits behind the whole file.
         _file.Sync();
         _unsynced = 0;
-        _pace.Rest();
+        _throttle.Pause();
     }
 }

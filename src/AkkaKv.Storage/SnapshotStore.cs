@@ -12,29 +12,30 @@ public sealed class SnapshotStore
     private readonly Lock _lock = new();
     private readonly Dictionary<string, SnapshotFileWriter?> _temporaries = [];
     private readonly Dictionary<long, long> _complete = []; // Bytes by index.
-    private readonly List<LogIndex> _read = []; // By each that has one open.
-    private readonly Action<TimeSpan>? _rest;
+    private readonly List<LogIndex> _openReaders = []; // By each that has one open.
+    private readonly Action<TimeSpan>? _pause;
 
     /// <param name="files">Where they are.</param>
-    /// <param name="rest">How the writer of one that nobody waits for rests; null for one that does not.</param>
+    /// <param name="pause">How the writer of one that nobody waits for rests; null for one that does not.</param>
     /// <param name="reserve">What they may use when the disk is full.</param>
-    internal SnapshotStore(IFileSystem files, Action<TimeSpan>? rest, Reserve reserve) =>
-        (_files, _rest, Reserve) = (files, rest, reserve);
+    internal SnapshotStore(IFileSystem files, Action<TimeSpan>? pause, DiskReserve reserve) =>
+        (_files, _pause, Reserve) = (files, pause, reserve);
 
-    internal Reserve Reserve { get; }
+    internal DiskReserve Reserve { get; }
 
     /// <summary>
-    /// Starts a snapshot of this replica's own state. Writing takes time on purpose (<see cref="Pace"/>): it needs a thread of its own.
+    /// Starts a snapshot of this replica's own state. Writing takes time on purpose (<see cref="IoThrottle"/>): it needs a thread of its
+    /// own.
     /// </summary>
     /// <param name="cluster">The cluster the state belongs to.</param>
     /// <param name="position">The last position that it covers.</param>
     /// <exception cref="StorageFailureException">The disk is full, or failed.</exception>
     public SnapshotFileWriter Create(ClusterId cluster, LogPosition position) =>
-        Start(cluster, position, "", new Pace(_rest));
+        Start(cluster, position, "", new IoThrottle(_pause));
 
     /// <summary>Starts a snapshot that another replica sends. It may run beside one of this replica's own.</summary>
     public SnapshotFileWriter Receive(ClusterId cluster, LogPosition position) =>
-        Start(cluster, position, ".received", new Pace(rest: null));
+        Start(cluster, position, ".received", new IoThrottle(pause: null));
 
     /// <summary>Opens a complete snapshot to load it or to serve it to others.</summary>
     /// <exception cref="DamagedDataException">It is missing, or its header does not verify.</exception>
@@ -55,7 +56,7 @@ public sealed class SnapshotStore
         {
             file = _files.Open(name);
         }
-        catch (StorageFailureException problem) when (problem.ErrorNumber == LibC.NoEntry)
+        catch (StorageFailureException exception) when (exception.ErrorNumber == NativeFile.NoEntry)
         {
             throw new DamagedDataException(_files.PathOf(name), 0, "the log needs this snapshot, and it is missing");
         }
@@ -63,7 +64,7 @@ public sealed class SnapshotStore
         try
         {
             var reader = new SnapshotFileReader(file, _files.PathOf(name), () => Close(index));
-            lock (_lock) _read.Add(index);
+            lock (_lock) _openReaders.Add(index);
             return reader;
         }
         catch
@@ -86,9 +87,9 @@ public sealed class SnapshotStore
     }
 
     /// <summary>The oldest that somebody reads; <see cref="LogIndex.End"/> when nobody does.</summary>
-    internal LogIndex OldestRead()
+    internal LogIndex OldestOpen()
     {
-        lock (_lock) return _read.Count == 0 ? LogIndex.End : _read.Min();
+        lock (_lock) return _openReaders.Count == 0 ? LogIndex.End : _openReaders.Min();
     }
 
     /// <summary>A complete snapshot with this index is there.</summary>
@@ -98,13 +99,13 @@ public sealed class SnapshotStore
     }
 
     /// <summary>Bytes of the snapshot in force, and of those, complete or not, that are to take its place.</summary>
-    internal (long InForce, long Ahead) Measure(LogIndex inForce)
+    internal (long Current, long Pending) Measure(LogIndex current)
     {
         lock (_lock)
         {
-            var ahead = _complete.Where(file => file.Key > inForce.Value).Sum(file => file.Value)
+            var pending = _complete.Where(file => file.Key > current.Value).Sum(file => file.Value)
                 + _temporaries.Values.Sum(writer => writer?.Length ?? 0);
-            return (_complete.GetValueOrDefault(inForce.Value), ahead);
+            return (_complete.GetValueOrDefault(current.Value), pending);
         }
     }
 
@@ -112,7 +113,7 @@ public sealed class SnapshotStore
     internal void DropBefore(LogIndex index) => Drop(found => found < index.Value);
 
     /// <summary>At a start: only the snapshot that the log names is kept; what is newer was never installed.</summary>
-    internal void KeepOnly(LogIndex index)
+    internal void DropAllExcept(LogIndex index)
     {
         Drop(found => found != index.Value);
         if (index == LogIndex.Zero) return;
@@ -120,11 +121,11 @@ public sealed class SnapshotStore
         lock (_lock) _complete[index.Value] = file.Length;
     }
 
-    internal void Publish(SnapshotFileWriter writer, Pace pace)
+    internal void Publish(SnapshotFileWriter writer, IoThrottle throttle)
     {
         var name = FileNames.Snapshot(writer.Position.Index.Value);
         using (var reader = new SnapshotFileReader(_files.Open(writer.TemporaryName), _files.PathOf(writer.TemporaryName)))
-            reader.Verify(pace);
+            reader.Verify(throttle);
         _files.Rename(writer.TemporaryName, name);
         _files.SyncDirectory();
         lock (_lock)
@@ -140,13 +141,13 @@ public sealed class SnapshotStore
         if (_files.List().Contains(writer.TemporaryName)) _files.Delete(writer.TemporaryName);
     }
 
-    private SnapshotFileWriter Start(ClusterId cluster, LogPosition position, string mark, Pace pace)
+    private SnapshotFileWriter Start(ClusterId cluster, LogPosition position, string suffix, IoThrottle throttle)
     {
-        var name = FileNames.TemporaryFor(FileNames.Snapshot(position.Index.Value) + mark);
+        var name = FileNames.TemporaryFor(FileNames.Snapshot(position.Index.Value) + suffix);
         lock (_lock) Invariant.Holds(_temporaries.TryAdd(name, null));
         try
         {
-            var writer = new SnapshotFileWriter(this, _files.Create(name), cluster, position, pace);
+            var writer = new SnapshotFileWriter(this, _files.Create(name), cluster, position, throttle);
             lock (_lock) _temporaries[name] = writer;
             return writer;
         }
@@ -159,15 +160,15 @@ public sealed class SnapshotStore
 
     private void Close(LogIndex index)
     {
-        lock (_lock) _read.Remove(index);
+        lock (_lock) _openReaders.Remove(index);
     }
 
-    private void Drop(Predicate<long> isUnwanted)
+    private void Drop(Predicate<long> isObsolete)
     {
         var dropped = false;
         foreach (var name in _files.List())
         {
-            if (!FileNames.IsSnapshot(name, out var index) || !isUnwanted(index)) continue;
+            if (!FileNames.IsSnapshot(name, out var index) || !isObsolete(index)) continue;
             lock (_lock) _complete.Remove(index);
             _files.Delete(name);
             dropped = true;

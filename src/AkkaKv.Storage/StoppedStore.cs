@@ -10,12 +10,12 @@ public sealed class StoppedStore : IDisposable
     private readonly SnapshotStore _snapshots;
     private readonly RecoveredLog _log;
 
-    private StoppedStore(IFileSystem files, IDisposable held)
+    private StoppedStore(IFileSystem files, IDisposable directoryLock)
     {
-        (_files, _lock) = (files, held);
+        (_files, _lock) = (files, directoryLock);
         Identity = StoreIdentity.Read(files);
-        _snapshots = new SnapshotStore(files, rest: null, new Reserve(files));
-        _log = LogRecovery.Run(files, Identity.StoreId, _snapshots.Newest(), onlyReads: true);
+        _snapshots = new SnapshotStore(files, pause: null, new DiskReserve(files));
+        _log = LogRecovery.Run(files, Identity.StoreId, _snapshots.Newest(), isReadOnly: true);
     }
 
     public StoreIdentity Identity { get; }
@@ -34,14 +34,14 @@ public sealed class StoppedStore : IDisposable
     {
         if (!files.List().Contains(FileNames.Identity))
             throw new StoreRefusedException($"{files.Root} holds no data of a server");
-        var held = files.Lock(FileNames.Lock);
+        var directoryLock = files.Lock(FileNames.Lock);
         try
         {
-            return new StoppedStore(files, held);
+            return new StoppedStore(files, directoryLock);
         }
         catch
         {
-            held.Dispose();
+            directoryLock.Dispose();
             throw;
         }
     }

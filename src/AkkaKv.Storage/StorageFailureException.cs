@@ -36,7 +36,7 @@ public sealed class StorageFailureException : Exception
     /// <param name="errorNumber">errno.</param>
     /// <param name="reason">What that means; null to ask the system, where these numbers are its own.</param>
     public StorageFailureException(string operation, string file, int errorNumber, string? reason = null)
-        : base($"{operation} failed on {file}: {reason ?? MeaningOf(errorNumber)}")
+        : base($"{operation} failed on {file}: {reason ?? Describe(errorNumber)}")
     {
         Operation = operation;
         File = file;
@@ -57,7 +57,7 @@ public sealed class StorageFailureException : Exception
     internal bool IsUnreadable => ErrorNumber == IoErrorNumber && Operation == "pread";
 
     /// <summary>Windows has other numbers, and would speak of a printer without paper.</summary>
-    private static string MeaningOf(int errorNumber) => errorNumber == NoSpace
+    private static string Describe(int errorNumber) => errorNumber == NoSpace
         ? "No space left on device"
         : $"{Marshal.GetPInvokeErrorMessage(errorNumber)} (errno {errorNumber})";
 }

@@ -13,11 +13,11 @@ internal static class StoreCreation
     public static void Run(IFileSystem files, StoreOptions options, IReadOnlyList<string> names)
     {
         RemoveUnfinished(files, names);
-        using (var source = new SegmentFactory(files, new Reserve(files), options.SegmentBytes))
+        using (var source = new SegmentFactory(files, new DiskReserve(files), options.SegmentBytes))
         using (var file = source.Take() ?? throw new StoreRefusedException(
             $"the disk of {files.Root} is full: a new store needs {options.SegmentBytes / (1024 * 1024)} MiB"))
         {
-            WriteHead(file, options.NewStoreId);
+            WriteHeader(file, options.NewStoreId);
         }
 
         files.Rename(FileNames.NextSegment, First);
@@ -25,15 +25,15 @@ internal static class StoreCreation
         new StoreIdentity(options.Server, options.NewStoreId, ClusterId.None).Write(files);
     }
 
-    private static void WriteHead(IFile file, StoreId store)
+    private static void WriteHeader(IFile file, StoreId store)
     {
-        var head = new LogHead(
+        var header = new SegmentHeader(
             store, ClusterId.None, StoreMode.Blank, Incarnation: 0, Epoch.None, LogPosition.Start, LogIndex.Zero, file.Length,
             Previous: default);
         var builder = new BatchBuilder();
         builder.Begin(LogFormat.Seed(store, segment: 1), offset: 0);
-        builder.AddHead(head);
-        builder.Write(file, sequence: 1, new LogPlace(1, 0), chain: 0, out _);
+        builder.AddSegmentHeader(header);
+        builder.Write(file, sequence: 1, new LogAddress(1, 0), chain: 0, out _);
         file.Sync();
     }
 

@@ -18,7 +18,7 @@ public sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterId 
 
     private const int FileBytesMax = 1024;
 
-    internal void Write(IFileSystem files) => files.Replace(FileNames.Identity, Encoding.ASCII.GetBytes(Text()));
+    internal void Write(IFileSystem files) => files.Replace(FileNames.Identity, Encoding.ASCII.GetBytes(Format()));
 
     /// <exception cref="DamagedDataException">The file does not verify.</exception>
     /// <exception cref="StoreRefusedException">Another version wrote it.</exception>
@@ -30,7 +30,7 @@ public sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterId 
 
         var text = Encoding.ASCII.GetString(buffer, 0, length);
         var end = text.IndexOf("checksum ", StringComparison.Ordinal);
-        if (end < 0 || text != Sealed(text[..end])) throw Damage(files);
+        if (end < 0 || text != WithChecksum(text[..end])) throw Damage(files);
 
         var lines = text.Split('\n');
         if (lines[0] != FormatLine)
@@ -44,16 +44,16 @@ public sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterId 
         {
             return file.Read(0, buffer);
         }
-        catch (StorageFailureException problem) when (problem.IsUnreadable)
+        catch (StorageFailureException exception) when (exception.IsUnreadable)
         {
             throw new DamagedDataException(files.PathOf(FileNames.Identity), 0, "the disk cannot read it back");
         }
     }
 
-    private string Text() => Sealed(string.Create(
+    private string Format() => WithChecksum(string.Create(
         CultureInfo.InvariantCulture, $"{FormatLine}\nserver {Server.Slot}\nstore {StoreId}\ncluster {ClusterId}\n"));
 
-    private static string Sealed(string text) => $"{text}checksum {Crc32C.Compute(Encoding.ASCII.GetBytes(text)):x8}\n";
+    private static string WithChecksum(string text) => $"{text}checksum {Crc32C.Compute(Encoding.ASCII.GetBytes(text)):x8}\n";
 
     private static DamagedDataException Damage(IFileSystem files) =>
         new(files.PathOf(FileNames.Identity), 0, "the identity does not verify");

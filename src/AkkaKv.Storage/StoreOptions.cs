@@ -26,7 +26,7 @@ public sealed record StoreOptions
     /// <summary>
     /// Segments that stay although a snapshot covers them, as long as there is room: for who follows the changes and was away for a while.
     /// </summary>
-    public int SegmentsKept { get; init; }
+    public int RetainedSegments { get; init; }
 
     /// <summary>
     /// Makes segments ahead on a thread of its own, and these as well as snapshots at a pace. Off where everything must happen on the
@@ -36,5 +36,5 @@ public sealed record StoreOptions
 
     /// <summary>The largest entry, in its encoded form, that a segment can hold.</summary>
     public int EntryBytesMax =>
-        SegmentBytes - ReserveBytes - (2 * LogFormat.BlockBytes) - LogFormat.BatchHeaderBytes - LogFormat.RecordHeaderBytes - LogHead.Bytes;
+        SegmentBytes - ReserveBytes - (2 * LogFormat.BlockBytes) - LogFormat.BatchHeaderBytes - LogFormat.RecordHeaderBytes - SegmentHeader.Bytes;
 }

@@ -24,7 +24,7 @@ public readonly record struct LogSummary(int Segments, long Bytes, LogIndex? Fir
 public sealed class WriteAheadLog : IDisposable, ILogView
 {
     private readonly ISegmentSource _source;
-    private readonly LogContent _content;
+    private readonly LogState _content;
     private readonly List<LogSegment> _segments;
     private readonly Lock _segmentsLock = new();
     private readonly IFileSystem _files;
@@ -37,7 +37,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
     private long _written;
     private long _sequence;
     private uint _chain;
-    private LogPlace _durable;
+    private LogAddress _durable;
     private bool _failed;
 
     internal WriteAheadLog(
@@ -51,7 +51,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
         _reserveBytes = options.ReserveBytes;
         _batchBytes = Math.Min(BatchBytesTarget, options.SegmentBytes / 4);
         (_offset, _sequence, _chain) = recovered.Tail;
-        _durable = new LogPlace(Current.Number, _offset);
+        _durable = new LogAddress(Current.Number, _offset);
         _source.Prepare();
     }
 
@@ -102,7 +102,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
         }
     }
 
-    internal LogContent Content => _content;
+    internal LogState Content => _content;
 
     private LogSegment Current => _segments[^1];
 
@@ -126,8 +126,8 @@ public sealed class WriteAheadLog : IDisposable, ILogView
             }
             else
             {
-                plan = PlanWithoutRoom(records);
-                if (plan.Count == 0 || !TryMakeRoom(plan)) return 0;
+                plan = PlanForFullDisk(records);
+                if (plan.Count == 0 || !TryEnsureSpace(plan)) return 0;
             }
         }
 
@@ -143,7 +143,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
     /// <exception cref="StorageFailureException">There is no room, not even in the reserve.</exception>
     internal void Start()
     {
-        if (!TryMakeRoom(BatchPlan.Small(sizeof(long))))
+        if (!TryEnsureSpace(BatchPlan.ForControlRecord(sizeof(long))))
             throw new StorageFailureException("pwrite", _files.Root, StorageFailureException.NoSpace);
 
         _failed = true;
@@ -161,7 +161,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
     public bool TryCheckpoint(LogPosition position)
     {
         Invariant.Holds(!_failed);
-        if (!TryMakeRoom(BatchPlan.Small(LogRecord.PositionBytes))) return false;
+        if (!TryEnsureSpace(BatchPlan.ForControlRecord(LogRecord.PositionBytes))) return false;
 
         _failed = true;
         BeginBatch();
@@ -192,9 +192,9 @@ public sealed class WriteAheadLog : IDisposable, ILogView
     /// Reads that are under way end as if the entries had been gone before. Any thread may call it, one at a time.
     /// </summary>
     /// <param name="index">Up to where they are not needed.</param>
-    /// <param name="rest">See <see cref="IFileSystem.DeleteDurably"/>.</param>
-    /// <param name="kept">So many of them stay.</param>
-    public void DropThrough(LogIndex index, Action<TimeSpan>? rest, int kept = 0)
+    /// <param name="pause">See <see cref="IFileSystem.DeleteDurably"/>.</param>
+    /// <param name="retained">So many of them stay.</param>
+    public void DropThrough(LogIndex index, Action<TimeSpan>? pause, int retained = 0)
     {
         while (true)
         {
@@ -202,7 +202,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
             lock (_segmentsLock)
             {
                 var bound = LogIndex.Min(index, _content.Base.Index);
-                if (_segments.Count < 2 + kept || _segments[1 + kept].LastBefore > bound) return;
+                if (_segments.Count < 2 + retained || _segments[1 + retained].LastBefore > bound) return;
                 dropped = _segments[0];
                 _content.Index.DropBefore(_segments[1].Number);
                 _segments.RemoveAt(0);
@@ -210,7 +210,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
 
             // One by one, each made durable, so that a crash leaves no gap.
             dropped.File.Dispose();
-            _files.DeleteDurably(FileNames.Segment(dropped.First), rest);
+            _files.DeleteDurably(FileNames.Segment(dropped.First), pause);
         }
     }
 
@@ -262,7 +262,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
     }
 
     /// <summary>What can be done on a full disk: small records alone, if need be with the entries that they cancel left out.</summary>
-    private BatchPlan PlanWithoutRoom(ReadOnlySpan<DurableRecord> records)
+    private BatchPlan PlanForFullDisk(ReadOnlySpan<DurableRecord> records)
     {
         var count = 0;
         while (count < records.Length && records[count].Kind != DurableRecordKind.Append) count++;
@@ -282,7 +282,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
         return new BatchPlan(count, bytes, HasEntries: false, WithoutEntries: true, NeedsSegment: false);
     }
 
-    private bool TryMakeRoom(BatchPlan plan) => Fits(plan) || TryBeginSegment();
+    private bool TryEnsureSpace(BatchPlan plan) => Fits(plan) || TryBeginSegment();
 
     private bool Fits(BatchPlan plan)
     {
@@ -298,29 +298,29 @@ public sealed class WriteAheadLog : IDisposable, ILogView
         _failed = true;
         var number = Current.Number + 1;
         var segment = new LogSegment(number, file, file.Length, _content.Last, LogFormat.Seed(_content.StoreId, number));
-        WriteHead(segment);
-        GiveName(segment);
+        WriteSegmentHeader(segment);
+        ActivateSegment(segment);
         _source.Prepare();
         _failed = false;
         return true;
     }
 
-    private void WriteHead(LogSegment segment)
+    private void WriteSegmentHeader(LogSegment segment)
     {
-        LogPlace previous = default;
+        LogAddress previous = default;
         lock (_segmentsLock)
         {
             _segments[^1] = Current with { Tail = new LogTail(_offset, _sequence, _chain) };
-            if (_segments.FindLast(other => other.First < segment.First) is { } kept)
+            if (_segments.FindLast(other => other.First < segment.First) is { } predecessor)
             {
-                previous = new LogPlace(kept.Number, kept.Tail.Offset);
-                (_sequence, _chain) = (kept.Tail.Sequence, kept.Tail.Chain);
+                previous = new LogAddress(predecessor.Number, predecessor.Tail.Offset);
+                (_sequence, _chain) = (predecessor.Tail.Sequence, predecessor.Tail.Chain);
             }
         }
 
         _offset = 0;
         _builder.Begin(segment.Seed, _offset);
-        _builder.AddHead(_content.Head(segment.Length, previous));
+        _builder.AddSegmentHeader(_content.CreateHeader(segment.Length, previous));
         FinishBatch(segment);
     }
 
@@ -329,22 +329,22 @@ public sealed class WriteAheadLog : IDisposable, ILogView
     /// change on disk, and nothing waits for them: whoever makes the next segment makes them durable first, and recovery finds a
     /// segment in use by its old name too.
     /// </summary>
-    private void GiveName(LogSegment segment)
+    private void ActivateSegment(LogSegment segment)
     {
         var name = FileNames.Segment(segment.First);
         segment.File.Dispose();
         _files.Rename(FileNames.NextSegment, name);
         var named = segment with { File = _files.Open(name) };
 
-        List<LogSegment> givenUp;
+        List<LogSegment> superseded;
         lock (_segmentsLock)
         {
-            givenUp = _segments.FindAll(other => other.First >= segment.First);
-            _segments.RemoveRange(_segments.Count - givenUp.Count, givenUp.Count);
+            superseded = _segments.FindAll(other => other.First >= segment.First);
+            _segments.RemoveRange(_segments.Count - superseded.Count, superseded.Count);
             _segments.Add(named);
         }
 
-        foreach (var other in givenUp)
+        foreach (var other in superseded)
         {
             other.File.Dispose();
             if (other.First != segment.First) _files.Delete(FileNames.Segment(other.First));
@@ -364,7 +364,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
             _recordOffsets.Add(_builder.Add(record));
         }
 
-        var batch = new LogPlace(Current.Number, _offset);
+        var batch = new LogAddress(Current.Number, _offset);
         if (_recordOffsets.Count > 0) FinishBatch();
         var written = 0;
         foreach (ref readonly var record in records[..plan.Count])
@@ -386,6 +386,6 @@ public sealed class WriteAheadLog : IDisposable, ILogView
         Volatile.Write(ref _written, _written + bytes);
         _sequence++;
         _chain = checksum;
-        _durable = new LogPlace(segment.Number, _offset);
+        _durable = new LogAddress(segment.Number, _offset);
     }
 }

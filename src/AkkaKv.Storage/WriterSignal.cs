@@ -25,19 +25,19 @@ internal sealed unsafe class WriterSignal : IDisposable
         }
 
         var one = 1UL;
-        Check(LibC.WriteEvent(_event, &one, sizeof(ulong)));
+        Check(NativeFile.WriteEvent(_event, &one, sizeof(ulong)));
     }
 
     /// <summary>Waits until the signal is set, and takes it back; false when that took too long.</summary>
-    /// <param name="patience">How long, in whole milliseconds; null for any time.</param>
-    public bool Wait(TimeSpan? patience)
+    /// <param name="timeout">How long, in whole milliseconds; null for any time.</param>
+    public bool Wait(TimeSpan? timeout)
     {
-        if (_event is null) return _portable!.WaitOne(patience ?? Timeout.InfiniteTimeSpan);
-        var poll = new LibC.PollEntry { Descriptor = (int)_event.DangerousGetHandle(), Events = LibC.PollIn };
-        if (Check(LibC.Poll(&poll, 1, patience is { } time ? (int)time.TotalMilliseconds : -1)) == 0) return false;
+        if (_event is null) return _portable!.WaitOne(timeout ?? Timeout.InfiniteTimeSpan);
+        var poll = new NativeFile.PollEntry { Descriptor = (int)_event.DangerousGetHandle(), Events = NativeFile.PollIn };
+        if (Check(NativeFile.Poll(&poll, 1, timeout is { } time ? (int)time.TotalMilliseconds : -1)) == 0) return false;
 
         ulong count;
-        Check(LibC.ReadEvent(_event, &count, sizeof(ulong)));
+        Check(NativeFile.ReadEvent(_event, &count, sizeof(ulong)));
         return true;
     }
 
@@ -49,7 +49,7 @@ internal sealed unsafe class WriterSignal : IDisposable
 
     private static SafeFileHandle Create()
     {
-        var descriptor = LibC.EventFd(0, LibC.CloseOnExec | LibC.NonBlocking);
+        var descriptor = NativeFile.EventFd(0, NativeFile.CloseOnExec | NativeFile.NonBlocking);
         return descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : throw Failure();
     }
 
@@ -57,7 +57,7 @@ internal sealed unsafe class WriterSignal : IDisposable
     private static nint Check(nint result)
     {
         if (result >= 0) return result;
-        if (Marshal.GetLastPInvokeError() is LibC.Interrupted or LibC.WouldBlock) return 1;
+        if (Marshal.GetLastPInvokeError() is NativeFile.Interrupted or NativeFile.WouldBlock) return 1;
         throw Failure();
     }
 

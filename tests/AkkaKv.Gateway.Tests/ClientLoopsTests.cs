@@ -10,14 +10,14 @@ public sealed class ClientLoopsTests
         for (var i = 0; i < 9; i++)
         {
             chosen.Add(loops.Idlest());
-            chosen[^1].Expect();
+            chosen[^1].AddMember();
         }
 
         Assert.All(chosen.GroupBy(loop => loop), group => Assert.Equal(3, group.Count()));
-        chosen[4].Leave();
+        chosen[4].RemoveMember();
         Assert.Same(chosen[4], loops.Idlest());
         foreach (var loop in chosen)
-            loop.Leave();
+            loop.RemoveMember();
         loops.Stop();
     }
 }

@@ -129,28 +129,28 @@ public sealed class EventLoopTests
             Volatile.Write(ref Seen, Seen | signals);
             Volatile.Write(ref SeenPosted, Volatile.Read(ref Posted));
             if (signals == Join)
-                Loop.Join(this, socket!, LibC.In);
+                Loop.Register(this, socket!, NativeSocket.In);
             if (signals == Throw)
                 throw new InvalidOperationException("on purpose");
             if (signals == AskForTimes)
             {
-                Loop.CallAt(this, long.MaxValue);
-                Loop.CallAt(this, Loop.Now + 30);
-                Loop.CallAt(this, Loop.Now + 10);
-                Loop.CallAgain(this);
+                Loop.ScheduleTimer(this, long.MaxValue);
+                Loop.ScheduleTimer(this, Loop.Now + 30);
+                Loop.ScheduleTimer(this, Loop.Now + 10);
+                Loop.ScheduleSlice(this);
             }
 
             if (signals != Forget)
                 return;
-            Loop.Forget(this, socket!);
+            Loop.Unregister(this, socket!);
             Volatile.Write(ref HasLeft, true);
         }
 
         public override void OnReady(int ready) => Volatile.Write(ref Ready, Ready + 1);
 
-        public override void OnTime() => Volatile.Write(ref Times, Times + 1);
+        public override void OnTimer() => Volatile.Write(ref Times, Times + 1);
 
-        public override void OnTurn() => Volatile.Write(ref Turns, Turns + 1);
+        public override void OnTimeSlice() => Volatile.Write(ref Turns, Turns + 1);
 
         public override void OnFailure(Exception failure) => Volatile.Write(ref Failure, failure);
     }

@@ -29,9 +29,9 @@ public sealed class SecureConnectionTests
 
         // More than there is room for, so that the last of it is sent by and by; then it only listens.
         await secure.ReadExactlyAsync(new byte[await talker.Sent.WaitAsync(Patience)]).AsTask().WaitAsync(Patience);
-        var rounds = loop.Rounds;
+        var rounds = loop.Iterations;
         await Task.Delay(200);
-        Assert.InRange(loop.Rounds - rounds, 0, 20);
+        Assert.InRange(loop.Iterations - rounds, 0, 20);
 
         talker.Post(Talker.End);
         Assert.True(SpinWait.SpinUntil(() => talker.HasEnded, Patience));
@@ -44,7 +44,7 @@ public sealed class SecureConnectionTests
         public const int End = 2;
 
         private readonly TaskCompletionSource<int> _sent = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private SecureConnection? _connection;
+        private TlsConnection? _connection;
 
         public Task<int> Sent => _sent.Task;
 
@@ -53,7 +53,11 @@ public sealed class SecureConnectionTests
         public override void OnSignals(int signals)
         {
             if (signals == Begin)
-                _connection = SecureConnection.Accept(this, socket, () => certificate.Accept(false), Greeter.ForThisMachine(), LibC.Out);
+            {
+                _connection = TlsConnection.Accept(
+                    this, socket, () => certificate.CreateServerOptions(false), HandshakeScheduler.ForThisMachine(), NativeSocket.Out);
+            }
+
             if (signals != End)
                 return;
             _connection!.Dispose();
@@ -65,7 +69,7 @@ public sealed class SecureConnectionTests
             var (piece, total) = (new byte[16 * 1024], 0);
             while (_connection!.Send(piece) is > 0 and var count)
                 total += count;
-            _connection.Watch(LibC.In);
+            _connection.SetInterest(NativeSocket.In);
             _sent.SetResult(total);
         }
 

@@ -15,7 +15,7 @@ public sealed class ServerCertificateTests : IDisposable
     {
         var (certificateFile, keyFile) = _folder.Write("server");
         var problems = new List<string>();
-        var certificate = new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile) { OnProblem = problems.Add };
+        var certificate = new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile) { OnReloadFailed = problems.Add };
         var (newCertificate, newKey) = _folder.Write("other");
 
         File.Copy(newCertificate, certificateFile, overwrite: true);
@@ -44,7 +44,7 @@ public sealed class ServerCertificateTests : IDisposable
     {
         var (certificateFile, keyFile) = _folder.Write("server");
         var problems = new List<string>();
-        var running = new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile) { OnProblem = problems.Add };
+        var running = new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile) { OnReloadFailed = problems.Add };
         var trusted = Assert.Single(running.Authority);
 
         File.WriteAllBytes(_folder.AuthorityFile, kind switch
@@ -59,7 +59,7 @@ public sealed class ServerCertificateTests : IDisposable
         Assert.StartsWith($"authority-file {_folder.AuthorityFile} contains", refusal.Message, StringComparison.Ordinal);
         Assert.True(SpinWait.SpinUntil(() => running.Authority.Count == 0 || problems.Count > 0, Patience));
         Assert.Equal([refusal.Message], problems);
-        var policy = running.Accept(requiresCertificate: true).CertificateChainPolicy!;
+        var policy = running.CreateServerOptions(requiresCertificate: true).CertificateChainPolicy!;
         Assert.Equal(X509ChainTrustMode.CustomRootTrust, policy.TrustMode);
         Assert.Equal(trusted, Assert.Single(policy.CustomTrustStore));
     }

@@ -17,7 +17,7 @@ public sealed class ReplyPiecesTests
         var value = new byte[1_500_000];
         random.NextBytes(value);
         using var whole = new ReplyWriter();
-        using var pieces = new ReplyWriter(16) { IsInPieces = true };
+        using var pieces = new ReplyWriter(16) { IsChunked = true };
         for (var round = 0; round < 5; round++)
         {
             var marks = new List<int> { 0 };
@@ -62,7 +62,7 @@ public sealed class ReplyPiecesTests
     public void A_value_that_never_changes_is_not_copied()
     {
         var value = new byte[5_000_000];
-        using var writer = new ReplyWriter { IsInPieces = true };
+        using var writer = new ReplyWriter { IsChunked = true };
         writer.Array(2);
         writer.Bulk(value.AsMemory());
         writer.Bulk(value.AsMemory());

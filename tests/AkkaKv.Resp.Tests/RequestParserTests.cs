@@ -82,9 +82,9 @@ public sealed class RequestParserTests
 
         Assert.Equal(["PING", "GET|a", "", "GET|b"], seen);
         Assert.Equal(input.Length - 2, position);
-        Assert.False(parser.IsMidway);
+        Assert.False(parser.HasPartialRequest);
         Assert.Equal(RequestStatus.NeedMoreData, parser.Read("*1\r\n"u8, out _));
-        Assert.True(parser.IsMidway);
+        Assert.True(parser.HasPartialRequest);
     }
 
     [Theory]

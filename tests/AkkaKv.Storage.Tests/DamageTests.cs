@@ -187,12 +187,12 @@ public sealed class DamageTests
             store.WriteSnapshot(Records.At(1, 6));
             Assert.True(store.Log.TryCheckpoint(Records.At(1, 6)));
             model = model.WithCheckpoint(Records.At(1, 6));
-            store.Tidy();
+            store.CleanUp();
             while (store.Log.Summary.Segments < 2)
                 WriteBatches(store, ref model, Records.Appends(2, model.Last.Value + 1, model.Last.Value + 3, 500));
             Assert.Contains(SecondSegment, disk.Names);
             WriteBatches(store, ref model, [Records.Promise(3)], Records.Appends(3, model.Last.Value + 1, model.Last.Value + 2));
-            store.Tidy();
+            store.CleanUp();
             store.Log.MarkDurable();
         }
 

@@ -10,7 +10,7 @@ public sealed class DistrustTests
     [Fact]
     public void A_distrusted_store_is_refused_with_its_reason_until_it_is_set_aside()
     {
-        using (var store = Records.Open(_disk)) store.Distrust("it went back");
+        using (var store = Records.Open(_disk)) store.MarkDistrusted("it went back");
         _disk.LosePower(PowerLoss.LosesAll);
         for (var start = 1; start <= 2; start++)
         {
@@ -29,6 +29,6 @@ public sealed class DistrustTests
     {
         using var store = Records.Open(_disk);
         _disk.CapacityBytes = 0;
-        Assert.Contains("it went back", store.Distrust("it went back").Message, StringComparison.Ordinal);
+        Assert.Contains("it went back", store.MarkDistrusted("it went back").Message, StringComparison.Ordinal);
     }
 }

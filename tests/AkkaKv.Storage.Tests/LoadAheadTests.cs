@@ -94,6 +94,6 @@ public sealed class LoadAheadTests : IDisposable
         store.WriteSnapshot(Records.At(1, 50), SnapshotBytes);
         if (!isInForce) return;
         Assert.True(store.Log.TryCheckpoint(Records.At(1, 50)));
-        store.Tidy();
+        store.CleanUp();
     }
 }

@@ -224,7 +224,7 @@ public sealed class LogWriterTests
 
         public void OnCheckpoint(LogPosition position) => _checkpoints.Add(position);
 
-        public void OnRoom(DiskRoom room) => _room.Add(room);
+        public void OnDiskSpaceChanged(DiskRoom space) => _room.Add(space);
 
         public void OnFailed(Exception failure) => _failures.Add(failure);
 

@@ -22,7 +22,7 @@ public sealed class OsFileSystemTests : IDisposable
             store.WriteAll([Records.Join(), Records.Promise(2), .. Records.Appends(1, 1, 100)]);
             store.WriteSnapshot(Records.At(1, 50), 100_000);
             Assert.True(store.Log.TryCheckpoint(Records.At(1, 50)));
-            store.Tidy();
+            store.CleanUp();
         }
 
         using var again = DurableStore.Open(files, Records.Options);
@@ -37,8 +37,8 @@ public sealed class OsFileSystemTests : IDisposable
         var files = new OsFileSystem(_directory);
         var rests = 0;
         using (var store = DurableStore.Open(files, Records.Options)) store.WriteAll([Records.Join(), Records.Promise(2)]);
-        using (var factory = new SegmentFactory(files, new Reserve(files), Records.Options.SegmentBytes))
-        using (var segment = factory.Make(new Pace(_ => rests++), isAwaited: static () => true))
+        using (var factory = new SegmentFactory(files, new DiskReserve(files), Records.Options.SegmentBytes))
+        using (var segment = factory.CreateOrReuse(new IoThrottle(_ => rests++), isWriterWaiting: static () => true))
         {
             Assert.Equal(Records.Options.SegmentBytes, segment!.Length);
             Assert.Equal(0, rests);
@@ -73,7 +73,7 @@ public sealed class OsFileSystemTests : IDisposable
     {
         var files = Use(_directory, isPortable);
         var failure = Assert.Throws<StorageFailureException>(() => files.DeleteDurably("none", rests ? _ => { } : null));
-        Assert.Equal(LibC.NoEntry, failure.ErrorNumber);
+        Assert.Equal(NativeFile.NoEntry, failure.ErrorNumber);
     }
 
     [Theory]

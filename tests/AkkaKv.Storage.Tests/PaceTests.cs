@@ -8,9 +8,9 @@ public sealed class PaceTests
     public void After_each_piece_it_rests_three_times_as_long_as_the_piece_took()
     {
         var rests = new List<TimeSpan>();
-        var pace = new Pace(rests.Add);
+        var pace = new IoThrottle(rests.Add);
         Thread.Sleep(5);
-        pace.Rest();
+        pace.Pause();
         Assert.True(rests[0] >= TimeSpan.FromMilliseconds(15), $"{rests[0]}");
     }
 
@@ -18,9 +18,9 @@ public sealed class PaceTests
     public void A_process_that_stood_still_does_not_rest_for_three_times_that_long()
     {
         var rests = new List<TimeSpan>();
-        var pace = new Pace(rests.Add);
+        var pace = new IoThrottle(rests.Add);
         Thread.Sleep(100);
-        pace.Rest();
+        pace.Pause();
         Assert.Equal([TimeSpan.FromMilliseconds(250)], rests);
     }
 
@@ -29,7 +29,7 @@ public sealed class PaceTests
     {
         var rests = 0;
         var disk = new SimulatedFileSystem();
-        var store = new SnapshotStore(disk, _ => rests++, new Reserve(disk));
+        var store = new SnapshotStore(disk, _ => rests++, new DiskReserve(disk));
         Write(store.Receive(Records.Cluster, Records.At(1, 5)));
         Assert.Equal(0, rests);
 
@@ -42,7 +42,7 @@ public sealed class PaceTests
     {
         using (writer)
         {
-            writer.Append(new byte[(2 * Pace.PieceBytes) + 1]);
+            writer.Append(new byte[(2 * IoThrottle.ChunkBytes) + 1]);
             writer.Complete();
         }
     }

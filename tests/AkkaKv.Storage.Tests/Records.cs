@@ -69,7 +69,7 @@ internal static class Records
     {
         store.WriteSnapshot(At(1, index));
         if (!store.Log.TryCheckpoint(At(1, index))) throw new InvalidOperationException("There is no such entry.");
-        store.Tidy();
+        store.CleanUp();
     }
 
     public static void WriteSnapshot(this DurableStore store, LogPosition position, int bytes = 200, bool received = false)

@@ -59,7 +59,7 @@ public sealed class SnapshotTests
             Assert.Equal(201, store.Log.Read(new LogIndex(201), 1)[0].Index.Value);
         }
 
-        store.Tidy();
+        store.CleanUp();
         Assert.Empty(store.Log.Read(new LogIndex(201), 1));
         Assert.Equal(901, store.Log.Read(new LogIndex(901), 1)[0].Index.Value);
     }
@@ -99,7 +99,7 @@ public sealed class SnapshotTests
             _disk.Inject = null;
             Assert.Equal(FileCall.Open, operation.Call);
             Assert.True(store.Log.TryCheckpoint(Records.At(1, 10)));
-            store.Tidy();
+            store.CleanUp();
             return default;
         };
 

@@ -11,13 +11,13 @@ public sealed class StoppedStoreTests
     [Fact]
     public void Everything_can_be_read_that_is_there_also_what_a_snapshot_covers_and_nothing_is_changed()
     {
-        using (var store = DurableStore.Open(_disk, Records.Options with { SegmentsKept = 2 }))
+        using (var store = DurableStore.Open(_disk, Records.Options with { RetainedSegments = 2 }))
         {
             store.WriteAll(Records.Join());
             store.WriteAll(Records.Appends(1, 1, 500));
             store.WriteSnapshot(Records.At(1, 450));
             Assert.True(store.Log.TryCheckpoint(Records.At(1, 450)));
-            store.Tidy();
+            store.CleanUp();
             store.WriteAll(Records.Appends(1, 501, 510));
             store.WriteAll(Records.Truncate(506));
             store.WriteAll(Records.Appends(2, 506, 507));

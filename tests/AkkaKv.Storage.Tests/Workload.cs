@@ -93,7 +93,7 @@ internal sealed class Workload(SimulatedFileSystem disk, ulong seed, int payload
         _underWay = [next];
         if (_store!.Log.TryCheckpoint(position)) _durable = next;
         _underWay = [];
-        _store.Tidy();
+        _store.CleanUp();
     }
 
     private void Install()
@@ -104,7 +104,7 @@ internal sealed class Workload(SimulatedFileSystem disk, ulong seed, int payload
         _store!.WriteSnapshot(position, Next(3) * 40_000, received: true);
         var next = position.Index.Value + 1;
         Write([Records.Restart(position), Records.Promise(_round), .. Records.Appends(_round, next, next + 1)]);
-        _store!.Tidy();
+        _store!.CleanUp();
     }
 
     private void Write(params DurableRecord[] records)

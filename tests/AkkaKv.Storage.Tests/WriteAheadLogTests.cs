@@ -171,7 +171,7 @@ public sealed class WriteAheadLogTests
             var segments = store.Log.Summary.Segments;
             store.WriteSnapshot(Records.At(1, 150));
             Assert.True(store.Log.TryCheckpoint(Records.At(1, 150)));
-            store.Tidy();
+            store.CleanUp();
             Assert.InRange(store.Log.Summary.Segments, 1, segments - 1);
             Assert.Empty(store.Log.Read(new LogIndex(1), 1000));
             Assert.Equal(new LogIndex(151), store.Log.Read(new LogIndex(151), 1000)[0].Index);
@@ -190,7 +190,7 @@ public sealed class WriteAheadLogTests
             store.WriteAll([Records.Promise(4), .. Records.Appends(1, 1, 10)]);
             store.WriteSnapshot(Records.At(3, 7), received: true);
             store.WriteAll([Records.Restart(Records.At(3, 7)), Records.Append(3, 8)]);
-            store.Tidy();
+            store.CleanUp();
         }
 
         using var again = Records.Open(_disk);

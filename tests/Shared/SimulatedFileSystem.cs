@@ -223,7 +223,7 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
         return Change(names => names.Remove(name));
     });
 
-    public void Occupy(string name, long bytes) => Do(FileCall.Occupy, name, () =>
+    public void Preallocate(string name, long bytes) => Do(FileCall.Occupy, name, () =>
     {
         if (!_names.TryGetValue(name, out var file))
         {
@@ -237,7 +237,7 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
         return true;
     });
 
-    public void SetAside(string name, string folder) => Do(FileCall.SetAside, name, () =>
+    public void Quarantine(string name, string folder) => Do(FileCall.SetAside, name, () =>
     {
         Find("rename", name);
         Change(names =>

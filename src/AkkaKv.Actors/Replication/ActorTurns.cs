@@ -47,7 +47,7 @@ internal sealed class ActorTurns(EventLoop loop, ILoggingAdapter log) : LoopMemb
     public override void OnSignals(int signals) => Expect();
 
     /// <inheritdoc/>
-    public override void OnTurn()
+    public override void OnTimeSlice()
     {
         var start = Stopwatch.GetTimestamp();
         do
@@ -67,7 +67,7 @@ internal sealed class ActorTurns(EventLoop loop, ILoggingAdapter log) : LoopMemb
         }
         while (Stopwatch.GetTimestamp() - start < TicksAtOnce);
 
-        Loop.CallAgain(this);
+        Loop.ScheduleSlice(this);
     }
 
     /// <inheritdoc/>
@@ -83,6 +83,6 @@ internal sealed class ActorTurns(EventLoop loop, ILoggingAdapter log) : LoopMemb
         if (_isExpected)
             return;
         _isExpected = true;
-        Loop.CallAgain(this);
+        Loop.ScheduleSlice(this);
     }
 }

@@ -12,10 +12,10 @@ internal sealed class Alarm(EventLoop loop, IActorRef actor, object message) : L
     /// <summary>Asks for the message, besides those that were asked for before. For the actor.</summary>
     /// <param name="wait">Rounded up to milliseconds, and at least one.</param>
     public void Ring(TimeSpan wait) =>
-        Loop.CallAt(this, EventLoop.Clock + Math.Clamp((long)Math.Ceiling(wait.TotalMilliseconds), 1, int.MaxValue));
+        Loop.ScheduleTimer(this, EventLoop.Clock + Math.Clamp((long)Math.Ceiling(wait.TotalMilliseconds), 1, int.MaxValue));
 
     /// <inheritdoc/>
-    public override void OnTime() => actor.Tell(message, ActorRefs.NoSender);
+    public override void OnTimer() => actor.Tell(message, ActorRefs.NoSender);
 
     /// <inheritdoc/>
     public override void OnFailure(Exception failure)

@@ -46,7 +46,7 @@ internal sealed class ReplicationThread : IExtension, IDisposable
     public Alarm AlarmFor(IActorRef actor, object message) => new(_loop, actor, message);
 
     /// <summary>Ends the thread, and with it the streams: their ports are free afterwards.</summary>
-    public void Dispose() => _loop.End(EndLimit);
+    public void Dispose() => _loop.Stop(EndLimit);
 
     private sealed class Provider : ExtensionIdProvider<ReplicationThread>
     {
@@ -57,7 +57,7 @@ internal sealed class ReplicationThread : IExtension, IDisposable
     {
         public PeerRefs? Peers { get; set; }
 
-        protected override void OnEnd() => Peers?.Dispose();
+        protected override void OnStopped() => Peers?.Dispose();
     }
 
     /// <summary>Makes the actors of a dispatcher run here: the value of its setting <c>executor</c>.</summary>

@@ -17,7 +17,7 @@ internal sealed class IncomingStream : LoopMember, IDisposable
 
     private readonly ReceiveBuffer _input = new();
     private readonly IncomingStreams _streams;
-    private readonly Connection _connection;
+    private readonly PolledConnection _connection;
     private Inbox? _inbox;
     private int _withoutReceipt;
     private bool _hasEnded;
@@ -30,7 +30,7 @@ internal sealed class IncomingStream : LoopMember, IDisposable
         _streams = streams;
         _connection = streams.Certificate is { } certificate
             ? certificate.Accept(this, socket)
-            : new PolledSocket(this, socket, LibC.In);
+            : new PolledSocket(this, socket, NativeSocket.In);
     }
 
     /// <summary>The server that speaks; null before it has greeted.</summary>
@@ -53,19 +53,19 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     {
         for (var i = 0; i < ReceivesAtOnce && !_hasEnded; i++)
         {
-            var room = _input.Room();
+            var room = _input.GetSpan();
             var received = _connection.Receive(room);
-            if (received == LibC.WouldBlock)
+            if (received == NativeSocket.WouldBlock)
                 break;
             if (received <= 0)
             {
-                if (_connection is SecureConnection { Problem: { } problem })
+                if (_connection is TlsConnection { HandshakeError: { } problem })
                     _streams.ComplainOfStranger(problem);
                 Dispose();
                 return;
             }
 
-            _input.Filled(received);
+            _input.Advance(received);
             if (_inbox is not null)
                 GiveReceipts(received);
             Read();
@@ -78,7 +78,7 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     }
 
     /// <inheritdoc/>
-    public override void OnTime()
+    public override void OnTimer()
     {
         if (Peer is null)
             Dispose();

@@ -73,7 +73,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         if (_listener is not null)
             return;
         _socket = StreamSocket.Listen(_places[_self.Slot]);
-        _listener = new PolledSocket(this, _socket, LibC.In);
+        _listener = new PolledSocket(this, _socket, NativeSocket.In);
     }
 
     /// <summary>Ends all.</summary>
@@ -109,10 +109,10 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
 
     /// <summary>A stream has greeted. A server that connects anew has given up its former stream, whether that shows or not.</summary>
     /// <returns>Whether it is one of the others, and speaks as this one does.</returns>
-    public bool Accept(IncomingStream stream, StreamFormat.Greeting greeting, Connection connection)
+    public bool Accept(IncomingStream stream, StreamFormat.Greeting greeting, PolledConnection connection)
     {
         var slot = greeting.From.Slot;
-        if (connection is SecureConnection secure && slot < _peers.Length && !PeerCertificate.IsOf(secure.Peer, _places[slot].Host))
+        if (connection is TlsConnection secure && slot < _peers.Length && !PeerCertificate.IsOf(secure.PeerCertificate, _places[slot].Host))
         {
             Complain(greeting.From, "greets with a certificate for another host");
             return false;
@@ -154,7 +154,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     }
 
     /// <inheritdoc/>
-    public override void OnTime() => _listener?.Watch(LibC.In);
+    public override void OnTimer() => _listener?.SetInterest(NativeSocket.In);
 
     /// <inheritdoc/>
     public override void OnFailure(Exception failure) => Log.Error(failure, "A stream could not be accepted");
@@ -179,14 +179,14 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
             _strangers[0].Dispose();
         var stream = new IncomingStream(this, socket);
         _strangers.Add(stream);
-        Loop.CallAt(stream, EventLoop.Clock + GreetingMilliseconds);
+        Loop.ScheduleTimer(stream, EventLoop.Clock + GreetingMilliseconds);
         return true;
     }
 
     /// <summary>Out of file descriptors, for example, which would be told again and again.</summary>
     private void Rest()
     {
-        _listener!.Watch(0);
-        Loop.CallAt(this, EventLoop.Clock + RestMilliseconds);
+        _listener!.SetInterest(0);
+        Loop.ScheduleTimer(this, EventLoop.Clock + RestMilliseconds);
     }
 }

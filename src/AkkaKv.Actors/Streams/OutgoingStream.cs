@@ -55,7 +55,7 @@ internal sealed class OutgoingStream(
     private long _unread;
 
     private Phase _phase;
-    private Connection? _connection;
+    private PolledConnection? _connection;
     private IPAddress[] _addresses = [];
     private int _tries;
 
@@ -129,7 +129,7 @@ internal sealed class OutgoingStream(
                 OnGreeted();
                 break;
             case Phase.Open:
-                if ((ready & ~LibC.Out) == 0 || TryReadReceipts())
+                if ((ready & ~NativeSocket.Out) == 0 || TryReadReceipts())
                     Send();
                 break;
         }
@@ -143,7 +143,7 @@ internal sealed class OutgoingStream(
     }
 
     /// <inheritdoc/>
-    public override void OnTime()
+    public override void OnTimer()
     {
         if (EventLoop.Clock < _until)
             return;
@@ -192,9 +192,11 @@ internal sealed class OutgoingStream(
         }
 
         _phase = Phase.Connecting;
-        _connection = certificate is null ? new PolledSocket(this, socket, LibC.Out) : certificate.Connect(this, socket, place.Host);
+        _connection = certificate is null
+            ? new PolledSocket(this, socket, NativeSocket.Out)
+            : certificate.Connect(this, socket, place.Host);
         _until = EventLoop.Clock + PatienceMilliseconds;
-        Loop.CallAt(this, _until);
+        Loop.ScheduleTimer(this, _until);
     }
 
     private void Greet()
@@ -203,12 +205,12 @@ internal sealed class OutgoingStream(
         StreamFormat.WriteGreeting(greeting, self, peer);
         if (_connection!.Send(greeting) != greeting.Length)
         {
-            GiveUp((_connection as SecureConnection)?.Problem);
+            GiveUp((_connection as TlsConnection)?.HandshakeError);
             return;
         }
 
         _phase = Phase.Greeting;
-        _connection.Watch(LibC.In);
+        _connection.SetInterest(NativeSocket.In);
     }
 
     private void OnGreeted()
@@ -218,7 +220,7 @@ internal sealed class OutgoingStream(
         var received = _connection!.Receive(bytes);
         if (received <= 0)
         {
-            GiveUp(_connection is SecureConnection ? "it hangs up" : null);
+            GiveUp(_connection is TlsConnection ? "it hangs up" : null);
             return;
         }
 
@@ -246,7 +248,7 @@ internal sealed class OutgoingStream(
     {
         Span<byte> receipts = stackalloc byte[64];
         var count = _connection!.Receive(receipts);
-        if (count is 0 or LibC.Broken)
+        if (count is 0 or NativeSocket.Broken)
         {
             Retry();
             return false;
@@ -264,14 +266,14 @@ internal sealed class OutgoingStream(
                 (_sent, _filled) = (0, _outbox.Fill(_packet, _unread < UnreadBytesMax, _unread < UnreadBeforeBroadcastsMax));
             if (_filled == 0)
             {
-                _connection!.Watch(LibC.In);
+                _connection!.SetInterest(NativeSocket.In);
                 return;
             }
 
             var sent = _connection!.Send(_packet.AsSpan(_sent, _filled - _sent));
-            if (sent == LibC.WouldBlock)
+            if (sent == NativeSocket.WouldBlock)
                 break;
-            if (sent == LibC.Broken)
+            if (sent == NativeSocket.Broken)
             {
                 Retry();
                 return;
@@ -281,7 +283,7 @@ internal sealed class OutgoingStream(
             _unread += sent;
         }
 
-        _connection!.Watch(LibC.In | LibC.Out);
+        _connection!.SetInterest(NativeSocket.In | NativeSocket.Out);
     }
 
     /// <summary>It has not greeted.</summary>

@@ -18,8 +18,8 @@ public sealed class PeerCertificate(ServerCertificate certificate, ImmutableArra
     private const string UseForServers = "1.3.6.1.5.5.7.3.1";
 
     /// <summary>Who comes may be anybody, in any number; they leave this server time for its own connections.</summary>
-    private readonly Greeter _ofStrangers = Greeter.ForThisMachine();
-    private readonly Greeter _ofServers = Greeter.ForThisMachine();
+    private readonly HandshakeScheduler _ofStrangers = HandshakeScheduler.ForThisMachine();
+    private readonly HandshakeScheduler _ofServers = HandshakeScheduler.ForThisMachine();
 
     /// <summary>Whether a certificate is for a host.</summary>
     internal static bool IsOf(X509Certificate? certificate, string host) =>
@@ -29,17 +29,17 @@ public sealed class PeerCertificate(ServerCertificate certificate, ImmutableArra
     internal bool IsOfServer(X509Certificate? certificate) => hosts.Any(host => IsOf(certificate, host));
 
     /// <summary>A connection that somebody made.</summary>
-    internal SecureConnection Accept(LoopMember member, Socket socket) =>
-        SecureConnection.Accept(member, socket, AcceptOptions, _ofStrangers, LibC.In);
+    internal TlsConnection Accept(LoopMember member, Socket socket) =>
+        TlsConnection.Accept(member, socket, AcceptOptions, _ofStrangers, NativeSocket.In);
 
     /// <summary>A connection to another server.</summary>
-    internal SecureConnection Connect(LoopMember member, Socket socket, string host) =>
-        SecureConnection.Connect(member, socket, () => ConnectOptions(host), _ofServers, LibC.Out);
+    internal TlsConnection Connect(LoopMember member, Socket socket, string host) =>
+        TlsConnection.Connect(member, socket, () => ConnectOptions(host), _ofServers, NativeSocket.Out);
 
     /// <summary>How to greet who connects.</summary>
     internal SslServerAuthenticationOptions AcceptOptions()
     {
-        var options = certificate.Accept(requiresCertificate: true);
+        var options = certificate.CreateServerOptions(requiresCertificate: true);
         options.CertificateChainPolicy!.ApplicationPolicy.Add(new(UseForServers)); // It is a server that connects.
         options.AllowTlsResume = false; // A certificate that has expired, or was renewed, has to be shown.
         return options;
@@ -48,7 +48,7 @@ public sealed class PeerCertificate(ServerCertificate certificate, ImmutableArra
     /// <summary>How to connect to another server.</summary>
     internal SslClientAuthenticationOptions ConnectOptions(string host)
     {
-        var options = certificate.Connect(host);
+        var options = certificate.CreateClientOptions(host);
         options.AllowTlsResume = false;
         return options;
     }

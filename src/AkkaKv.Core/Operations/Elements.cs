@@ -96,7 +96,7 @@ internal static class Elements
         for (; left > 0 && page.Length >= 2 && page[0] + page[1] is var length and <= RespBytes.ShortBytesMax; left--)
         {
             var element = page[..(2 + length)];
-            room = room[RespBytes.ShortBulk(room, element[(2 + skip)..])..];
+            room = room[RespBytes.WriteShortBulk(room, element[(2 + skip)..])..];
             page = page[element.Length..];
         }
 

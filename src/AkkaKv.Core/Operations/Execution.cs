@@ -327,7 +327,7 @@ internal ref partial struct Execution
     public readonly void Value(Item? item)
     {
         if (item is null) Reply.Null();
-        else if (Reply.IsInPieces && item.IsLong) Reply.Bulk(item.Keep().ValueMemory);
+        else if (Reply.IsChunked && item.IsLong) Reply.Bulk(item.Keep().ValueMemory);
         else Reply.Bulk(item.Value);
     }
 

@@ -44,7 +44,7 @@ public interface IAwaiting
     bool MeansNow(RequestArguments arguments) => false;
 
     /// <summary>The request as it has to be said later to mean what it means now.</summary>
-    KeptArguments Fix(RequestArguments arguments, KeyValueState state, int database) => throw new NotSupportedException();
+    OwnedArguments Fix(RequestArguments arguments, KeyValueState state, int database) => throw new NotSupportedException();
 }
 
 /// <summary>Times to wait in requests.</summary>

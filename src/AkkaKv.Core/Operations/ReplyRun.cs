@@ -11,7 +11,7 @@ internal static class ReplyRun
     private static readonly byte[] Oks = Repeat("+OK\r\n"u8, SharedMax);
 
     /// <summary>A writer for one request after another.</summary>
-    public static ReplyWriter NewWriter() => new() { IsResp3 = true, IsTranscoded = true, IsInPieces = true };
+    public static ReplyWriter NewWriter() => new() { IsResp3 = true, IsTranscoded = true, IsChunked = true };
 
     /// <summary>A writer for one reply after another, of commands whose replies are read at once.</summary>
     public static ReplyWriter NewWriterOfOne() => new();
@@ -20,7 +20,7 @@ internal static class ReplyRun
     public static ReadOnlyMemory<byte> Take(ReplyWriter writer)
     {
         var written = writer.Written.Span;
-        ReadOnlyMemory<byte> replies = written.Length < writer.Length ? new LongReplies(writer.Keep(), writer.Length).Memory
+        ReadOnlyMemory<byte> replies = written.Length < writer.Length ? new LongReplies(writer.DetachChunks(), writer.Length).Memory
             : Oks.AsSpan().StartsWith(written) ? Oks.AsMemory(0, written.Length)
             : written.ToArray();
         writer.Clear();

@@ -7,7 +7,7 @@ namespace AkkaKv.Gateway.Access;
 /// <summary>What goes to the log in the place of what a client said: no password is in it.</summary>
 internal sealed class ComposedRequest
 {
-    private readonly KeptArguments _arguments = new();
+    private readonly OwnedArguments _arguments = new();
 
     /// <param name="name">Of the operation, which is a subcommand.</param>
     /// <param name="arguments">As Latin-1.</param>

@@ -20,7 +20,7 @@ internal sealed class Deliveries(EventLoop loop) : LoopMember(loop)
         CallAgain();
     }
 
-    public override void OnTurn()
+    public override void OnTimeSlice()
     {
         _isCalled = false;
         for (var i = 0; i < SessionsOfTurn && _sessions.TryDequeue(out var session); i++)
@@ -47,7 +47,7 @@ internal sealed class Deliveries(EventLoop loop) : LoopMember(loop)
     private void CallAgain()
     {
         if (!_isCalled)
-            Loop.CallAgain(this);
+            Loop.ScheduleSlice(this);
         _isCalled = true;
     }
 }

@@ -113,9 +113,9 @@ public sealed class LoneReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifeti
 
         public void Delete(string name) => files.Delete(name);
 
-        public void Occupy(string name, long bytes) => files.Occupy(name, bytes);
+        public void Preallocate(string name, long bytes) => files.Preallocate(name, bytes);
 
-        public void SetAside(string name, string folder) => files.SetAside(name, folder);
+        public void Quarantine(string name, string folder) => files.Quarantine(name, folder);
 
         public void SyncDirectory() => files.SyncDirectory();
     }

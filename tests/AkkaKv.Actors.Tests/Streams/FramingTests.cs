@@ -206,10 +206,10 @@ public sealed class FramingTests
         {
             for (var taken = 0; taken < packet.Length;)
             {
-                var room = arrived.Room();
+                var room = arrived.GetSpan();
                 var count = Math.Min(Math.Min(bytesAtOnce, room.Length), packet.Length - taken);
                 packet.AsSpan(taken, count).CopyTo(room);
-                arrived.Filled(count);
+                arrived.Advance(count);
                 taken += count;
                 arrived.Consume(_inbox.ReadAll(arrived.Unread, messages));
             }

@@ -117,7 +117,7 @@ internal sealed class StreamServer : IDisposable
     /// <summary>Does something on its thread. Until it is done, the server is frozen.</summary>
     public void Post(Action action) => _turns.Add(new ActionRunnable(action));
 
-    public void Dispose() => Assert.True(_loop.End(Patience));
+    public void Dispose() => Assert.True(_loop.Stop(Patience));
 
     private void OnHeard(int number)
     {
@@ -129,7 +129,7 @@ internal sealed class StreamServer : IDisposable
 
     private sealed class StreamLoop(StreamServer server) : EventLoop("streams")
     {
-        protected override void OnEnd()
+        protected override void OnStopped()
         {
             server.Incoming.Dispose();
             foreach (var stream in server._outgoing)

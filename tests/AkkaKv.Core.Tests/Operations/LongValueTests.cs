@@ -25,7 +25,7 @@ public sealed class LongValueTests
         writer.Add(command.Split(' '));
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
-        using var reply = new ReplyWriter { IsInPieces = true };
+        using var reply = new ReplyWriter { IsChunked = true };
 
         var before = GC.GetAllocatedBytesForCurrentThread();
         var findings = Findings.Of(frame.Operation, frame.Arguments, _log.State);

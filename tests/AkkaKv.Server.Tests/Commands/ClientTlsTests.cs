@@ -34,7 +34,7 @@ public sealed class ClientTlsTests : IDisposable
         await using var accepted = new SslStream(incoming.GetStream());
 
         var handshake = accepted.AuthenticateAsServerAsync(
-            new ServerCertificate(server.Certificate, server.Key, _folder.AuthorityFile).Accept(requiresCertificate: true));
+            new ServerCertificate(server.Certificate, server.Key, _folder.AuthorityFile).CreateServerOptions(requiresCertificate: true));
         await using var secured = await tls.GreetAsync(outgoing.GetStream(), "localhost", CancellationToken.None);
         await handshake;
 

@@ -22,9 +22,9 @@ internal abstract class DiskBetween(SimulatedFileSystem disk) : IFileSystem
 
     public virtual void Delete(string name) => disk.Delete(name);
 
-    public virtual void Occupy(string name, long bytes) => disk.Occupy(name, bytes);
+    public virtual void Preallocate(string name, long bytes) => disk.Preallocate(name, bytes);
 
-    public void SetAside(string name, string folder) => disk.SetAside(name, folder);
+    public void Quarantine(string name, string folder) => disk.Quarantine(name, folder);
 
     public void SyncDirectory() => disk.SyncDirectory();
 
@@ -108,7 +108,7 @@ internal sealed class EarlyIdentityDisk(SimulatedFileSystem disk) : DiskBetween(
 /// <summary>The storage with a reserve that keeps no room.</summary>
 internal sealed class HollowDisk(SimulatedFileSystem disk) : DiskBetween(disk)
 {
-    public override void Occupy(string name, long bytes)
+    public override void Preallocate(string name, long bytes)
     {
     }
 }

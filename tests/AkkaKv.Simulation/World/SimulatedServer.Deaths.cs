@@ -80,7 +80,7 @@ internal sealed partial class SimulatedServer
     private void RefuseDisk(StoreWentBackException found)
     {
         if (!WasPutBack) throw new SafetyViolationException($"H33: {Id} refuses a disk that nobody put back: {found.Message}", found);
-        _store!.Distrust(found.Message);
+        _store!.MarkDistrusted(found.Message);
         _cluster.CopiesNoticed++;
         HasRefusedDisk = IsDamaged = true;
         Durable = null;

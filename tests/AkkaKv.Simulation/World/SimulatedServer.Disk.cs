@@ -219,14 +219,14 @@ internal sealed partial class SimulatedServer
         _waiting.InsertRange(0, _writing);
         _writing.Clear();
         SetFull(isFull);
-        if (needsTidy || _store!.IsTidyDue) Tidy();
+        if (needsTidy || _store!.IsCleanupDue) Tidy();
         PutCheckpointInForce();
         if (_waiting.Count == 0 && _random.Chance(0.5)) _store!.Log.MarkDurable();
     }
 
     private void Tidy() => During(FileWork.Tidying, () =>
     {
-        _kept = _store!.Tidy();
+        _kept = _store!.CleanUp();
         TellRoom();
         if (_kept != DiskRoom.Enough) Later(() => Survives(Tidy));
     });

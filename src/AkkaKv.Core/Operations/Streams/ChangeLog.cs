@@ -244,5 +244,5 @@ public interface ILogReading
     /// <param name="reply">Takes the reply.</param>
     /// <param name="replyBytesMax">A longer one would be refused.</param>
     /// <returns>Where nothing was found so far, the request with which to go on; otherwise null.</returns>
-    KeptArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax);
+    OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax);
 }

@@ -23,7 +23,7 @@ internal sealed class XInfoStream() : Operation(
     }
 
     /// <summary>How many changes there are in the log nobody has counted.</summary>
-    public KeptArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
+    public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
     {
         reply.Map(3);
         reply.Figure("last-generated-id"u8, log.LastId);

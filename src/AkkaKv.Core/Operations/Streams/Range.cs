@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Operations.Streams;
 internal sealed class XRange() : RangeOperation(315, "XRANGE key start end", "Returns the entries between two ids.", isReverse: false),
     ILogReading
 {
-    public KeptArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
+    public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
     {
         IdRange.Read(arguments[2], arguments[3], out var range);
         var countMax = arguments.Count > 4 && RespNumber.TryParse(arguments[arguments.Count - 1], out var count) ? count : long.MaxValue;
@@ -15,7 +15,7 @@ internal sealed class XRange() : RangeOperation(315, "XRANGE key start end", "Re
         if (log.Find(after, range.Last, countMax, out after) is { } error) reply.Error(error);
         else log.WriteTo(reply, replyBytesMax);
         if (log.IsAtEnd) return null;
-        return KeptArguments.Of(arguments, 2, after.Next.Format(stackalloc byte[StreamId.TextMax]));
+        return OwnedArguments.CopyReplacing(arguments, 2, after.Next.Format(stackalloc byte[StreamId.TextMax]));
     }
 }
 

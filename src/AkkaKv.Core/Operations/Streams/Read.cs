@@ -48,10 +48,10 @@ internal sealed class XRead() : Operation(
     }
 
     /// <summary>Says the last ids that there are in place of <c>$</c>, and of <c>+</c> where there is no last entry.</summary>
-    public KeptArguments Fix(RequestArguments arguments, KeyValueState state, int database)
+    public OwnedArguments Fix(RequestArguments arguments, KeyValueState state, int database)
     {
         if (IsOfLog(arguments)) return With(arguments, IsNow(arguments[^1]) ? ChangeLog.EndOf(state) : arguments[^1]);
-        var (ids, kept) = (FirstIdIn(arguments), new KeptArguments());
+        var (ids, kept) = (FirstIdIn(arguments), new OwnedArguments());
         Span<byte> text = stackalloc byte[StreamId.TextMax];
         for (var i = 0; i < arguments.Count; i++)
         {
@@ -64,7 +64,7 @@ internal sealed class XRead() : Operation(
         return kept;
     }
 
-    public KeptArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
+    public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
     {
         var options = ReadOptions.Of(arguments, isOfGroup: false);
         if (!StreamId.TryParse(arguments[^1], 0, out var after)) after = log.LastId == StreamId.Zero ? after : log.LastId.Previous;
@@ -125,8 +125,8 @@ internal sealed class XRead() : Operation(
         }
     }
 
-    private static KeptArguments With(RequestArguments arguments, ReadOnlySpan<byte> id) =>
-        KeptArguments.Of(arguments, arguments.Count - 1, id);
+    private static OwnedArguments With(RequestArguments arguments, ReadOnlySpan<byte> id) =>
+        OwnedArguments.CopyReplacing(arguments, arguments.Count - 1, id);
 
     private bool IsOfLog(RequestArguments arguments) => ChangeLog.IsReadBy(this, arguments);
 

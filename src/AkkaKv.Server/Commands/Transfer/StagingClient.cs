@@ -62,7 +62,7 @@ internal sealed class StagingClient : IDisposable
     /// <summary>Executes a write command on the staged data. If it fails there, this call or a later one throws.</summary>
     public void Execute(int database, IReadOnlyList<ReadOnlyMemory<byte>> command)
     {
-        var arguments = new KeptArguments();
+        var arguments = new OwnedArguments();
         foreach (var argument in command)
             arguments.Add(argument.Span);
         var operation = OperationTable.Find(arguments.Arguments)

@@ -121,7 +121,7 @@ public sealed class PageCutTests
 
     private static string Read(KeyValueState state, string command, int bytesMax)
     {
-        var (words, kept) = (command.Split(' '), new KeptArguments());
+        var (words, kept) = (command.Split(' '), new OwnedArguments());
         foreach (var word in words) kept.Add(TestLog.Bytes(word));
         using var reply = new ReplyWriter();
         CommandsInTests.Find(words[0]).Read(kept.Arguments, state.Find(TestLog.Bytes(words[1])), reply, new Circumstances(bytesMax));

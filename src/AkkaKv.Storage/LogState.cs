@@ -4,29 +4,29 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Storage;
 
 /// <summary>What the records of a log add up to. The writer and recovery keep it by the same rules.</summary>
-internal sealed class LogContent(LogHead head)
+internal sealed class LogState(SegmentHeader header)
 {
-    public StoreId StoreId { get; } = head.StoreId;
+    public StoreId StoreId { get; } = header.StoreId;
 
-    public ClusterId ClusterId { get; private set; } = head.ClusterId;
+    public ClusterId ClusterId { get; private set; } = header.ClusterId;
 
-    public StoreMode Mode { get; private set; } = head.Mode;
+    public StoreMode Mode { get; private set; } = header.Mode;
 
-    public Epoch Promised { get; private set; } = head.Promised;
+    public Epoch Promised { get; private set; } = header.Promised;
 
     /// <summary>The last position that the current snapshot covers. Nothing at or before it is ever truncated.</summary>
-    public LogPosition Base { get; private set; } = head.Base;
+    public LogPosition Base { get; private set; } = header.Base;
 
     /// <summary>Index of the last entry.</summary>
-    public LogIndex Last { get; private set; } = head.Last;
+    public LogIndex Last { get; private set; } = header.Last;
 
     /// <summary>How often the store was opened.</summary>
-    public long Incarnation { get; private set; } = head.Incarnation;
+    public long Incarnation { get; private set; } = header.Incarnation;
 
     public EntryIndex Index { get; } = new();
 
     /// <summary>What the next segment has to repeat.</summary>
-    public LogHead Head(long segmentBytes, LogPlace previous) =>
+    public SegmentHeader CreateHeader(long segmentBytes, LogAddress previous) =>
         new(StoreId, ClusterId, Mode, Incarnation, Promised, Base, Last, segmentBytes, previous);
 
     public void Append(LogIndex index, long segment, long batchOffset, long recordOffset)
@@ -74,12 +74,12 @@ internal sealed class LogContent(LogHead head)
     }
 
     /// <summary>Takes over what a head repeats of segments that are gone. Entries and base are the caller's.</summary>
-    public void Adopt(in LogHead head)
+    public void Adopt(in SegmentHeader header)
     {
-        Invariant.Holds(head.Incarnation >= Incarnation);
-        Promise(head.Promised);
-        Join(head.ClusterId, head.Mode);
-        Incarnation = head.Incarnation;
+        Invariant.Holds(header.Incarnation >= Incarnation);
+        Promise(header.Promised);
+        Join(header.ClusterId, header.Mode);
+        Incarnation = header.Incarnation;
     }
 
     public void Checkpoint(LogPosition position)
@@ -90,7 +90,7 @@ internal sealed class LogContent(LogHead head)
     }
 
     /// <summary>Takes in a record that is durable now.</summary>
-    public void Apply(in DurableRecord record, LogPlace batch, long recordOffset)
+    public void Apply(in DurableRecord record, LogAddress batch, long recordOffset)
     {
         switch (record.Kind)
         {

@@ -8,7 +8,7 @@ namespace AkkaKv.Polling;
 /// The calls of Linux below .NET's sockets. Theirs wait in another thread than the one that goes on, and to be handed over costs
 /// more than a GET. None of these waits, except for <see cref="Poll"/>; a call that a signal interrupted is repeated.
 /// </summary>
-public static unsafe partial class LibC
+public static unsafe partial class NativeSocket
 {
     public const int In = 0x1;
     public const int Out = 0x4;
@@ -16,7 +16,7 @@ public static unsafe partial class LibC
     public const int HangUp = 0x10;
 
     /// <summary>The peer sends nothing more; told only to who asks.</summary>
-    public const int PeerEnded = 0x2000;
+    public const int PeerClosed = 0x2000;
     public const int Edge = 1 << 31;
 
     public const int Add = 1;
@@ -57,13 +57,13 @@ public static unsafe partial class LibC
 
     /// <summary>Takes what has arrived.</summary>
     /// <returns>How many bytes; 0 at the end of the stream.</returns>
-    public static int Receive(int socket, Span<byte> room)
+    public static int Receive(int socket, Span<byte> buffer)
     {
-        fixed (byte* start = room)
+        fixed (byte* start = buffer)
         {
             while (true)
             {
-                var received = Receive(socket, start, room.Length, DoNotWait);
+                var received = Receive(socket, start, buffer.Length, DoNotWait);
                 if (received >= 0)
                     return (int)received;
                 if (Marshal.GetLastPInvokeError() is not Interrupted and var error)
@@ -75,15 +75,15 @@ public static unsafe partial class LibC
     /// <summary>Sends as much as there is room for.</summary>
     /// <param name="socket">Where to.</param>
     /// <param name="bytes">What.</param>
-    /// <param name="isNearTheEnd">See <see cref="Connection.IsNearTheEnd"/>.</param>
+    /// <param name="isCorked">See <see cref="PolledConnection.IsCorked"/>.</param>
     /// <returns>How many bytes.</returns>
-    public static int Send(int socket, ReadOnlySpan<byte> bytes, bool isNearTheEnd = false)
+    public static int Send(int socket, ReadOnlySpan<byte> bytes, bool isCorked = false)
     {
         fixed (byte* start = bytes)
         {
             while (true)
             {
-                var sent = Send(socket, start, bytes.Length, DoNotWait | NoSignal | (isNearTheEnd ? More : 0));
+                var sent = Send(socket, start, bytes.Length, DoNotWait | NoSignal | (isCorked ? More : 0));
                 if (sent >= 0)
                     return (int)sent;
                 if (Marshal.GetLastPInvokeError() is not Interrupted and var error)
@@ -92,13 +92,13 @@ public static unsafe partial class LibC
         }
     }
 
-    public static SafeFileHandle CreatePoll() => Owned(CreatePoll(CloseOnExec), "epoll_create1");
+    public static SafeFileHandle CreatePoll() => WrapHandle(CreatePoll(CloseOnExec), "epoll_create1");
 
-    public static SafeFileHandle CreateEvent() => Owned(CreateEvent(0, CloseOnExec), "eventfd");
+    public static SafeFileHandle CreateEvent() => WrapHandle(CreateEvent(0, CloseOnExec), "eventfd");
 
-    public static void Control(SafeFileHandle poll, int operation, int descriptor, byte* description)
+    public static void Control(SafeFileHandle poll, int operation, int descriptor, byte* epollEvent)
     {
-        if (ControlPoll(poll, operation, descriptor, description) != 0)
+        if (ControlPoll(poll, operation, descriptor, epollEvent) != 0)
             throw Failure("epoll_ctl");
     }
 
@@ -113,7 +113,7 @@ public static unsafe partial class LibC
     }
 
     /// <summary>Makes an event descriptor ready.</summary>
-    public static void Raise(SafeFileHandle descriptor)
+    public static void SignalEvent(SafeFileHandle descriptor)
     {
         var one = 1L;
         while (Write(descriptor, (byte*)&one, sizeof(long)) < 0)
@@ -123,7 +123,7 @@ public static unsafe partial class LibC
         }
     }
 
-    private static SafeFileHandle Owned(int descriptor, string call) =>
+    private static SafeFileHandle WrapHandle(int descriptor, string call) =>
         descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : throw Failure(call);
 
     private static IOException Failure(string call) => new($"{call} failed: {Marshal.GetLastPInvokeErrorMessage()}");
@@ -144,7 +144,7 @@ public static unsafe partial class LibC
     private static partial int CreatePoll(int flags);
 
     [LibraryImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]
-    private static partial int ControlPoll(SafeFileHandle poll, int operation, int descriptor, byte* description);
+    private static partial int ControlPoll(SafeFileHandle poll, int operation, int descriptor, byte* epollEvent);
 
     [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
     private static partial int WaitForPoll(SafeFileHandle poll, byte* events, int eventsMax, int milliseconds);

@@ -7,7 +7,7 @@ namespace AkkaKv.Storage;
 /// The system calls that decide about durability. .NET's own flush swallows the error of fsync on Linux, and its file API
 /// cannot open a directory to sync it, so the calls are made here and every result is looked at.
 /// </summary>
-internal static partial class LibC
+internal static partial class NativeFile
 {
     public const int Interrupted = 4;
     public const int NoEntry = 2;

@@ -5,7 +5,7 @@ namespace AkkaKv.Storage;
 /// logged. It is a file with nothing in it. Whoever meets the end of the disk takes from it; it is made anew when there is room again.
 /// Any thread may use it.
 /// </summary>
-internal sealed class Reserve
+internal sealed class DiskReserve
 {
     /// <summary>Given back at a time, at least.</summary>
     private const long StepBytes = 1024 * 1024;
@@ -17,7 +17,7 @@ internal sealed class Reserve
     /// <summary>What the log leaves.</summary>
     private long _bytesForSnapshot = long.MaxValue;
 
-    public Reserve(IFileSystem files)
+    public DiskReserve(IFileSystem files)
     {
         _files = files;
         if (!files.List().Contains(FileNames.Reserve)) return;
@@ -28,16 +28,16 @@ internal sealed class Reserve
     /// <summary>Makes it hold so much: false, and it stays as it is, when there is no room.</summary>
     /// <param name="bytesForSnapshot">For the next snapshot, and nothing else.</param>
     /// <param name="bytesForLog">For the log; a snapshot may have these, too.</param>
-    public bool TryKeep(long bytesForSnapshot, long bytesForLog)
+    public bool TryResize(long bytesForSnapshot, long bytesForLog)
     {
         var bytes = bytesForSnapshot + bytesForLog;
         lock (_lock)
         {
             try
             {
-                if (bytes != _bytes) _files.Occupy(FileNames.Reserve, bytes);
+                if (bytes != _bytes) _files.Preallocate(FileNames.Reserve, bytes);
             }
-            catch (StorageFailureException problem) when (problem.IsDiskFull)
+            catch (StorageFailureException exception) when (exception.IsDiskFull)
             {
                 _bytesForSnapshot = Math.Min(_bytesForSnapshot, bytesForSnapshot);
                 return false;
@@ -73,7 +73,7 @@ internal sealed class Reserve
     }
 
     /// <summary>Does something small for which there may be no room, if need be at the expense of the reserve.</summary>
-    public void Spend(Action write)
+    public void RunWithReserve(Action write)
     {
         while (true)
         {
@@ -82,7 +82,7 @@ internal sealed class Reserve
                 write();
                 return;
             }
-            catch (StorageFailureException problem) when (problem.IsDiskFull && TryGiveWay(forLog: false))
+            catch (StorageFailureException exception) when (exception.IsDiskFull && TryRelease(forLog: false))
             {
                 // Once more.
             }
@@ -96,20 +96,20 @@ internal sealed class Reserve
             file.Write(offset, source);
             return true;
         }
-        catch (StorageFailureException problem) when (problem.IsDiskFull && TryGiveWay(forLog))
+        catch (StorageFailureException exception) when (exception.IsDiskFull && TryRelease(forLog))
         {
             return false;
         }
     }
 
-    private bool TryGiveWay(bool forLog)
+    private bool TryRelease(bool forLog)
     {
         lock (_lock)
         {
-            var kept = forLog ? _bytesForSnapshot : 0;
-            if (_bytes <= kept) return false;
-            _bytes = Math.Max(kept, _bytes - StepBytes);
-            _files.Occupy(FileNames.Reserve, _bytes);
+            var floor = forLog ? _bytesForSnapshot : 0;
+            if (_bytes <= floor) return false;
+            _bytes = Math.Max(floor, _bytes - StepBytes);
+            _files.Preallocate(FileNames.Reserve, _bytes);
             return true;
         }
     }

@@ -4,22 +4,22 @@ namespace AkkaKv.Polling;
 
 /// <summary>
 /// The encrypted side of a connection, as .NET's implementation of TLS wants it: a stream. It waits for nothing: a read for which nothing
-/// has arrived goes on inside of <see cref="Continue"/>, on the thread that calls it, and so does all that waited for the read. What the
+/// has arrived goes on inside of <see cref="ResumeRead"/>, on the thread that calls it, and so does all that waited for the read. What the
 /// socket has no room for is kept, and the caller writes no more before that is gone.
 /// </summary>
-internal sealed class WireStream(PolledSocket socket) : Stream, IValueTaskSource<int>
+internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTaskSource<int>
 {
     /// <summary>
     /// Bytes that are read at one go: TLS has records without any content, and who sends nothing but those would keep the others waiting.
     /// </summary>
-    private const int ReadAtOnceMax = 256 * 1024;
+    private const int ReadBudgetBytes = 256 * 1024;
 
     private readonly ReceiveBuffer _unsent = new();
     private ManualResetValueTaskSourceCore<int> _read;
-    private Memory<byte> _room;
+    private Memory<byte> _buffer;
     private bool _isReading;
-    private bool _hasArrived;
-    private int _mayRead;
+    private bool _isReadable;
+    private int _readBudget;
 
     /// <summary>All that was written is sent.</summary>
     public bool IsFlushed => _unsent.IsEmpty;
@@ -39,17 +39,17 @@ internal sealed class WireStream(PolledSocket socket) : Stream, IValueTaskSource
     }
 
     /// <summary>Something has arrived, or the connection has ended: whoever waits for that goes on.</summary>
-    public void Continue()
+    public void ResumeRead()
     {
-        (_hasArrived, _mayRead) = (true, ReadAtOnceMax);
+        (_isReadable, _readBudget) = (true, ReadBudgetBytes);
         if (!_isReading)
             return;
 
-        var received = _room.IsEmpty ? 0 : Receive(_room.Span);
-        if (received == LibC.WouldBlock)
+        var received = _buffer.IsEmpty ? 0 : Receive(_buffer.Span);
+        if (received == NativeSocket.WouldBlock)
             return;
         _isReading = false;
-        if (received == LibC.Broken)
+        if (received == NativeSocket.Broken)
             _read.SetException(Failure());
         else
             _read.SetResult(received);
@@ -62,9 +62,9 @@ internal sealed class WireStream(PolledSocket socket) : Stream, IValueTaskSource
         while (!_unsent.IsEmpty)
         {
             var sent = socket.Send(_unsent.Unread);
-            if (sent == LibC.Broken)
+            if (sent == NativeSocket.Broken)
                 return false;
-            if (sent == LibC.WouldBlock)
+            if (sent == NativeSocket.WouldBlock)
                 return true;
             _unsent.Consume(sent);
         }
@@ -76,14 +76,14 @@ internal sealed class WireStream(PolledSocket socket) : Stream, IValueTaskSource
     /// <summary>Without room it only waits until there is something to read: nobody needs memory for that.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        var received = !_hasArrived || _mayRead <= 0 ? LibC.WouldBlock : buffer.IsEmpty ? 0 : Receive(buffer.Span);
-        if (received == LibC.Broken)
+        var received = !_isReadable || _readBudget <= 0 ? NativeSocket.WouldBlock : buffer.IsEmpty ? 0 : Receive(buffer.Span);
+        if (received == NativeSocket.Broken)
             return ValueTask.FromException<int>(Failure());
         if (received >= 0)
             return new ValueTask<int>(received);
 
         _read.Reset();
-        (_room, _isReading) = (buffer, true);
+        (_buffer, _isReading) = (buffer, true);
         return new ValueTask<int>(this, _read.Version);
     }
 
@@ -93,17 +93,17 @@ internal sealed class WireStream(PolledSocket socket) : Stream, IValueTaskSource
         if (_unsent.IsEmpty)
         {
             var sent = socket.Send(rest);
-            if (sent == LibC.Broken)
+            if (sent == NativeSocket.Broken)
                 return ValueTask.FromException(Failure());
             rest = rest[Math.Max(sent, 0)..];
         }
 
         while (!rest.IsEmpty)
         {
-            var room = _unsent.Room();
+            var room = _unsent.GetSpan();
             var count = Math.Min(room.Length, rest.Length);
             rest[..count].CopyTo(room);
-            _unsent.Filled(count);
+            _unsent.Advance(count);
             rest = rest[count..];
         }
 
@@ -139,11 +139,11 @@ internal sealed class WireStream(PolledSocket socket) : Stream, IValueTaskSource
         base.Dispose(disposing);
     }
 
-    private int Receive(Span<byte> room)
+    private int Receive(Span<byte> buffer)
     {
-        var received = socket.Receive(room);
-        _hasArrived = received == room.Length || received == 0; // After less there is nothing left; if there is, that is announced.
-        _mayRead -= received;
+        var received = socket.Receive(buffer);
+        _isReadable = received == buffer.Length || received == 0; // After less there is nothing left; if there is, that is announced.
+        _readBudget -= received;
         return received;
     }
 

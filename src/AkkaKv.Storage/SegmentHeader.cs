@@ -16,7 +16,7 @@ namespace AkkaKv.Storage;
 /// The segment that this one continues, and where its last batch ends; nothing in the first. Segments between the two were
 /// given up (see <see cref="LogFormat"/>).
 /// </param>
-internal readonly record struct LogHead(
+internal readonly record struct SegmentHeader(
     StoreId StoreId,
     ClusterId ClusterId,
     StoreMode Mode,
@@ -25,7 +25,7 @@ internal readonly record struct LogHead(
     LogPosition Base,
     LogIndex Last,
     long SegmentBytes,
-    LogPlace Previous)
+    LogAddress Previous)
 {
     public const int Bytes = 4 + 16 + 16 + 1 + EpochBytes + EpochBytes + (6 * 8);
     public const int EpochBytes = 17;
@@ -49,12 +49,12 @@ internal readonly record struct LogHead(
         BinaryPrimitives.WriteInt64LittleEndian(destination[111..], Previous.Offset);
     }
 
-    public static bool TryRead(ReadOnlySpan<byte> content, out LogHead head)
+    public static bool TryRead(ReadOnlySpan<byte> content, out SegmentHeader header)
     {
-        head = default;
+        header = default;
         if (content.Length != Bytes || BinaryPrimitives.ReadInt32LittleEndian(content) != LogFormat.Version) return false;
 
-        head = new LogHead(
+        header = new SegmentHeader(
             new StoreId(new Guid(content[4..20])),
             new ClusterId(new Guid(content[20..36])),
             (StoreMode)content[36],
@@ -63,7 +63,7 @@ internal readonly record struct LogHead(
             new LogPosition(ReadEpoch(content[62..]), new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(content[79..]))),
             new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(content[87..])),
             BinaryPrimitives.ReadInt64LittleEndian(content[95..]),
-            new LogPlace(
+            new LogAddress(
                 BinaryPrimitives.ReadInt64LittleEndian(content[103..]), BinaryPrimitives.ReadInt64LittleEndian(content[111..])));
         return true;
     }

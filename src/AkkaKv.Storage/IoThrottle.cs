@@ -12,28 +12,28 @@ namespace AkkaKv.Storage;
 /// theirs in 16 ms at worst with slices of 4 MiB, in 7 to 17 with smaller ones, preallocated or with O_DIRECT or neither, and in 9 with no
 /// snapshot at all: how the bytes get to the disk hardly matters.
 /// </remarks>
-internal sealed class Pace
+internal sealed class IoThrottle
 {
     /// <summary>Written between two syncs, at most, and so between two rests.</summary>
-    public const int PieceBytes = 512 * 1024;
+    public const int ChunkBytes = 512 * 1024;
 
-    private const int RestsPerWork = 3;
+    private const int PauseFactor = 3;
 
     /// <summary>A piece that took long because the whole process stood still is no reason to rest.</summary>
-    private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(250);
 
-    private readonly Action<TimeSpan>? _rest;
-    private long _since = Stopwatch.GetTimestamp();
+    private readonly Action<TimeSpan>? _pause;
+    private long _chunkStart = Stopwatch.GetTimestamp();
 
-    /// <param name="rest">Waits so long, or shorter when somebody waits for the work by now. Null for work without rests.</param>
-    public Pace(Action<TimeSpan>? rest) => _rest = rest;
+    /// <param name="pause">Waits so long, or shorter when somebody waits for the work by now. Null for work without rests.</param>
+    public IoThrottle(Action<TimeSpan>? pause) => _pause = pause;
 
     /// <summary>A piece is done.</summary>
-    public void Rest()
+    public void Pause()
     {
-        if (_rest is null) return;
-        var rest = RestsPerWork * Stopwatch.GetElapsedTime(_since);
-        _rest(rest < RestMax ? rest : RestMax);
-        _since = Stopwatch.GetTimestamp();
+        if (_pause is null) return;
+        var pause = PauseFactor * Stopwatch.GetElapsedTime(_chunkStart);
+        _pause(pause < PauseMax ? pause : PauseMax);
+        _chunkStart = Stopwatch.GetTimestamp();
     }
 }

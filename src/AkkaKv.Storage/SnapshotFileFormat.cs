@@ -18,7 +18,7 @@ namespace AkkaKv.Storage;
 /// </code>
 /// Every byte of the file is under a checksum, and so is its end.
 /// </summary>
-internal static class SnapshotFormat
+internal static class SnapshotFileFormat
 {
     public const int HeaderBytes = 64;
     public const int FrameHeaderBytes = 8;
@@ -64,7 +64,7 @@ internal static class SnapshotFormat
     }
 
     /// <summary>True for exactly the frame that was written as this one.</summary>
-    public static bool IsFrame(uint seed, long number, bool isLast, ReadOnlySpan<byte> frame) =>
+    public static bool IsValidFrame(uint seed, long number, bool isLast, ReadOnlySpan<byte> frame) =>
         frame.Length >= FrameHeaderBytes
         && BinaryPrimitives.ReadUInt32LittleEndian(frame[4..]) == ((uint)(frame.Length - FrameHeaderBytes) | (isLast ? LastFrame : 0))
         && BinaryPrimitives.ReadUInt32LittleEndian(frame) == Crc32C.Append(LogFormat.Seed(seed, number), frame[4..]);
