@@ -1,5 +1,7 @@
 using AkkaKv.Cli;
 using AkkaKv.Server.Commands;
 
-// The console starts at once, because nothing else is loaded for it.
-return args is [var first, ..] && Verbs.Names.Contains(first) ? await Verbs.RunAsync(args) : Terminal.Run(args);
+// The console bypasses System.CommandLine, so that it starts quickly.
+return args is [var first, ..] && ServerCommandLine.FirstArguments.Contains(first)
+    ? await ServerCommandLine.RunAsync(args)
+    : Terminal.Run(args);

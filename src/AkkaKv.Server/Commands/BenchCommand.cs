@@ -7,64 +7,64 @@ using AkkaKv.Verification.Load;
 namespace AkkaKv.Server.Commands;
 
 /// <summary>
-/// Measures running servers with usual commands, one after the other. What it writes has names of its own, and is removed afterwards.
+/// Benchmarks running servers, one command after another. It writes only keys with its own prefix, and deletes them afterwards.
 /// </summary>
-/// <param name="servers">Connections go to all of them in turn.</param>
-/// <param name="options">Connections, requests under way on each, and seconds for each command.</param>
-/// <param name="data">How many keys, and how long values are.</param>
-/// <param name="output">Gets a line for each command.</param>
+/// <param name="servers">The servers, over which connections are spread evenly.</param>
+/// <param name="options">The number of connections, the pipeline depth, and the duration for each command.</param>
+/// <param name="data">The number of keys and the value size.</param>
+/// <param name="output">Receives one line for each command.</param>
 internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOptions options, Dataset data, TextWriter output)
 {
-    private const string Name = "akkakv-bench";
-    private const int KeysAtOnce = 500;
+    private const string KeyPrefix = "akkakv-bench";
+    private const int KeysPerDelete = 500;
 
-    private static readonly (string Name, string Put, string Get, bool IsRead, int Elements)[] Usual =
+    private static readonly (string KeyPrefix, string Put, string Get, bool IsRead, int Elements)[] Workloads =
     [
-        ("SET", $"SET {Name}:# value", "", false, 1),
-        ("GET", $"SET {Name}:# value", $"GET {Name}:#", true, 1),
-        ("INCR", $"INCR {Name}-number:#", "", false, 1),
-        ("HSET", $"HSET {Name}-hash:# key value", "", false, CollectionCommands.ElementsUsual),
-        ("HGET", $"HSET {Name}-hash:# key value", $"HGET {Name}-hash:# key", true, CollectionCommands.ElementsUsual),
-        ("LPUSH", $"LPUSH {Name}-list:# value", "", false, CollectionCommands.ElementsUsual),
-        ("LRANGE", $"LPUSH {Name}-list:# value", $"LRANGE {Name}-list:# 0 99", true, CollectionCommands.ElementsUsual),
-        ("SADD", $"SADD {Name}-set:# key", "", false, CollectionCommands.ElementsUsual),
-        ("ZADD", $"ZADD {Name}-ranking:# score key", "", false, CollectionCommands.ElementsUsual),
-        ("ZRANGE", $"ZADD {Name}-ranking:# score key", $"ZRANGE {Name}-ranking:# 0 99", true, CollectionCommands.ElementsUsual),
+        ("SET", $"SET {KeyPrefix}:# value", "", false, 1),
+        ("GET", $"SET {KeyPrefix}:# value", $"GET {KeyPrefix}:#", true, 1),
+        ("INCR", $"INCR {KeyPrefix}-number:#", "", false, 1),
+        ("HSET", $"HSET {KeyPrefix}-hash:# key value", "", false, CollectionCommands.ElementsUsual),
+        ("HGET", $"HSET {KeyPrefix}-hash:# key value", $"HGET {KeyPrefix}-hash:# key", true, CollectionCommands.ElementsUsual),
+        ("LPUSH", $"LPUSH {KeyPrefix}-list:# value", "", false, CollectionCommands.ElementsUsual),
+        ("LRANGE", $"LPUSH {KeyPrefix}-list:# value", $"LRANGE {KeyPrefix}-list:# 0 99", true, CollectionCommands.ElementsUsual),
+        ("SADD", $"SADD {KeyPrefix}-set:# key", "", false, CollectionCommands.ElementsUsual),
+        ("ZADD", $"ZADD {KeyPrefix}-ranking:# score key", "", false, CollectionCommands.ElementsUsual),
+        ("ZRANGE", $"ZADD {KeyPrefix}-ranking:# score key", $"ZRANGE {KeyPrefix}-ranking:# 0 99", true, CollectionCommands.ElementsUsual),
     ];
 
-    /// <summary>What is measured when nobody says it.</summary>
-    public static IEnumerable<string> Names => Usual.Select(static usual => usual.Name);
+    /// <summary>The names of the built-in workloads, which all run by default.</summary>
+    public static IEnumerable<string> Names => Workloads.Select(static workload => workload.KeyPrefix);
 
-    /// <param name="wanted">Names, or commands with several words; empty for all usual ones.</param>
-    /// <returns>0 if every reply was right.</returns>
-    public async Task<int> RunAsync(IReadOnlyCollection<string> wanted)
+    /// <param name="requested">Names of built-in workloads, or command templates with arguments; empty for all built-in workloads.</param>
+    /// <returns>0 if every reply was correct, otherwise 1.</returns>
+    public async Task<int> RunAsync(IReadOnlyCollection<string> requested)
     {
         if (servers.Any(static server => server.Tls is not null))
-            throw new IOException("`bench` speaks no TLS.");
+            throw new IOException("`bench` does not support TLS.");
         if (!OperatingSystem.IsLinux())
-            throw new IOException("`bench` runs on Linux; the servers that it measures may be anywhere.");
+            throw new IOException("`bench` runs only on Linux. The servers that it measures may run on any system.");
         using var connection = Terminal.Connect(servers);
         connection.EnsureConnected();
-        output.WriteLine($"{"",-12}{"a second",12}{"half",10}{"99 %",10}{"99.9 %",10}{"longest",10}  milliseconds");
-        var isGood = true;
+        output.WriteLine($"{"",-12}{"ops/s",12}{"p50",10}{"p99",10}{"p99.9",10}{"max",10}  milliseconds");
+        var succeeded = true;
         try
         {
-            foreach (var word in wanted.Count == 0 ? [.. Names] : wanted)
-                isGood &= await MeasureAsync(word).ConfigureAwait(false);
+            foreach (var nameOrTemplate in requested.Count == 0 ? [.. Names] : requested)
+                succeeded &= await MeasureAsync(nameOrTemplate).ConfigureAwait(false);
         }
         finally
         {
-            Remove(connection);
+            DeleteKeys(connection);
         }
 
-        return isGood ? ExitCode.Stopped : ExitCode.RuntimeFailure;
+        return succeeded ? ExitCode.Success : ExitCode.RuntimeFailure;
     }
 
-    private async Task<bool> MeasureAsync(string word)
+    private async Task<bool> MeasureAsync(string nameOrTemplate)
     {
-        var (name, put, get, isRead, elements) = word.Contains(' ', StringComparison.Ordinal)
-            ? (word.Split(' ')[0].ToUpperInvariant(), word, "", false, 1)
-            : Usual.First(usual => usual.Name.Equals(word, StringComparison.OrdinalIgnoreCase));
+        var (name, put, get, isRead, elements) = nameOrTemplate.Contains(' ', StringComparison.Ordinal)
+            ? (nameOrTemplate.Split(' ')[0].ToUpperInvariant(), nameOrTemplate, "", false, 1)
+            : Workloads.First(workload => workload.KeyPrefix.Equals(nameOrTemplate, StringComparison.OrdinalIgnoreCase));
         var authCommand = servers[0].Credentials?.ToAuthCommand();
         Wire NewWire() => new CollectionWire(data, new CollectionCommands(put, get, elements), authCommand: authCommand);
 
@@ -74,31 +74,31 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
         if (result is null or { Problems.Count: 0 })
             result = await LoadRun.RunAsync(options with { PutPercent = isRead ? 0 : 100 }, data, NewWire).ConfigureAwait(false);
 
-        var times = ((double[])[50, 99, 99.9, 100]).Select(result.Milliseconds).ToArray();
+        var latencies = ((double[])[50, 99, 99.9, 100]).Select(result.Milliseconds).ToArray();
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{name,-12}{result.PerSecond,12:N0}{times[0],10:0.00}{times[1],10:0.00}{times[2],10:0.00}{times[3],10:0.00}"));
+            $"{name,-12}{result.PerSecond,12:N0}{latencies[0],10:0.00}{latencies[1],10:0.00}{latencies[2],10:0.00}{latencies[3],10:0.00}"));
         foreach (var (problem, count) in result.Problems)
             output.WriteLine($"  {count} times: {problem}");
         return result.Problems.Count == 0;
     }
 
-    private static void Remove(Connection connection)
+    private static void DeleteKeys(Connection connection)
     {
         var cursor = "0";
         do
         {
-            var found = connection.Ask("SCAN", cursor, "MATCH", $"{Name}*", "COUNT", "10000");
-            if (found.IsError)
-                throw new IOException($"What was written could not be removed: {found.Text}");
-            cursor = found.Items[0].Text;
-            foreach (var some in found.Items[1].Items.Select(static key => key.Text).Chunk(KeysAtOnce))
-                connection.Ask(["UNLINK", .. some]);
+            var page = connection.Ask("SCAN", cursor, "MATCH", $"{KeyPrefix}*", "COUNT", "10000");
+            if (page.IsError)
+                throw new IOException($"What was written could not be removed: {page.Text}");
+            cursor = page.Items[0].Text;
+            foreach (var batch in page.Items[1].Items.Select(static key => key.Text).Chunk(KeysPerDelete))
+                connection.Ask(["UNLINK", .. batch]);
         }
         while (cursor != "0");
     }
 
-    /// <summary>Where to connect: the first address of each host.</summary>
-    public static ImmutableArray<IPEndPoint> PlacesOf(ImmutableArray<ServerAddress> servers) =>
+    /// <summary>Resolves each server to the first IP address of its host.</summary>
+    public static ImmutableArray<IPEndPoint> ResolveEndpoints(ImmutableArray<ServerAddress> servers) =>
         [.. servers.Select(static server => new IPEndPoint(Dns.GetHostAddresses(server.Host)[0], server.Port))];
 }

@@ -3,13 +3,13 @@ using AkkaKv.Hosting;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>One server of a local cluster as a child process: started, watched until it is ready, stopped.</summary>
+/// <summary>The child process that runs one server of a local cluster.</summary>
 internal sealed class ChildServer(ServerEndpoint server, string config, string dataDirectory) : IDisposable
 {
-    /// <summary>Set for children: one whose standard input ends has lost its parent, and stops.</summary>
+    /// <summary>The environment variable that tells a child to report readiness, and to stop when its standard input closes.</summary>
     public const string SupervisedVariable = "AKKAKV_SUPERVISED";
 
-    /// <summary>The line by which a child tells its parent that it serves reads and writes.</summary>
+    /// <summary>The line that a child prints once it serves reads and writes.</summary>
     public const string ReadyLine = "ready";
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -19,10 +19,10 @@ internal sealed class ChildServer(ServerEndpoint server, string config, string d
 
     public string DataDirectory { get; } = dataDirectory;
 
-    /// <summary>Completes when some run of it serves clients.</summary>
+    /// <summary>Completes when the server is ready for the first time. A restart does not reset it.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Starts the process; each line that it writes goes to <paramref name="output"/>.</summary>
+    /// <summary>Starts the process, and passes each line that it prints to <paramref name="output"/>.</summary>
     public void Start(Action<string> output)
     {
         var start = new ProcessStartInfo(Environment.ProcessPath!)
@@ -31,7 +31,7 @@ internal sealed class ChildServer(ServerEndpoint server, string config, string d
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        // `dotnet AkkaKv.Server.dll` runs in a process called dotnet, `dotnet run` in one of our own name.
+        // Under `dotnet AkkaKv.Server.dll` the executable is the host, which needs the assembly as its first argument.
         if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")
             start.ArgumentList.Add(typeof(ChildServer).Assembly.Location);
         foreach (var argument in new[] { "serve", "--config", config, "--server", $"{Server.Id}", "--data", DataDirectory })
@@ -53,23 +53,23 @@ internal sealed class ChildServer(ServerEndpoint server, string config, string d
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>Completes with the exit code when the process has ended.</summary>
+    /// <summary>Returns the exit code once the process has exited.</summary>
     public async Task<int> WaitForExitAsync(CancellationToken cancellation)
     {
         await _process!.WaitForExitAsync(cancellation).ConfigureAwait(false);
         return _process.ExitCode;
     }
 
-    /// <summary>Asks the process to stop, and ends it when it has not done so in time.</summary>
-    public async Task StopAsync(TimeSpan limit)
+    /// <summary>Requests a graceful shutdown, and kills the process if it has not exited within the timeout.</summary>
+    public async Task StopAsync(TimeSpan timeout)
     {
         if (_process is not { HasExited: false } process)
             return;
 
-        process.StandardInput.Close(); // It stops with its parent.
+        process.StandardInput.Close(); // A supervised server stops when its input closes.
         try
         {
-            await process.WaitForExitAsync().WaitAsync(limit).ConfigureAwait(false);
+            await process.WaitForExitAsync().WaitAsync(timeout).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -6,25 +6,25 @@ using AkkaKv.Hosting.Configuration;
 namespace AkkaKv.Server.Commands;
 
 /// <summary>
-/// Runs all servers of a configuration on this machine: for trying AkkaKv out, and for tests. Each is a process of its own, so that
-/// one can be killed like a machine; one that dies is reported and started again. One that fails before it was ever ready would
-/// fail again, for example because its port is taken: then all are stopped.
+/// Runs all servers of a configuration on this machine, for trying AkkaKv out and for tests. Each server is a separate process, so that it
+/// can be killed on its own, and is restarted when it exits. A server that fails before it was ever ready would fail again, for example
+/// because its port is in use, so all servers are stopped then.
 /// </summary>
 internal static class ClusterCommand
 {
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan RestartDelay = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Three servers of this machine.</summary>
-    public static string ShippedFile { get; } = Path.Combine(AppContext.BaseDirectory, "hocon", "cluster.conf");
+    /// <summary>The default configuration: three servers on the loopback interface.</summary>
+    public static string DefaultConfigFile { get; } = Path.Combine(AppContext.BaseDirectory, "hocon", "cluster.conf");
 
     public static async Task<int> RunAsync(string? file, string? directory, TextWriter output)
     {
-        var config = Path.GetFullPath(file ?? ShippedFile);
+        var config = Path.GetFullPath(file ?? DefaultConfigFile);
         var settings = SettingsReader.Read(config);
         var data = Path.GetFullPath(directory ?? settings.DataDirectory);
         var writer = TextWriter.Synchronized(output);
-        if (FirstPortProblem(settings) is { } problem)
+        if (FindPortProblem(settings) is { } problem)
         {
             writer.WriteLine(problem);
             return ExitCode.RuntimeFailure;
@@ -45,8 +45,8 @@ internal static class ClusterCommand
         try
         {
             var ready = AnnounceReadyAsync(children, writer, stop.Token);
-            var codes = await Task.WhenAll(children.Select(child => KeepRunningAsync(child, writer, stop))).ConfigureAwait(false);
-            // When every server has ended by itself, nobody is left to become ready.
+            var codes = await Task.WhenAll(children.Select(child => SuperviseAsync(child, writer, stop))).ConfigureAwait(false);
+            // If all servers have exited by themselves, the readiness announcement would wait forever.
             await stop.CancelAsync().ConfigureAwait(false);
             await ready.ConfigureAwait(false);
             return codes.Max();
@@ -58,7 +58,7 @@ internal static class ClusterCommand
         }
     }
 
-    private static async Task<int> KeepRunningAsync(ChildServer child, TextWriter output, CancellationTokenSource stop)
+    private static async Task<int> SuperviseAsync(ChildServer child, TextWriter output, CancellationTokenSource stop)
     {
         var name = $"server {child.Server.Id}";
         while (true)
@@ -67,7 +67,7 @@ internal static class ClusterCommand
             try
             {
                 var code = await child.WaitForExitAsync(stop.Token).ConfigureAwait(false);
-                // Damaged data will not mend itself, and the others go on without.
+                // A restart cannot fix damaged data or a bad configuration. The other servers continue.
                 if (code == ExitCode.DamagedData || (code == ExitCode.BadConfiguration && child.Ready.IsCompleted))
                 {
                     output.WriteLine($"{name} ended with exit code {code} and is not started again");
@@ -86,9 +86,9 @@ internal static class ClusterCommand
             }
             catch (OperationCanceledException)
             {
-                await child.StopAsync(StopLimit).ConfigureAwait(false);
+                await child.StopAsync(StopTimeout).ConfigureAwait(false);
                 output.WriteLine($"{name} has stopped");
-                return ExitCode.Stopped;
+                return ExitCode.Success;
             }
         }
     }
@@ -105,7 +105,7 @@ internal static class ClusterCommand
         }
         catch (OperationCanceledException)
         {
-            // Stopped before all were ready.
+            // The cluster was stopped before all servers were ready.
         }
     }
 
@@ -117,11 +117,13 @@ internal static class ClusterCommand
         output.WriteLine($"server {server.Id} is ready: clients at {server.Place(server.ClientPort)}{status}");
     }
 
-    /// <summary>Looked at first: servers that can start might join whoever has the ports of the others.</summary>
-    private static string? FirstPortProblem(KeyValueStoreOptions settings)
+    /// <summary>
+    /// Checks all ports before any server starts. Otherwise the servers that can start might join another cluster that has the other ports.
+    /// </summary>
+    private static string? FindPortProblem(KeyValueStoreOptions settings)
     {
-        var places = settings.Servers.SelectMany(server => server.Ports, (server, port) => (server, port));
-        foreach (var (server, port) in places)
+        var endpoints = settings.Servers.SelectMany(server => server.Ports, (server, port) => (server, port));
+        foreach (var (server, port) in endpoints)
         {
             using var listener = new TcpListener(server.Listening(port));
             try

@@ -18,7 +18,7 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     public bool IsChecksumDisputed => Servers.Any(static server => server.IsChecksumDisputed);
 
     public static Task<ClusterReport> CollectAsync(ImmutableArray<ServerAddress> named) =>
-        CollectAsync(named, ServerReport.OfAllAsync, ConfirmationDelay);
+        CollectAsync(named, ServerReport.QueryAllAsync, ConfirmationDelay);
 
     /// <summary>Queries the named servers, then every other member that they list.</summary>
     /// <param name="named">The servers of the command line.</param>
@@ -28,7 +28,7 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
         ImmutableArray<ServerAddress> named, Func<ImmutableArray<ServerAddress>, Task<ServerReport[]>> query, TimeSpan confirmationDelay)
     {
         var servers = (await query(named).ConfigureAwait(false)).ToList();
-        if (BestInformed(servers) is not { } witness)
+        if (FindBestInformed(servers) is not { } witness)
             return new ClusterReport([.. servers], []);
 
         var unnamed = UnnamedMembers(witness, servers);
@@ -43,7 +43,7 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
                 unreached.Add((member, probe is null ? "its address is unknown" : probe.Problem ?? "another server answers there"));
         }
 
-        // A server is trusted unseen only if it still answers the leader a moment later, and has by then what was committed before.
+        // An unreachable server counts as healthy only if it still answers the leader after a delay, and has caught up by then.
         var commitIndex = witness.Number("commit_index");
         if (unreached.Exists(server => witness.PeerOf(server.Member.Id) is { IsReachable: true }))
         {
@@ -55,21 +55,21 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
             server.Member, server.Reason, StateOf(witness.PeerOf(server.Member.Id), commitIndex)))]);
     }
 
-    private static ServerReport? BestInformed(List<ServerReport> reports) => reports
+    private static ServerReport? FindBestInformed(List<ServerReport> reports) => reports
         .Where(static report => report.Problem is null)
         .MaxBy(static report => (report.IsReady, report.Members.Count(static member => member.Address is not null)));
 
     private static List<ClusterMember> UnnamedMembers(ServerReport witness, List<ServerReport> named)
     {
-        var silent = named.Where(static report => report.Problem is not null).Select(static report => report.Server).ToList();
+        var unresponsive = named.Where(static report => report.Problem is not null).Select(static report => report.Server).ToList();
         var missing = witness.Members.Where(member => !named.Exists(report => report.Id == member.Id)).ToList();
 
-        // A silent server cannot report its id, and may be named by an alias. Where enough silent servers have the port of some missing
-        // members, they are taken to be those members.
+        // A server that does not respond cannot report its id, and may be named by an alias. If enough such servers have the port of some
+        // missing members, they are assumed to be those members.
         return [.. missing.GroupBy(static member => member.Address?.Port)
-            .Where(members => members.Count() > silent.Count(server => members.Key is null || server.Port == members.Key))
+            .Where(members => members.Count() > unresponsive.Count(server => members.Key is null || server.Port == members.Key))
             .SelectMany(static members => members)
-            .Where(member => !silent.Exists(server => server == member.Address))];
+            .Where(member => !unresponsive.Exists(server => server == member.Address))];
     }
 
     /// <summary>A member's address may lead to another cluster from here, for example when the named server is behind a tunnel.</summary>

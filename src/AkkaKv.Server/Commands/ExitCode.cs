@@ -1,17 +1,17 @@
 namespace AkkaKv.Server.Commands;
 
-/// <summary>What the process ends with.</summary>
+/// <summary>The exit codes of the program.</summary>
 public static class ExitCode
 {
-    /// <summary>Stopped as asked.</summary>
-    public const int Stopped = 0;
+    /// <summary>The subcommand succeeded, or the server was shut down on request.</summary>
+    public const int Success = 0;
 
-    /// <summary>It failed while running.</summary>
+    /// <summary>A failure occurred at run time.</summary>
     public const int RuntimeFailure = 1;
 
-    /// <summary>Bad arguments or configuration.</summary>
+    /// <summary>The arguments or the configuration are invalid.</summary>
     public const int BadConfiguration = 2;
 
-    /// <summary>Data is damaged; the message names file and offset.</summary>
+    /// <summary>Stored data is damaged. The error message names the file and the offset.</summary>
     public const int DamagedData = 3;
 }

@@ -1,23 +1,22 @@
 namespace AkkaKv.Server.Commands;
 
-/// <summary>How bad something is.</summary>
+/// <summary>The severity of a <see cref="Finding"/>.</summary>
 internal enum Severity
 {
     Good,
 
-    /// <summary>It works, and costs something.</summary>
+    /// <summary>The cluster works, but with a risk or a cost.</summary>
     Warning,
 
-    /// <summary>It does not work, or will not for long.</summary>
+    /// <summary>Something does not work, or is about to fail.</summary>
     Problem,
 }
 
-/// <summary>What the doctor has looked at.</summary>
-/// <param name="Severity">How bad it is.</param>
-/// <param name="What">What is the case.</param>
-/// <param name="Advice">What to do about it; empty when it is good.</param>
-internal sealed record Finding(Severity Severity, string What, string Advice = "")
+/// <summary>The result of one check by <c>doctor</c>.</summary>
+/// <param name="Message">What the check found.</param>
+/// <param name="Advice">How to fix it; empty if the check passed.</param>
+internal sealed record Finding(Severity Severity, string Message, string Advice = "")
 {
     public override string ToString() =>
-        $"{Severity.ToString().ToLowerInvariant(),-8}{What}{(Advice.Length == 0 ? "" : $"\n        {Advice}")}";
+        $"{Severity.ToString().ToLowerInvariant(),-8}{Message}{(Advice.Length == 0 ? "" : $"\n        {Advice}")}";
 }

@@ -7,27 +7,27 @@ using AkkaKv.Cli;
 namespace AkkaKv.Server.Commands;
 
 /// <summary>
-/// Restarts all servers, one after the other, by a command that the operator knows: clients always have the others. The leader is last, so
-/// that the lead moves as seldom as it can. Whatever goes wrong, no second server is touched.
+/// Performs a rolling restart with a command that the operator supplies. The leader restarts last, so that leadership changes as rarely as
+/// possible. After any failure, no further server is restarted.
 /// </summary>
-internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, string[] command, TimeSpan patience, TextWriter output)
+internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, string[] command, TimeSpan timeout, TextWriter output)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Whoever has to wait longer is told for whom.</summary>
-    private static readonly TimeSpan Usual = TimeSpan.FromSeconds(5);
+    /// <summary>The waiting time after which the awaited servers are printed.</summary>
+    private static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(5);
 
-    /// <returns>0 if all were restarted and serve.</returns>
+    /// <returns>0 if all servers were restarted and are serving, otherwise 1.</returns>
     public async Task<int> RunAsync()
     {
         var clusterSize = 0;
-        for (var left = servers.ToList(); left.Count > 0;)
+        for (var remaining = servers.ToList(); remaining.Count > 0;)
         {
-            var cluster = await WaitAsync(() => ClusterReport.CollectAsync(servers), Unavailable).ConfigureAwait(false);
-            var next = cluster?.Servers.Where(report => left.Contains(report.Server))
+            var cluster = await WaitAsync(() => ClusterReport.CollectAsync(servers), ListUnavailable).ConfigureAwait(false);
+            var next = cluster?.Servers.Where(report => remaining.Contains(report.Server))
                 .MinBy(static report => report.Text("state") == "leader");
             var problem = next is null
-                ? "Not all servers serve, so none can be spared: see `status` and `doctor`."
+                ? "Not all servers are ready, so it is not safe to restart one: see `status` and `doctor`."
                 : await RestartAsync(next).ConfigureAwait(false);
             if (problem is not null)
             {
@@ -35,29 +35,29 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
                 return ExitCode.RuntimeFailure;
             }
 
-            left.Remove(next!.Server);
+            remaining.Remove(next!.Server);
             clusterSize = cluster!.Count;
         }
 
         output.WriteLine(servers.Length < clusterSize
             ? $"Restarted {servers.Length} of {clusterSize} servers; --servers does not name the others."
             : "All servers were restarted.");
-        return ExitCode.Stopped;
+        return ExitCode.Success;
     }
 
-    /// <returns>What went wrong; null if it serves again.</returns>
+    /// <returns>An error message, or null if the server is serving again.</returns>
     private async Task<string?> RestartAsync(ServerReport before)
     {
         var (server, started) = (before.Server, Stopwatch.GetTimestamp());
-        var code = await CarryOutAsync(before).ConfigureAwait(false);
+        var code = await RunCommandAsync(before).ConfigureAwait(false);
         if (code != 0)
             return $"{server}: the command ended with exit code {code}.";
 
         var after = await WaitAsync(
-            async () => (await ServerReport.OfAllAsync([server]).ConfigureAwait(false))[0],
+            async () => (await ServerReport.QueryAllAsync([server]).ConfigureAwait(false))[0],
             report => report.IsReady && report.Text("run_id") != before.Text("run_id") ? [] : [$"{server}"]).ConfigureAwait(false);
         if (after is null)
-            return $"{server} was not restarted, or does not serve after {patience.TotalSeconds:0} s: see its log.";
+            return $"{server} was not restarted, or does not serve after {timeout.TotalSeconds:0} s: see its log.";
 
         var (old, version) = (before.Text("akkakv_version"), after.Text("akkakv_version"));
         output.WriteLine(string.Create(
@@ -67,15 +67,15 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
         return null;
     }
 
-    private async Task<int> CarryOutAsync(ServerReport server)
+    private async Task<int> RunCommandAsync(ServerReport server)
     {
-        var words = command.Select(word => word
+        var arguments = command.Select(argument => argument
             .Replace("{host}", server.Server.Host, StringComparison.Ordinal)
             .Replace("{port}", server.Server.Port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)
             .Replace("{id}", server.Text("server"), StringComparison.Ordinal)).ToList();
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(words[0], words.Skip(1)))!;
+            using var process = Process.Start(new ProcessStartInfo(arguments[0], arguments.Skip(1)))!;
             await process.WaitForExitAsync().ConfigureAwait(false);
             return process.ExitCode;
         }
@@ -100,24 +100,24 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
             if (names.Length == 0)
                 return result;
             var elapsed = Stopwatch.GetElapsedTime(started);
-            if (elapsed >= patience)
+            if (elapsed >= timeout)
             {
                 output.WriteLine($"Timed out waiting for {string.Join(" and ", names)}.");
                 return null;
             }
 
-            if (!hasReported && elapsed > Usual)
+            if (!hasReported && elapsed > ReportDelay)
             {
                 hasReported = true;
-                output.WriteLine($"Waits for {string.Join(" and ", names)}, {patience.TotalSeconds:0} s at most.");
+                output.WriteLine($"Waits for {string.Join(" and ", names)}, {timeout.TotalSeconds:0} s at most.");
             }
 
-            await Task.Delay(Pause).ConfigureAwait(false);
+            await Task.Delay(PollInterval).ConfigureAwait(false);
         }
     }
 
     /// <summary>Names the servers, named on the command line or not, that do not serve or that the leader does not reach.</summary>
-    private static string[] Unavailable(ClusterReport cluster) =>
+    private static string[] ListUnavailable(ClusterReport cluster) =>
     [
         .. cluster.Servers.Where(report => !report.IsReady || IsCutOff(report, cluster)).Select(static report => $"{report.Server}"),
         .. cluster.Unreached.Where(static server => !server.IsServing).Select(static server => $"{server.Member}"),

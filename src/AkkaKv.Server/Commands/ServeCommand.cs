@@ -9,6 +9,6 @@ internal static class ServeCommand
     public static Task<int> RunAsync(string config, int server, string? data, bool discardDamaged)
     {
         var options = SettingsReader.Read(config).For(server, data);
-        return ServerProcess.RunAsync(options with { DiscardDamaged = discardDamaged });
+        return ServerRunner.RunAsync(options with { DiscardDamaged = discardDamaged });
     }
 }

@@ -5,7 +5,7 @@ using AkkaKv.Cli;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>What one server says of itself (INFO), or why it says nothing.</summary>
+/// <summary>One server's reply to INFO, or the reason why it could not be queried.</summary>
 internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<string, string> Fields, string? Problem)
 {
     public bool IsReady => Text("ready") == "1";
@@ -23,21 +23,21 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     public IEnumerable<ClusterMember> Members =>
         IdsAfter("member").Union(IdsAfter("peer")).Order().Select(id => new ClusterMember(id, AddressOf(id)));
 
-    /// <summary>How far its clock is ahead of this machine's; null when it does not say.</summary>
+    /// <summary>How far the server's clock is ahead of this machine's; null if the server does not report its time.</summary>
     public TimeSpan? ClockAhead { get; init; }
 
-    /// <summary>Of all databases.</summary>
+    /// <summary>The number of keys in all databases.</summary>
     public long Keys => Fields.Where(pair => pair.Key.StartsWith("db", StringComparison.Ordinal))
         .Sum(pair => Parse(pair.Value.Split(',')[0].Split('=')[^1]));
 
-    public static Task<ServerReport[]> OfAllAsync(ImmutableArray<ServerAddress> servers) =>
+    public static Task<ServerReport[]> QueryAllAsync(ImmutableArray<ServerAddress> servers) =>
         Task.WhenAll(servers.Select(server => Task.Factory.StartNew(
-            () => Of(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+            () => Query(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
 
-    /// <summary>A field; empty when there is none.</summary>
+    /// <summary>Returns an INFO field, or an empty string if it is missing.</summary>
     public string Text(string name) => Fields.GetValueOrDefault(name, "");
 
-    /// <summary>A number; 0 when there is none.</summary>
+    /// <summary>Returns a numeric INFO field, or 0 if it is missing.</summary>
     public long Number(string name) => Parse(Text(name));
 
     /// <summary>The leader's view of a member; null when this server has no leader.</summary>
@@ -51,22 +51,22 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
         return new PeerView(parts.Contains("reachable=1"), Parse(match.Split('=')[^1]), isDiverged);
     }
 
-    /// <summary>Takes in what INFO answers.</summary>
+    /// <summary>Parses a reply to INFO.</summary>
     public static ServerReport Read(ServerAddress server, string info) => new(
         server,
         info.Split('\n').Select(line => line.Trim().Split(':', 2)).Where(pair => pair.Length == 2)
             .GroupBy(pair => pair[0]).ToImmutableDictionary(pairs => pairs.Key, pairs => pairs.Last()[1]),
         null);
 
-    private static ServerReport Of(ServerAddress server)
+    private static ServerReport Query(ServerAddress server)
     {
         try
         {
             using var connection = Terminal.Connect([server]);
             connection.EnsureConnected();
-            var asked = Stopwatch.GetTimestamp();
+            var started = Stopwatch.GetTimestamp();
             var reply = connection.Ask("INFO", "everything");
-            var now = DateTimeOffset.UtcNow - (Stopwatch.GetElapsedTime(asked) / 2);
+            var now = DateTimeOffset.UtcNow - (Stopwatch.GetElapsedTime(started) / 2);
             if (reply.IsError)
                 return new ServerReport(server, ImmutableDictionary<string, string>.Empty, reply.Text);
 

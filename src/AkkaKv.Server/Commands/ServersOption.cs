@@ -10,14 +10,14 @@ internal sealed class ServersOption
 {
     private readonly Option<ImmutableArray<ServerAddress>> _servers = new("--servers", "-s")
     {
-        Description = "The servers, where clients connect to them.",
+        Description = "The client addresses of the servers.",
         HelpName = "HOST:PORT,...",
         Arity = ArgumentArity.ExactlyOne,
         DefaultValueFactory = _ => ServerAddress.Local,
         CustomParser = argument =>
         {
             if (!ServerAddress.TryParseList(argument.Tokens[0].Value, out var servers))
-                argument.AddError($"'{argument.Tokens[0].Value}' is no list of servers like 127.0.0.1:7001,127.0.0.1:7002");
+                argument.AddError($"--servers: invalid list '{argument.Tokens[0].Value}' (example: 127.0.0.1:7001,127.0.0.1:7002)");
             return servers;
         },
     };
@@ -38,18 +38,18 @@ internal sealed class ServersOption
         HelpName = "PASSWORD",
     };
 
-    private readonly Option<bool> _tls = new("--tls") { Description = "Speak TLS, as servers with akkakv.tls.clients = on want it." };
+    private readonly Option<bool> _tls = new("--tls") { Description = "Use TLS, for servers with akkakv.tls.clients = on." };
 
-    private readonly Option<string?> _authority = File("--cacert", "Who must have signed the servers' certificates (PEM).");
+    private readonly Option<string?> _caFile = File("--cacert", "The CA that signed the servers' certificates (PEM).");
 
-    private readonly Option<string?> _certificate = File("--cert", "An own certificate, for servers that want one (PEM).");
+    private readonly Option<string?> _certificate = File("--cert", "A client certificate, for servers that require one (PEM).");
 
-    private readonly Option<string?> _key = File("--key", "Its private key (PEM).");
+    private readonly Option<string?> _key = File("--key", "The private key of the client certificate (PEM).");
 
-    /// <summary>Adds them to a verb.</summary>
+    /// <summary>Adds the options to a subcommand.</summary>
     public Command AddTo(Command command)
     {
-        foreach (var option in new Option[] { _servers, _uri, _user, _password, _tls, _authority, _certificate, _key })
+        foreach (var option in new Option[] { _servers, _uri, _user, _password, _tls, _caFile, _certificate, _key })
             command.Options.Add(option);
         return command;
     }
@@ -71,7 +71,7 @@ internal sealed class ServersOption
         var credentials = Credentials.From(user, password ?? Environment.GetEnvironmentVariable(Credentials.PasswordVariable));
         var tls = new Tls
         {
-            AuthorityFile = parsed.GetValue(_authority),
+            AuthorityFile = parsed.GetValue(_caFile),
             CertificateFile = parsed.GetValue(_certificate),
             KeyFile = parsed.GetValue(_key),
         };

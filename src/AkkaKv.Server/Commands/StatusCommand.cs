@@ -7,15 +7,15 @@ namespace AkkaKv.Server.Commands;
 /// <summary>Prints one table of all servers of the cluster, whichever of them are named.</summary>
 internal static class StatusCommand
 {
-    private static readonly string[] Heads =
-        ["server", "is", "epoch", "index", "behind", "reads", "keys", "data", "process", "clients", "version", "clock"];
+    private static readonly string[] Headers =
+        ["server", "role", "epoch", "index", "behind", "reads", "keys", "data", "process", "clients", "version", "clock"];
 
     /// <returns>0 if all serve, 1 if some do not or their data is disputed, 2 if none answers.</returns>
     public static async Task<int> RunAsync(ImmutableArray<ServerAddress> servers, TextWriter output)
     {
         var cluster = await ClusterReport.CollectAsync(servers).ConfigureAwait(false);
         output.Write(Format(cluster));
-        return cluster.ServingCount == cluster.Count && !cluster.IsChecksumDisputed ? ExitCode.Stopped
+        return cluster.ServingCount == cluster.Count && !cluster.IsChecksumDisputed ? ExitCode.Success
             : cluster.Servers.Any(report => report.Problem is null) ? ExitCode.RuntimeFailure
             : ExitCode.BadConfiguration;
     }
@@ -25,8 +25,8 @@ internal static class StatusCommand
         var index = cluster.Servers.Max(report => report.Number("commit_index"));
         string[][] rows =
         [
-            Heads,
-            .. cluster.Servers.Select(report => RowOf(report, index)),
+            Headers,
+            .. cluster.Servers.Select(report => FormatRow(report, index)),
             .. cluster.Unreached.Select(static server => (string[])[server.Member.ShortName, server.Summary]),
         ];
         var notes = cluster.Servers.Where(report => report.Problem is not null)
@@ -34,28 +34,30 @@ internal static class StatusCommand
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"));
         if (cluster.IsChecksumDisputed)
             notes = notes.Append("The servers' data differs, and no majority agrees.\n");
-        var verdict = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
-        return $"{new TextTable(rows)}\n{string.Concat(notes)}{verdict} serve reads and writes.\n";
+        var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
+        return $"{new TextTable(rows)}\n{string.Concat(notes)}{serving} serve reads and writes.\n";
     }
 
-    private static string[] RowOf(ServerReport report, long index)
+    private static string[] FormatRow(ServerReport report, long index)
     {
         if (report.Problem is not null)
-            return [report.Server.ToString(), "silent"];
+            return [report.Server.ToString(), "unreachable"];
 
         var role = report.Text("state") + (report.IsDiverged ? ", diverged" : report.IsReady ? "" : ", not ready");
         return
         [
-            report.Server.ToString(), role, string.Join('.', report.Text("epoch").Split('.').Take(2)), Count(report.Number("commit_index")),
-            Count(index - report.Number("commit_index")), report.Text("lease") == "1" ? "own" : "ask leader", Count(report.Keys),
-            TextTable.Bytes(report.Number("used_memory")), TextTable.Bytes(report.Number("used_memory_rss")),
-            Count(report.Number("connected_clients")), report.Text("akkakv_version"), ClockOf(report),
+            report.Server.ToString(), role, report.Text("epoch").Split('.')[0].TrimStart('e'), FormatCount(report.Number("commit_index")),
+            FormatCount(index - report.Number("commit_index")), report.Text("lease") == "1"
+                ? "local"
+                : "via leader", FormatCount(report.Keys),
+            TextTable.FormatBytes(report.Number("used_memory")), TextTable.FormatBytes(report.Number("used_memory_rss")),
+            FormatCount(report.Number("connected_clients")), report.Text("akkakv_version"), FormatClock(report),
         ];
     }
 
-    private static string ClockOf(ServerReport report) => report.ClockAhead is { } ahead
+    private static string FormatClock(ServerReport report) => report.ClockAhead is { } ahead
         ? string.Create(CultureInfo.InvariantCulture, $"{ahead.TotalSeconds:+0.000;-0.000;0.000} s")
         : "?";
 
-    private static string Count(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
+    private static string FormatCount(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 }

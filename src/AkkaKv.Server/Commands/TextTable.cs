@@ -3,14 +3,14 @@ using System.Text;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>Rows of text under each other, the first one being the heads. Numbers stand to the right, but for the first column.</summary>
+/// <summary>Formats rows as aligned text. The first row is the header. Numeric columns, except the first, are right-aligned.</summary>
 internal sealed class TextTable(IReadOnlyList<string[]> rows)
 {
     private const string Gap = "  ";
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB"];
 
-    /// <summary>A size as people say it.</summary>
-    public static string Bytes(long bytes)
+    /// <summary>Formats a size with a binary unit, such as "3.0 MiB".</summary>
+    public static string FormatBytes(long bytes)
     {
         var (size, unit) = ((double)bytes, 0);
         for (; size >= 1024 && unit < Units.Length - 1; unit++)
@@ -22,11 +22,11 @@ internal sealed class TextTable(IReadOnlyList<string[]> rows)
     {
         var text = new StringBuilder();
         foreach (var row in rows)
-            text.Append(string.Join(Gap, row.Select(Aligned)).TrimEnd()).Append('\n');
+            text.Append(string.Join(Gap, row.Select(Align)).TrimEnd()).Append('\n');
         return text.ToString();
     }
 
-    private string Aligned(string cell, int column) => IsNumber(column) ? cell.PadLeft(WidthOf(column)) : cell.PadRight(WidthOf(column));
+    private string Align(string cell, int column) => IsNumber(column) ? cell.PadLeft(WidthOf(column)) : cell.PadRight(WidthOf(column));
 
     private int WidthOf(int column) => rows.Max(row => column < row.Length ? row[column].Length : 0);
 

@@ -25,7 +25,7 @@ internal sealed record UnreachedServer(ClusterMember Member, string Reason, Unre
         UnreachedState.Replicating => "seen by leader",
         UnreachedState.CatchingUp => "catching up",
         UnreachedState.Diverged => "diverged",
-        _ => "silent",
+        _ => "unreachable",
     };
 
     public string Description => State switch

@@ -6,14 +6,14 @@ using AkkaKv.Verification;
 namespace AkkaKv.Server.Commands;
 
 /// <summary>
-/// Looks from outside whether running servers are linearizable: clients at all of them fight over a few keys, and then there must be an
-/// order that explains every reply. Do to the servers what you like meanwhile.
+/// Checks from outside whether running servers are linearizable. Clients on all servers contend for a few keys, and some sequential order
+/// must then explain every reply. Servers may be killed or partitioned during the run.
 /// </summary>
 internal static class VerifyCommand
 {
-    private const int KeysAtOnce = 500;
+    private const int KeysPerDelete = 500;
 
-    /// <returns>0 if nothing speaks against it, 1 if something does.</returns>
+    /// <returns>0 if the history is linearizable, 1 if it is not or could not be checked.</returns>
     public static async Task<int> RunAsync(ImmutableArray<ServerAddress> servers, TimeSpan duration, int clients, TextWriter output)
     {
         using (var connection = Terminal.Connect(servers))
@@ -31,28 +31,29 @@ internal static class VerifyCommand
         var name = $"akkakv-verify-{Guid.NewGuid():N}";
         await using var workload = new Workload(targets, name, clients, Environment.ProcessId);
         var started = Stopwatch.GetTimestamp();
-        output.WriteLine($"{clients} clients fight over a few keys for {duration.TotalSeconds:0} s; they are removed afterwards.");
+        output.WriteLine(
+            $"Running {clients} clients on a few shared keys for {duration.TotalSeconds:0} s. The keys are deleted afterwards.");
         await Task.Delay(duration).ConfigureAwait(false);
         await workload.StopAsync().ConfigureAwait(false);
 
         var refused = workload.Refusals.Values.Sum();
         output.WriteLine(
             $"{workload.Done} commands were carried out in {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s, {refused} were refused, "
-            + $"and of {workload.Unknown} the outcome is unknown.");
+            + $"and {workload.Unknown} have an unknown outcome.");
         var violations = await HistoryCheck.CheckAsync(targets, workload, isAlone: false).ConfigureAwait(false);
-        Remove(servers, [.. workload.Histories.Select(key => key.Name), .. workload.Acknowledged.Keys]);
+        DeleteKeys(servers, [.. workload.Histories.Select(key => key.Name), .. workload.Acknowledged.Keys]);
         foreach (var violation in violations)
             output.WriteLine(violation);
         output.WriteLine(violations.Count == 0
             ? "Linearizable: for every key there is an order that explains each reply, and nothing that was acknowledged is missing."
             : "NOT linearizable, or not everything could be looked at: see above.");
-        return violations.Count == 0 ? ExitCode.Stopped : ExitCode.RuntimeFailure;
+        return violations.Count == 0 ? ExitCode.Success : ExitCode.RuntimeFailure;
     }
 
-    private static void Remove(ImmutableArray<ServerAddress> servers, string[] keys)
+    private static void DeleteKeys(ImmutableArray<ServerAddress> servers, string[] keys)
     {
         using var connection = Terminal.Connect(servers);
-        foreach (var some in keys.Chunk(KeysAtOnce))
-            connection.Ask(["DEL", .. some]);
+        foreach (var batch in keys.Chunk(KeysPerDelete))
+            connection.Ask(["DEL", .. batch]);
     }
 }

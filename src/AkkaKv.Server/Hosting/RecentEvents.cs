@@ -3,12 +3,10 @@ using Microsoft.Extensions.Logging;
 namespace AkkaKv.Server.Hosting;
 
 /// <summary>One line of the server's log.</summary>
-/// <param name="Time">When it was said.</param>
-/// <param name="Level">How much it matters.</param>
-/// <param name="Text">What was said.</param>
+/// <param name="Time">The time in UTC.</param>
 internal readonly record struct LoggedEvent(DateTime Time, LogLevel Level, string Text);
 
-/// <summary>Keeps the last lines of the server's log, for the status page.</summary>
+/// <summary>Retains the last lines of the server's log for the status page.</summary>
 internal sealed class RecentEvents : ILoggerProvider, ILogger
 {
     private const int EventsMax = 60;
@@ -16,7 +14,7 @@ internal sealed class RecentEvents : ILoggerProvider, ILogger
 
     private readonly Queue<LoggedEvent> _events = new();
 
-    /// <summary>The latest last.</summary>
+    /// <summary>The retained events, oldest first.</summary>
     public IReadOnlyList<LoggedEvent> All
     {
         get
@@ -47,6 +45,6 @@ internal sealed class RecentEvents : ILoggerProvider, ILogger
 
     public void Dispose()
     {
-        // There is nothing to let go of.
+        // The provider holds no resources.
     }
 }

@@ -5,32 +5,32 @@ using AkkaKv.Server.Hosting;
 namespace AkkaKv.Server.Http;
 
 /// <summary>
-/// What all servers say of themselves. A page may only ask the server that it came from, so that one asks the others, with the page's own
-/// words of who it is; however many pages are open, it does so a few times a second at most.
+/// Collects the status of all servers for the status page. The page may query only its own origin, so this server queries the others with
+/// the page's credentials. The result is cached briefly, however many pages are open.
 /// </summary>
 internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : IDisposable
 {
-    private const long FreshMilliseconds = 300;
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(600);
+    private const long CacheMilliseconds = 300;
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromMilliseconds(600);
 
-    /// <summary>Most servers never show their page, and need none.</summary>
+    /// <summary>Lazy, because most servers never show their status page.</summary>
     private readonly Lazy<HttpClient> _http = new(static () =>
-        new HttpClient(new SocketsHttpHandler { ConnectTimeout = Patience, UseProxy = false }) { Timeout = Patience });
+        new HttpClient(new SocketsHttpHandler { ConnectTimeout = RequestTimeout, UseProxy = false }) { Timeout = RequestTimeout });
 
     private readonly Lock _lock = new();
-    private Task<string>? _last;
-    private string _asker = "";
-    private long _askedAt;
+    private Task<string>? _cached;
+    private string _cachedAuthorization = "";
+    private long _cachedAt;
 
-    /// <param name="authorization">What the page said of who it is; empty for nothing.</param>
+    /// <param name="authorization">The request's Authorization header; empty if it has none.</param>
     public Task<string> GetAsync(string authorization)
     {
         lock (_lock)
         {
             var now = Environment.TickCount64;
-            if (_last is null || now - _askedAt > FreshMilliseconds || _asker != authorization)
-                (_last, _asker, _askedAt) = (AskAllAsync(authorization), authorization, now);
-            return _last;
+            if (_cached is null || now - _cachedAt > CacheMilliseconds || _cachedAuthorization != authorization)
+                (_cached, _cachedAuthorization, _cachedAt) = (QueryAllAsync(authorization), authorization, now);
+            return _cached;
         }
     }
 
@@ -40,33 +40,33 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
             _http.Value.Dispose();
     }
 
-    private async Task<string> AskAllAsync(string authorization)
+    private async Task<string> QueryAllAsync(string authorization)
     {
-        var servers = await Task.WhenAll(store.Options.Servers.Select(server => AskAsync(server, authorization))).ConfigureAwait(false);
+        var servers = await Task.WhenAll(store.Options.Servers.Select(server => QueryAsync(server, authorization))).ConfigureAwait(false);
         return new JsonObject { ["self"] = store.Options.ServerId, ["servers"] = new JsonArray(servers) }.ToJsonString();
     }
 
-    private async Task<JsonNode> AskAsync(ServerEndpoint server, string authorization)
+    private async Task<JsonNode> QueryAsync(ServerEndpoint server, string authorization)
     {
-        JsonNode answer;
+        JsonNode status;
         try
         {
-            answer = server.Id == store.Options.ServerId ? ServerStatus.Of(store, events) : await FetchAsync(server, authorization);
+            status = server.Id == store.Options.ServerId ? ServerStatus.Create(store, events) : await FetchAsync(server, authorization);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or System.Text.Json.JsonException)
         {
-            // Its page may be for its own machine alone: then the leader knows whether it is there.
-            answer = new JsonObject
+            // The server's HTTP port may be bound to loopback, so the leader's view decides whether it is up.
+            status = new JsonObject
             {
                 ["id"] = server.Id,
-                ["problem"] = e is HttpRequestException ? e.Message : "no answer in time",
+                ["problem"] = e is HttpRequestException ? e.Message : "request timed out",
                 ["isThere"] = store.View.Status.Peers.Any(peer => peer.Id == server.Slot && peer.Reachable),
             };
         }
 
-        answer["address"] = server.Place(server.ClientPort);
-        answer["page"] = server.HttpPort == 0 ? null : $"http://{server.HttpPlace}/";
-        return answer;
+        status["address"] = server.Place(server.ClientPort);
+        status["page"] = server.HttpPort == 0 ? null : $"http://{server.HttpPlace}/";
+        return status;
     }
 
     private async Task<JsonNode> FetchAsync(ServerEndpoint server, string authorization)

@@ -11,19 +11,18 @@ using Microsoft.Extensions.Logging;
 namespace AkkaKv.Server.Http;
 
 /// <summary>
-/// What operators and their tools ask over HTTP: <c>/healthz</c> (the process lives), <c>/readyz</c> (linearizable reads and writes are
-/// served now), <c>/metrics</c> (Prometheus), <c>/</c> (a page for people), and what that page asks. It outlives the lives of the server in
-/// the cluster. The first three say how the server is and nothing of what it holds, to everybody; all others, also those to come, are for
-/// users.
+/// The HTTP endpoints: <c>/healthz</c> (the process is alive), <c>/readyz</c> (linearizable reads and writes are being served),
+/// <c>/metrics</c> (Prometheus), and the status page at <c>/</c> with its JSON routes. They outlive the server's incarnations. The first
+/// three reveal no keys or values and are public. Every other route, including any future one, requires a login.
 /// </summary>
 internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, ClusterStatus cluster, KeyBrowser keys)
 {
-    private const long QuestionBytesMax = 1024 * 1024;
+    private const long RequestBytesMax = 1024 * 1024;
     private const string Plain = "text/plain; charset=utf-8";
     private const string Json = "application/json";
 
-    /// <returns>Null where the configuration wants none.</returns>
-    /// <exception cref="IOException">The port is taken, or the address is not this machine's.</exception>
+    /// <returns>The running application, or null if HTTP is disabled.</returns>
+    /// <exception cref="IOException">The port is in use, or the address does not belong to this machine.</exception>
     public static async Task<WebApplication?> StartAsync(KeyValueStore store, RecentEvents events, ILoggerFactory loggers)
     {
         var self = store.Options.Self;
@@ -33,19 +32,19 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Limits.MaxRequestBodySize = QuestionBytesMax;
+            kestrel.Limits.MaxRequestBodySize = RequestBytesMax;
             kestrel.Listen(self.Listening(self.HttpPort));
         });
         builder.Services.AddSingleton(loggers);
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
-        // They end with the host.
+        builder.Services.AddSingleton<IHostLifetime, NoSignalLifetime>();
+        // Registered as services, so that the host disposes them.
         builder.Services.AddSingleton(_ => new ClusterStatus(store, events));
         builder.Services.AddSingleton(_ => new KeyBrowser(store));
 
         var app = builder.Build();
         var endpoints = new HttpEndpoints(
             store, events, app.Services.GetRequiredService<ClusterStatus>(), app.Services.GetRequiredService<KeyBrowser>());
-        app.Run(endpoints.AnswerAsync);
+        app.Run(endpoints.HandleAsync);
         try
         {
             await app.StartAsync().ConfigureAwait(false);
@@ -59,9 +58,9 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
         }
     }
 
-    private async Task AnswerAsync(HttpContext context)
+    private async Task HandleAsync(HttpContext context)
     {
-        var (status, type, text) = await AnswerAsync(context.Request).ConfigureAwait(false);
+        var (status, type, text) = await HandleAsync(context.Request).ConfigureAwait(false);
         var response = context.Response;
         response.StatusCode = status;
         response.ContentType = type;
@@ -72,7 +71,7 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
         await response.WriteAsync(text).ConfigureAwait(false);
     }
 
-    private async Task<(int Status, string Type, string Text)> AnswerAsync(HttpRequest request)
+    private async Task<(int Status, string Type, string Text)> HandleAsync(HttpRequest request)
     {
         switch (request.Path.Value)
         {
@@ -85,28 +84,28 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
                     StatusCodes.Status503ServiceUnavailable, Plain,
                     "not ready: no leader was heard from, or this server is catching up or stopping\n");
             case "/metrics":
-                return (StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8", Metrics.Write(store));
+                return (StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8", PrometheusWriter.Write(store));
             case var _ when !HttpLogin.Allows(store.Users, request.Headers.Authorization):
                 return (StatusCodes.Status401Unauthorized, Plain, "this page is for users: give your name and password\n");
             case "/":
-                return (StatusCodes.Status200OK, "text/html; charset=utf-8", PageFile("page.html"));
+                return (StatusCodes.Status200OK, "text/html; charset=utf-8", ReadResource("page.html"));
             case "/page.css":
-                return (StatusCodes.Status200OK, "text/css; charset=utf-8", PageFile("page.css"));
+                return (StatusCodes.Status200OK, "text/css; charset=utf-8", ReadResource("page.css"));
             case "/page.js":
-                return (StatusCodes.Status200OK, "text/javascript; charset=utf-8", PageFile("page.js"));
+                return (StatusCodes.Status200OK, "text/javascript; charset=utf-8", ReadResource("page.js"));
             case "/status":
-                return (StatusCodes.Status200OK, Json, ServerStatus.Of(store, events).ToJsonString());
+                return (StatusCodes.Status200OK, Json, ServerStatus.Create(store, events).ToJsonString());
             case "/cluster":
                 return (StatusCodes.Status200OK, Json, await cluster.GetAsync($"{request.Headers.Authorization}").ConfigureAwait(false));
             case "/keys" when HttpMethods.IsPost(request.Method):
-                var (status, answer) = await keys.AnswerAsync(request).ConfigureAwait(false);
-                return (status, Json, answer);
+                var (status, body) = await keys.HandleAsync(request).ConfigureAwait(false);
+                return (status, Json, body);
             default:
                 return (StatusCodes.Status404NotFound, Plain, "there is no such page\n");
         }
     }
 
-    private static string PageFile(string name)
+    private static string ReadResource(string name)
     {
         using var reader = new StreamReader(typeof(HttpEndpoints).Assembly.GetManifestResourceStream(name)!);
         return reader.ReadToEnd();

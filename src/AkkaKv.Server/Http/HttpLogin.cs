@@ -4,16 +4,18 @@ using AkkaKv.Core.Access;
 
 namespace AkkaKv.Server.Http;
 
-/// <summary>Who may see the pages for people: any user with his password (HTTP's Basic), and everybody where clients need none.</summary>
+/// <summary>
+/// HTTP Basic authentication for the status page. Any ACL user may log in. No login is required if the default user has no password.
+/// </summary>
 internal static class HttpLogin
 {
-    /// <summary>What a browser is asked.</summary>
+    /// <summary>The value of the WWW-Authenticate header.</summary>
     public const string Challenge = "Basic realm=\"AkkaKv\", charset=\"UTF-8\"";
 
     private const string Scheme = "Basic ";
 
-    /// <param name="users">All there are.</param>
-    /// <param name="authorization">The header of that name; null for none.</param>
+    /// <param name="users">All ACL users.</param>
+    /// <param name="authorization">The Authorization header; null if there is none.</param>
     public static bool Allows(UserList users, string? authorization)
     {
         if (users.Find(User.DefaultName) is { IsOpen: true })
@@ -22,7 +24,7 @@ internal static class HttpLogin
             && user.IsPassword(Encoding.UTF8.GetBytes(login.Password));
     }
 
-    /// <summary>Who it says that somebody is, and his password; null when it says nothing of that kind.</summary>
+    /// <summary>Parses a Basic Authorization header. Returns null if it is missing or malformed.</summary>
     public static (string User, string Password)? Read(string? authorization)
     {
         if (authorization?.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) != true
@@ -31,7 +33,7 @@ internal static class HttpLogin
             return null;
         }
 
-        var said = Encoding.UTF8.GetString(Convert.FromBase64String(authorization[Scheme.Length..])).Split(':', 2);
-        return said is [var user, var password] ? (user.Length == 0 ? User.DefaultName : user, password) : null;
+        var parts = Encoding.UTF8.GetString(Convert.FromBase64String(authorization[Scheme.Length..])).Split(':', 2);
+        return parts is [var user, var password] ? (user.Length == 0 ? User.DefaultName : user, password) : null;
     }
 }

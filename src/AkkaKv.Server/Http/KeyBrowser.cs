@@ -12,52 +12,52 @@ using Microsoft.AspNetCore.Http;
 namespace AkkaKv.Server.Http;
 
 /// <summary>
-/// Has commands that read answered for the status page. They are asked on a connection like any client's, with the name and the password
-/// of whoever looks at the page: so he sees what he may see, and no more.
-/// <code>{ "database": 0, "commands": [["TYPE", "color"]] } gives ["string"]</code>
-/// Strings are bytes, each as the character of its number.
+/// Executes read-only commands for the status page. They run on an ordinary client connection with the viewer's credentials, so the
+/// viewer's ACL permissions apply.
+/// <code>{ "database": 0, "commands": [["TYPE", "color"]] } returns ["string"]</code>
+/// Strings are Latin-1: each character stands for one byte.
 /// </summary>
 internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
 {
     private const int CommandsMax = 256;
 
-    /// <summary>Longer texts are cut: a page is no place for them, and any key fits.</summary>
+    /// <summary>The length in bytes at which strings are truncated. Any key name fits.</summary>
     private const int TextMax = 64 * 1024;
 
-    /// <summary>Replies are held whole, so only so many are made at once.</summary>
-    private readonly SemaphoreSlim _turns = new(2);
+    /// <summary>Limits concurrent requests, because each reply is buffered whole.</summary>
+    private readonly SemaphoreSlim _concurrency = new(2);
 
-    /// <returns>The status, and the answer in JSON.</returns>
-    public async Task<(int Status, string Text)> AnswerAsync(HttpRequest request)
+    /// <returns>The HTTP status code and the JSON body.</returns>
+    public async Task<(int Status, string Text)> HandleAsync(HttpRequest request)
     {
         var login = HttpLogin.Read(request.Headers.Authorization);
         if (!request.HasJsonContentType())
-            return (StatusCodes.Status415UnsupportedMediaType, Problem("this must be JSON"));
-        if (login is null && !IsKnown(request.Host.Host))
-            return (StatusCodes.Status403Forbidden, Problem("open this page by the server's own address: another name may be a trap"));
+            return (StatusCodes.Status415UnsupportedMediaType, Problem("the content type must be JSON"));
+        if (login is null && !IsKnownHost(request.Host.Host))
+            return (StatusCodes.Status403Forbidden, Problem("unknown host name: open this page by IP address or configured host name"));
 
-        await _turns.WaitAsync(request.HttpContext.RequestAborted).ConfigureAwait(false);
+        await _concurrency.WaitAsync(request.HttpContext.RequestAborted).ConfigureAwait(false);
         try
         {
-            var gone = request.HttpContext.RequestAborted;
-            var asked = await JsonNode.ParseAsync(request.Body, cancellationToken: gone).ConfigureAwait(false);
-            var commands = asked!["commands"]!.AsArray()
-                .Select(static command => command!.AsArray().Select(static word => word!.GetValue<string>()).ToArray()).ToList();
-            if (commands.Count > CommandsMax || !commands.TrueForAll(IsRead))
-                return (StatusCodes.Status400BadRequest, Problem("only commands that read are answered here"));
+            var aborted = request.HttpContext.RequestAborted;
+            var body = await JsonNode.ParseAsync(request.Body, cancellationToken: aborted).ConfigureAwait(false);
+            var commands = body!["commands"]!.AsArray()
+                .Select(static command => command!.AsArray().Select(static token => token!.GetValue<string>()).ToArray()).ToList();
+            if (commands.Count > CommandsMax || !commands.TrueForAll(IsReadOnly))
+                return (StatusCodes.Status400BadRequest, Problem("only read-only commands are allowed, up to 256 per request"));
 
             var self = store.Options.Self;
             var address = new ServerAddress(self.Host, self.ClientPort)
             {
-                Tls = DoctorCommand.TlsOf(store.Options.Tls),
+                Tls = DoctorCommand.ToClientTls(store.Options.Tls),
                 Credentials = Credentials.From(login?.User, login?.Password),
             };
-            using var connection = new Connection([address]) { Database = $"{(int)asked["database"]!}" };
+            using var connection = new Connection([address]) { Database = $"{(int)body["database"]!}" };
             var replies = await Task.Run(() => connection.AskAll(
-                [.. commands.Select(command => command.Select(word => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(word)).ToArray())]))
+                [.. commands.Select(command => command.Select(token => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(token)).ToArray())]))
                 .ConfigureAwait(false);
             return replies.Any(static reply => reply.IsError && reply.Text.StartsWith("NOAUTH", StringComparison.Ordinal))
-                ? (StatusCodes.Status401Unauthorized, Problem("a password is needed"))
+                ? (StatusCodes.Status401Unauthorized, Problem("authentication required"))
                 : (StatusCodes.Status200OK, new JsonArray([.. replies.Select(ToJson)]).ToJsonString());
         }
         catch (ServerLostException lost)
@@ -67,25 +67,25 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or NullReferenceException or FormatException)
         {
-            return (StatusCodes.Status400BadRequest, Problem("this is no question"));
+            return (StatusCodes.Status400BadRequest, Problem("malformed request: expected 'database' and 'commands'"));
         }
         finally
         {
-            _turns.Release();
+            _concurrency.Release();
         }
     }
 
-    public void Dispose() => _turns.Dispose();
+    public void Dispose() => _concurrency.Dispose();
 
     private static string Problem(string problem) => new JsonObject { ["problem"] = problem }.ToJsonString();
 
     /// <summary>
-    /// A page from elsewhere can have its own name lead here, and then read what this one answers. It cannot do so with an address.
+    /// Prevents DNS rebinding: a foreign page can point its own host name at this server and read the replies, but not an IP address.
     /// </summary>
-    private bool IsKnown(string host) => IPAddress.TryParse(host.Trim('[', ']'), out _) || host == "localhost"
+    private bool IsKnownHost(string host) => IPAddress.TryParse(host.Trim('[', ']'), out _) || host == "localhost"
         || store.Options.Servers.Any(server => server.Host == host);
 
-    private static bool IsRead(string[] command) => command.Length > 0 && OperationTable.All.Any(operation =>
+    private static bool IsReadOnly(string[] command) => command.Length > 0 && OperationTable.All.Any(operation =>
         operation.Is(CommandFlags.ReadOnly) && !operation.Is(CommandFlags.Blocking | CommandFlags.Internal)
         && (IsNamed(operation, command[0]) || (command.Length > 1 && IsNamed(operation, $"{command[0]}|{command[1]}"))));
 

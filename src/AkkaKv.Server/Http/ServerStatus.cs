@@ -6,13 +6,13 @@ using AkkaKv.Server.Hosting;
 
 namespace AkkaKv.Server.Http;
 
-/// <summary>What this server says of itself to its own status page and those of the others.</summary>
+/// <summary>Builds the JSON status of this server, which the status pages of all servers show.</summary>
 internal static class ServerStatus
 {
-    public static JsonObject Of(KeyValueStore store, RecentEvents events)
+    public static JsonObject Create(KeyValueStore store, RecentEvents events)
     {
-        var (options, moment) = (store.Options, store.Look());
-        var status = moment.Status;
+        var (options, statistics) = (store.Options, store.Look());
+        var status = statistics.Status;
         using var process = Process.GetCurrentProcess();
         return new JsonObject
         {
@@ -31,24 +31,24 @@ internal static class ServerStatus
             ["checksumDisputed"] = status.IsChecksumDisputed,
             ["refusesGrowth"] = status.RefusesGrowth || status.IsOutOfMemory,
             ["commit"] = status.Commit.Value,
-            ["keys"] = moment.State.Count,
-            ["data"] = moment.State.MemoryBytes,
+            ["keys"] = statistics.State.Count,
+            ["data"] = statistics.State.MemoryBytes,
             ["dataMax"] = status.Memory.Max,
             ["process"] = process.WorkingSet64,
             ["processor"] = process.TotalProcessorTime.TotalSeconds,
-            ["disk"] = Disk(options.DataDirectory, isFull: status.Room <= DiskRoom.Short),
-            ["clients"] = moment.Gateway.Clients,
-            ["commands"] = moment.Gateway.Commands,
-            ["syncs"] = moment.Disk.Syncs,
-            ["syncTime"] = moment.Disk.SyncTime.TotalSeconds,
-            ["reads"] = Times(moment.Gateway.Times(ofWrites: false)),
-            ["writes"] = Times(moment.Gateway.Times(ofWrites: true)),
-            ["events"] = new JsonArray([.. events.All.Select(said => (JsonNode)new JsonArray(
-                new DateTimeOffset(said.Time).ToUnixTimeMilliseconds(), said.Level.ToString().ToLowerInvariant(), said.Text))]),
+            ["disk"] = DescribeDisk(options.DataDirectory, isFull: status.Room <= DiskRoom.Short),
+            ["clients"] = statistics.Gateway.Clients,
+            ["commands"] = statistics.Gateway.Commands,
+            ["syncs"] = statistics.Disk.Syncs,
+            ["syncTime"] = statistics.Disk.SyncTime.TotalSeconds,
+            ["reads"] = Flatten(statistics.Gateway.Times(ofWrites: false)),
+            ["writes"] = Flatten(statistics.Gateway.Times(ofWrites: true)),
+            ["events"] = new JsonArray([.. events.All.Select(logged => (JsonNode)new JsonArray(
+                new DateTimeOffset(logged.Time).ToUnixTimeMilliseconds(), logged.Level.ToString().ToLowerInvariant(), logged.Text))]),
         };
     }
 
-    private static JsonObject Disk(string directory, bool isFull)
+    private static JsonObject DescribeDisk(string directory, bool isFull)
     {
         var (used, free) = (0L, 0L);
         try
@@ -58,13 +58,15 @@ internal static class ServerStatus
         }
         catch (IOException)
         {
-            // A file was deleted meanwhile, or nothing is there yet: the next look tells.
+            // A file was deleted meanwhile, or the directory does not exist yet. The next poll corrects the values.
         }
 
         return new JsonObject { ["used"] = used, ["free"] = free, ["isFull"] = isFull };
     }
 
-    /// <summary>Nanoseconds and how many took so long, one after the other. Who has two of these knows the time between.</summary>
-    private static JsonArray Times(Histogram times) =>
-        new([.. times.Classes.SelectMany(static counted => (JsonNode[])[counted.Nanoseconds, counted.Count])]);
+    /// <summary>
+    /// Flattens a histogram into pairs of nanoseconds and count. The page subtracts two samples to get the latencies of an interval.
+    /// </summary>
+    private static JsonArray Flatten(Histogram histogram) =>
+        new([.. histogram.Classes.SelectMany(static bucket => (JsonNode[])[bucket.Nanoseconds, bucket.Count])]);
 }

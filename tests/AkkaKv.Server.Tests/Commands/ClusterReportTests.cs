@@ -15,9 +15,9 @@ public sealed class ClusterReportTests
     [Fact]
     public async Task Unnamed_servers_are_queried_with_the_same_credentials()
     {
-        Answer("a", Info(1));
-        Answer("b", Info(2));
-        Answer("c", Info(3) + "ready:0");
+        SetReplies("a", Info(1));
+        SetReplies("b", Info(2));
+        SetReplies("c", Info(3) + "ready:0");
 
         var cluster = await CollectAsync("a");
 
@@ -27,25 +27,25 @@ public sealed class ClusterReportTests
     }
 
     [Theory]
-    [InlineData(UpToDate, UpToDate, "seen by leader", "All serve")]
-    [InlineData(UpToDate, "match=100,reachable=0", "the leader does not reach it either", "2 of 3 serve")]
+    [InlineData(UpToDate, UpToDate, "seen by leader", "All servers serve")]
+    [InlineData(UpToDate, "match=100,reachable=0", "the leader cannot reach it either", "2 of 3 serve")]
     [InlineData("match=100,reachable=0", "match=100,reachable=0", "c:1 (server 3) does not answer", "2 of 3 serve")]
     [InlineData("match=5,reachable=1", "match=9,reachable=1", "c:1 (server 3) is catching up", "2 of 3 serve")]
-    public async Task Unreachable_servers_are_judged_by_the_leaders_view(string first, string later, string note, string verdict)
+    public async Task Unreachable_servers_are_judged_by_the_leaders_view(string first, string later, string note, string summary)
     {
-        Answer("tunnel", Info(1, first), Info(1, later));
+        SetReplies("tunnel", Info(1, first), Info(1, later));
 
         var text = StatusCommand.Format(await CollectAsync("tunnel"));
 
         Assert.Contains(note, text, StringComparison.Ordinal);
-        Assert.Contains(verdict, text, StringComparison.Ordinal);
+        Assert.Contains(summary, text, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Status_and_doctor_name_diverged_servers_and_disputes()
     {
-        Answer("a", Info(1) + "divergence:none\ndiverged_peers:2,3\nchecksum_disputed:1");
-        Answer("b", Info(2) + "state:follower\nready:0\ndivergence:detected");
+        SetReplies("a", Info(1) + "divergence:none\ndiverged_peers:2,3\nchecksum_disputed:1");
+        SetReplies("b", Info(2) + "state:follower\nready:0\ndivergence:detected");
 
         var cluster = await CollectAsync("a");
 
@@ -54,14 +54,14 @@ public sealed class ClusterReportTests
             StatusCommand.Format(cluster));
         Assert.Equal(
             ["a:1: the servers' data differs, and no majority agrees", "b:1: its data differs from the majority's"],
-            DoctorCommand.OfServers(cluster.Servers).Select(finding => finding.What));
+            DoctorCommand.CheckServers(cluster.Servers).Select(finding => finding.Message));
     }
 
     [Fact]
     public async Task Server_of_another_cluster_does_not_stand_in_for_a_dead_member()
     {
-        Answer("tunnel", Info(1, "match=100,reachable=0"));
-        Answer("c", Info(3) + "epoch:other");
+        SetReplies("tunnel", Info(1, "match=100,reachable=0"));
+        SetReplies("c", Info(3) + "epoch:other");
 
         Assert.Equal(UnreachedState.Down, (await CollectAsync("tunnel")).Unreached.Single(server => server.Member.Id == 3).State);
     }
@@ -69,8 +69,8 @@ public sealed class ClusterReportTests
     [Fact]
     public async Task Dead_server_that_is_named_by_an_alias_counts_once()
     {
-        Answer("a", Info(1, "match=100,reachable=0"));
-        Answer("b", Info(2, "match=100,reachable=0"));
+        SetReplies("a", Info(1, "match=100,reachable=0"));
+        SetReplies("b", Info(2, "match=100,reachable=0"));
 
         var cluster = await CollectAsync("a", "b", "alias-of-c");
 
@@ -80,7 +80,7 @@ public sealed class ClusterReportTests
     [Fact]
     public async Task Server_without_a_leader_still_lists_the_missing_members()
     {
-        Answer("a", $"server:1\nready:0\n{Members}");
+        SetReplies("a", $"server:1\nready:0\n{Members}");
 
         Assert.Equal(["b:1 (server 2)", "c:1 (server 3)"], (await CollectAsync("a")).Unreached.Select(server => $"{server.Member}"));
     }
@@ -88,7 +88,7 @@ public sealed class ClusterReportTests
     [Fact]
     public async Task Older_release_without_member_addresses_names_the_dead_server_by_id()
     {
-        Answer("a", Info(1, "match=100,reachable=0").Replace(Members, "", StringComparison.Ordinal));
+        SetReplies("a", Info(1, "match=100,reachable=0").Replace(Members, "", StringComparison.Ordinal));
 
         Assert.Equal("server 3", $"{(await CollectAsync("a")).Unreached.Single(server => !server.IsServing).Member}");
     }
@@ -96,7 +96,7 @@ public sealed class ClusterReportTests
     private static string Info(int id, string third = UpToDate) =>
         $"server:{id}\nready:1\nepoch:e1.0.a\ncommit_index:100\n{Members}peer1:{UpToDate}\npeer2:{UpToDate}\npeer3:{third}\n";
 
-    private void Answer(string host, params string[] replies) => _replies[host] = new Queue<string>(replies);
+    private void SetReplies(string host, params string[] replies) => _replies[host] = new Queue<string>(replies);
 
     private Task<ClusterReport> CollectAsync(params string[] hosts) => ClusterReport.CollectAsync(
         [.. hosts.Select(host => new ServerAddress(host, 1) { Credentials = new("ops", "secret") })],

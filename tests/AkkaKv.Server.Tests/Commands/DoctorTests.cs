@@ -6,9 +6,9 @@ namespace AkkaKv.Server.Tests.Commands;
 public sealed class DoctorTests
 {
     [Fact]
-    public void Servers_that_differ_are_silent_or_full_are_named()
+    public void Doctor_reports_unreachable_full_and_mismatched_servers()
     {
-        var findings = DoctorCommand.OfServers(
+        var findings = DoctorCommand.CheckServers(
         [
             ServerReport.Read(new("a", 1), "ready:1\r\nakkakv_version:1.0.0\r\nused_memory:95\r\nmaxmemory:100\r\n"),
             ServerReport.Read(new("b", 2), "ready:1\r\nakkakv_version:1.1.0\r\naof_last_write_status:err\r\n"),
@@ -17,23 +17,23 @@ public sealed class DoctorTests
         ]).ToList();
 
         Assert.Equal(
-            ["a:1 serves reads and writes", "a:1: the data takes 95 B of 100 B", "b:2: the disk is full", "c:3 does not serve",
+            ["a:1 serves reads and writes", "a:1: the data takes 95 B of 100 B", "b:2: the disk is full", "c:3 is not ready",
                 "d:4 does not answer: Connection refused", "The servers run the versions 1.0.0 and 1.1.0"],
-            findings.Select(finding => finding.What));
+            findings.Select(finding => finding.Message));
         Assert.All(findings, finding => Assert.Equal(finding.Severity == Severity.Good, finding.Advice.Length == 0));
     }
 
     [Fact]
-    public void This_machine_is_looked_at_without_a_trace()
+    public void Machine_checks_give_advice_and_leave_no_files()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-doctor-");
 
-        var findings = MachineChecks.All(
+        var findings = MachineChecks.Run(
             folder.FullName, null, [ServerReport.Read(new("a", 1), "maxmemory:1048576\r\n")]).ToList();
 
         Assert.Equal(5, findings.Count);
         Assert.All(findings, finding => Assert.Equal(finding.Severity == Severity.Good, finding.Advice.Length == 0));
-        Assert.Contains("1.0 MiB for the data", findings[2].What, StringComparison.Ordinal);
+        Assert.Contains("1.0 MiB for the data", findings[2].Message, StringComparison.Ordinal);
         Assert.Empty(folder.GetFileSystemInfos());
         folder.Delete();
     }

@@ -14,7 +14,7 @@ public sealed class HttpLoginTests
     [InlineData("ann", false)]
     [InlineData("nobody:secret", false)]
     [InlineData("gone:secret", false)]
-    public void With_a_password_the_pages_are_for_users(string login, bool isAllowed)
+    public void Status_page_requires_a_valid_login_when_a_password_is_set(string login, bool isAllowed)
     {
         Assert.Null(UserList.Read("user default on >secret ~* &* +@all\nuser ann on >pass:word\nuser gone off >secret", out var users));
         Assert.Equal(isAllowed, HttpLogin.Allows(users, "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes(login))));
@@ -26,7 +26,7 @@ public sealed class HttpLoginTests
     [InlineData("Basic ")]
     [InlineData("Basic ?")]
     [InlineData("Bearer OnNlY3JldA==")]
-    public void Who_says_nothing_sensible_sees_the_pages_only_where_everybody_may_do_everything(string? header)
+    public void Missing_or_malformed_header_is_allowed_only_without_a_password(string? header)
     {
         Assert.False(HttpLogin.Allows(UserList.WithPassword("secret"), header));
         Assert.True(HttpLogin.Allows(UserList.Open, header));

@@ -1,5 +1,5 @@
 using AkkaKv.Server.Tests.Processes;
-using static AkkaKv.Server.Tests.Import.Wire;
+using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Import;
 

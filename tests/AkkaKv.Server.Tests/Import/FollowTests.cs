@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using AkkaKv.Cli;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Tests.Processes;
-using static AkkaKv.Server.Tests.Import.Wire;
+using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Import;
 
@@ -118,7 +118,7 @@ public sealed class FollowTests(ImportTarget target) : IClassFixture<ImportTarge
         relay.Start();
         using var connection = Terminal.Connect([target.Address with { Port = ((IPEndPoint)relay.LocalEndpoint).Port }, target.Address]);
         var writer = new ChangeWriter(connection, new ImportWarnings(TextWriter.Null));
-        var writing = Task.Run(() => writer.Write([[new Change(0, Arg.Command("INCR", "n"))]]));
+        var writing = Task.Run(() => writer.Write([[new SourceChange(0, Arg.Command("INCR", "n"))]]));
 
         using var client = await relay.AcceptTcpClientAsync();
         using var server = new TcpClient(target.Address.Host, target.Address.Port);

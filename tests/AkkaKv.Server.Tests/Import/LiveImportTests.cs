@@ -4,7 +4,7 @@ using AkkaKv.Hosting;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Tests.Processes;
 using AkkaKv.TestSupport;
-using static AkkaKv.Server.Tests.Import.Wire;
+using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Import;
 

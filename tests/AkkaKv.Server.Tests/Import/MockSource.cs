@@ -31,8 +31,8 @@ internal sealed class MockSource : IDisposable
     /// <summary>Raw replies by command prefix. The longest matching prefix wins, and other commands are unknown.</summary>
     public ConcurrentDictionary<string, string> Replies { get; } = new()
     {
-        ["INFO"] = Wire.Bulk(""),
-        ["SCAN"] = Wire.List(Wire.Bulk("0"), Wire.List()),
+        ["INFO"] = SourceData.Bulk(""),
+        ["SCAN"] = SourceData.List(SourceData.Bulk("0"), SourceData.List()),
         ["PTTL"] = ":-1\r\n",
         ["REPLCONF"] = "+OK\r\n",
         ["REPLCONF ACK"] = "",
@@ -50,21 +50,21 @@ internal sealed class MockSource : IDisposable
     /// <summary>Makes several sources the shards of one cluster.</summary>
     public static void FormCluster(params MockSource[] shards)
     {
-        var slots = Wire.List([.. shards.Select((shard, i) => Wire.List(
+        var slots = SourceData.List([.. shards.Select((shard, i) => SourceData.List(
             $":{16384 * i / shards.Length}\r\n",
             $":{(16384 * (i + 1) / shards.Length) - 1}\r\n",
-            Wire.List(Wire.Bulk("127.0.0.1"), $":{shard.Port}\r\n")))]);
+            SourceData.List(SourceData.Bulk("127.0.0.1"), $":{shard.Port}\r\n")))]);
         foreach (var shard in shards)
-            (shard.Replies["INFO cluster"], shard.Replies["CLUSTER SLOTS"]) = (Wire.Bulk("cluster_enabled:1"), slots);
+            (shard.Replies["INFO cluster"], shard.Replies["CLUSTER SLOTS"]) = (SourceData.Bulk("cluster_enabled:1"), slots);
     }
 
     /// <summary>Offers keys to SCAN and DUMP.</summary>
     public void Hold(params (string Key, string Value)[] keys)
     {
-        Replies["INFO keyspace"] = Wire.Bulk($"db0:keys={keys.Distinct().Count()},expires=0");
-        Replies["SCAN"] = Wire.List(Wire.Bulk("0"), Wire.List([.. keys.Select(static key => Wire.Bulk(key.Key))]));
+        Replies["INFO keyspace"] = SourceData.Bulk($"db0:keys={keys.Distinct().Count()},expires=0");
+        Replies["SCAN"] = SourceData.List(SourceData.Bulk("0"), SourceData.List([.. keys.Select(static key => SourceData.Bulk(key.Key))]));
         foreach (var (key, value) in keys)
-            Replies[$"DUMP {key}"] = Wire.Dump(value);
+            Replies[$"DUMP {key}"] = SourceData.Dump(value);
     }
 
     /// <summary>Offers a snapshot to PSYNC.</summary>
@@ -79,14 +79,14 @@ internal sealed class MockSource : IDisposable
     /// <summary>Sends commands to the replica.</summary>
     public void Propagate(params string[] commands)
     {
-        var bytes = Wire.Bytes(Wire.Requests(commands));
+        var bytes = SourceData.Bytes(SourceData.Requests(commands));
         Advance(bytes.Length);
         _replica!.Write(bytes);
     }
 
     /// <summary>Moves the offset that INFO reports.</summary>
     public void Advance(int bytes) =>
-        Replies["INFO replication"] = Wire.Bulk($"master_replid:id\r\nmaster_repl_offset:{Interlocked.Add(ref _offset, bytes)}");
+        Replies["INFO replication"] = SourceData.Bulk($"master_replid:id\r\nmaster_repl_offset:{Interlocked.Add(ref _offset, bytes)}");
 
     public void Disconnect()
     {
@@ -120,13 +120,13 @@ internal sealed class MockSource : IDisposable
             {
                 while (reader.Peek() == '\n')
                     reader.ReadByte();
-                var command = string.Join(' ', reader.ReadCommand().Select(static word => Encoding.Latin1.GetString(word.Span)));
+                var command = string.Join(' ', reader.ReadCommand().Select(static argument => Encoding.Latin1.GetString(argument.Span)));
                 Received.Enqueue(command);
                 if (command.StartsWith("PSYNC", StringComparison.Ordinal))
                     _replica = stream;
                 var reply = Replies.Where(pair => command.StartsWith(pair.Key, StringComparison.Ordinal))
                     .OrderBy(static pair => pair.Key.Length).LastOrDefault().Value;
-                stream.Write(Wire.Bytes(reply ?? $"-ERR unknown command {command}\r\n"));
+                stream.Write(SourceData.Bytes(reply ?? $"-ERR unknown command {command}\r\n"));
             }
         }
         catch (Exception e) when (e is IOException or InvalidDataException or InvalidOperationException or AuthenticationException)

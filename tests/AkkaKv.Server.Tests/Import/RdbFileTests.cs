@@ -1,7 +1,7 @@
 using System.Text;
 using AkkaKv.Core.State;
 using AkkaKv.Server.Commands.Import;
-using static AkkaKv.Server.Tests.Import.Wire;
+using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Import;
 

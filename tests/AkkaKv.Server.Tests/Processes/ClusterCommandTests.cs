@@ -7,7 +7,7 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>The command that a newcomer starts with.</summary>
+/// <summary>Tests <c>cluster</c>, the first subcommand that a new user runs.</summary>
 [Collection(nameof(RealProcesses))]
 public sealed class ClusterCommandTests : IDisposable
 {
@@ -16,32 +16,32 @@ public sealed class ClusterCommandTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Three_servers_start_serve_outlive_a_kill_and_stop()
+    public async Task Cluster_serves_through_a_kill_and_a_rolling_restart_and_then_stops()
     {
         var (config, ports) = _folder.Configure(3);
         int[] clientPorts = [ports[1], ports[4], ports[7]];
         await using var cluster = new ServerProgram("cluster", "--config", config, "--data", _folder.At("data"));
-        await cluster.SaysAsync("All servers are ready");
+        await cluster.WaitForOutputAsync("All servers are ready");
 
-        Assert.Equal("+OK", await RedisClient.AskAsync(clientPorts[1], "PUT color blue"));
+        Assert.Equal("+OK", await RedisClient.SendAsync(clientPorts[1], "PUT color blue"));
         foreach (var port in clientPorts)
-            Assert.Equal("blue", await RedisClient.AskAsync(port, "GET color"));
+            Assert.Equal("blue", await RedisClient.SendAsync(port, "GET color"));
 
         KillServer(_folder.At("data/2"));
-        await cluster.SaysAsync("server 2 ended with exit code 137; it is started again");
-        Assert.Equal("+OK", await RedisClient.AskAsync(clientPorts[0], "PUT color green"));
+        await cluster.WaitForOutputAsync("server 2 exited with code 137; restarting it");
+        Assert.Equal("+OK", await RedisClient.SendAsync(clientPorts[0], "PUT color green"));
         await cluster.EventuallyAsync(
-            async () => await RedisClient.AskAsync(clientPorts[1], "GET color") == "green", "the server that was killed answers again");
+            async () => await RedisClient.SendAsync(clientPorts[1], "GET color") == "green", "the server that was killed answers again");
 
-        await RestartsAllWhileAClientGoesOnAsync(clientPorts);
+        await AssertRollingRestartUnderLoadAsync(clientPorts);
 
         cluster.Terminate();
-        Assert.Equal(ExitCode.Stopped, await cluster.ExitCodeAsync());
+        Assert.Equal(ExitCode.Success, await cluster.ExitCodeAsync());
         Assert.All(
             (string[])["server 1 has stopped", "server 2 has stopped", "server 3 has stopped"],
             line => Assert.Contains(line, cluster.Output, StringComparison.Ordinal));
         foreach (var port in clientPorts)
-            Assert.Null(await RedisClient.AskAsync(port, "PING"));
+            Assert.Null(await RedisClient.SendAsync(port, "PING"));
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class ClusterCommandTests : IDisposable
         }
 
         await first.EventuallyAsync(
-            async () => (await ServerReport.OfAllAsync([.. live])).All(report => report.IsReady), "the two others serve");
+            async () => (await ServerReport.QueryAllAsync([.. live])).All(report => report.IsReady), "the two others serve");
         string[][] commands =
         [
             ["status", "--servers", named],
@@ -78,7 +78,7 @@ public sealed class ClusterCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_port_in_use_is_named_and_nothing_is_started()
+    public async Task Port_in_use_is_reported_and_no_server_starts()
     {
         var (config, ports) = _folder.Configure(3);
         using var listener = new TcpListener(IPAddress.Loopback, ports[4]);
@@ -91,22 +91,22 @@ public sealed class ClusterCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_host_may_be_an_address_of_IPv6()
+    public async Task Host_may_be_an_IPv6_address()
     {
         var (config, ports) = _folder.Configure(1, "::1");
         await using var cluster = new ServerProgram("cluster", "--config", config, "--data", _folder.At("data"));
-        await cluster.SaysAsync($"server 1 is ready: clients at [::1]:{ports[1]}, status at http://[::1]:{ports[2]}/");
+        await cluster.WaitForOutputAsync($"server 1 is ready: clients at [::1]:{ports[1]}, status at http://[::1]:{ports[2]}/");
 
         cluster.Terminate();
-        Assert.Equal(ExitCode.Stopped, await cluster.ExitCodeAsync());
+        Assert.Equal(ExitCode.Success, await cluster.ExitCodeAsync());
     }
 
     [Fact]
-    public async Task A_server_that_cannot_start_stops_the_others()
+    public async Task Server_that_cannot_start_stops_the_others()
     {
         var (config, _) = _folder.Configure(3);
         Directory.CreateDirectory(_folder.At("data"));
-        // A file where the folder of the second server should be.
+        // A file occupies the path of the second server's data directory.
         File.WriteAllText(_folder.At("data/2"), "in the way");
         await using var cluster = new ServerProgram("cluster", "--config", config, "--data", _folder.At("data"));
 
@@ -116,7 +116,7 @@ public sealed class ClusterCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task An_address_of_another_machine_is_named_and_nothing_is_started()
+    public async Task Address_of_another_machine_is_reported_and_no_server_starts()
     {
         File.WriteAllText(_folder.At("away.conf"), Sample.WithHosts("192.0.2.1"));
         await using var cluster = new ServerProgram("cluster", "--config", _folder.At("away.conf"), "--data", _folder.At("data"));
@@ -126,14 +126,14 @@ public sealed class ClusterCommandTests : IDisposable
         Assert.False(Directory.Exists(_folder.At("data")));
     }
 
-    private async Task RestartsAllWhileAClientGoesOnAsync(int[] clientPorts)
+    private async Task AssertRollingRestartUnderLoadAsync(int[] clientPorts)
     {
         var servers = string.Join(',', clientPorts.Select(port => $"127.0.0.1:{port}"));
         await using var restart = new ServerProgram(
             "restart", "--servers", servers, "--", "sh", "-c", $"kill $(cat {_folder.At("data")}/{{id}}/lock)");
         using var client = Terminal.Connect([.. clientPorts.Select(port => new ServerAddress("127.0.0.1", port))]);
-        var (ended, count, lost) = (restart.ExitCodeAsync(), 0, 0);
-        while (!ended.IsCompleted)
+        var (exited, count, lost) = (restart.ExitCodeAsync(), 0, 0);
+        while (!exited.IsCompleted)
         {
             try
             {
@@ -142,20 +142,20 @@ public sealed class ClusterCommandTests : IDisposable
             }
             catch (ServerLostException)
             {
-                lost++; // It was said in the very moment in which the server hung up, and not carried out.
+                lost++; // The command raced with the disconnect and was not executed.
             }
         }
 
         Assert.InRange(lost, 0, 1);
-        Assert.True(await ended == ExitCode.Stopped, restart.Output);
+        Assert.True(await exited == ExitCode.Success, restart.Output);
         Assert.All(clientPorts, port => Assert.Contains($"127.0.0.1:{port} serves again", restart.Output, StringComparison.Ordinal));
     }
 
-    /// <summary>Ends the one process that was started with this folder.</summary>
+    /// <summary>Kills the one process that was started with this data directory.</summary>
     internal static void KillServer(string dataDirectory) =>
-        Assert.Single(Process.GetProcesses(), process => CommandLine(process.Id).Contains(dataDirectory)).Kill();
+        Assert.Single(Process.GetProcesses(), process => ReadCommandLine(process.Id).Contains(dataDirectory)).Kill();
 
-    private static string[] CommandLine(int processId)
+    private static string[] ReadCommandLine(int processId)
     {
         try
         {
@@ -163,7 +163,7 @@ public sealed class ClusterCommandTests : IDisposable
         }
         catch (IOException)
         {
-            // It has ended meanwhile.
+            // The process has exited meanwhile.
             return [];
         }
     }

@@ -5,7 +5,7 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>How the program ends tells those who started it what to do about it.</summary>
+/// <summary>The exit code tells a supervisor or an operator what to do next.</summary>
 [Collection(nameof(RealProcesses))]
 public sealed class ExitCodeTests : IDisposable
 {
@@ -14,7 +14,7 @@ public sealed class ExitCodeTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Bad_arguments_end_with_2_and_the_word_at_fault()
+    public async Task Invalid_argument_exits_with_2_and_is_named()
     {
         await using var program = new ServerProgram("--config", "a.conf", "--server", "one");
 
@@ -23,7 +23,7 @@ public sealed class ExitCodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_bad_configuration_ends_with_2_and_the_key_at_fault()
+    public async Task Invalid_configuration_exits_with_2_and_names_the_setting()
     {
         File.WriteAllText(_folder.At("bad.conf"), Sample.With("leese = 1s"));
         await using var program = new ServerProgram("--config", _folder.At("bad.conf"), "--server", "1", "--data", _folder.At("1"));
@@ -34,11 +34,11 @@ public sealed class ExitCodeTests : IDisposable
     }
 
     [Fact]
-    public async Task Help_is_no_failure()
+    public async Task Help_exits_with_0()
     {
         await using var program = new ServerProgram("--help");
 
-        Assert.Equal(ExitCode.Stopped, await program.ExitCodeAsync());
+        Assert.Equal(ExitCode.Success, await program.ExitCodeAsync());
         Assert.Contains("Usage", program.Output, StringComparison.Ordinal);
     }
 
@@ -46,7 +46,7 @@ public sealed class ExitCodeTests : IDisposable
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task A_port_in_use_ends_with_1_and_says_so(int port)
+    public async Task Port_in_use_exits_with_1_and_is_named(int port)
     {
         var (config, ports) = _folder.Configure(1);
         using var listener = new TcpListener(IPAddress.Loopback, ports[port]);
@@ -59,7 +59,7 @@ public sealed class ExitCodeTests : IDisposable
     }
 
     [Fact]
-    public async Task An_address_of_another_machine_ends_with_1_and_says_so()
+    public async Task Address_of_another_machine_exits_with_1_and_is_named()
     {
         File.WriteAllText(_folder.At("away.conf"), Sample.WithHosts("192.0.2.1"));
         await using var program = new ServerProgram("--config", _folder.At("away.conf"), "--server", "1", "--data", _folder.At("1"));
@@ -70,7 +70,7 @@ public sealed class ExitCodeTests : IDisposable
     }
 
     [Fact]
-    public async Task Servers_that_others_could_pretend_to_be_do_not_start_unless_that_is_wanted()
+    public async Task Exposed_server_without_TLS_does_not_start_unless_insecure_cluster_is_set()
     {
         var (config, ports) = _folder.Configure(1, "0.0.0.0");
         await using var program = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1"));
@@ -81,7 +81,7 @@ public sealed class ExitCodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_data_directory_that_cannot_be_used_ends_with_2_and_is_named()
+    public async Task Unusable_data_directory_exits_with_2_and_is_named()
     {
         var (config, _) = _folder.Configure(1);
         File.WriteAllText(_folder.At("1"), "in the way");
@@ -92,7 +92,7 @@ public sealed class ExitCodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_server_serves_stops_with_0_and_refuses_data_that_is_damaged_or_not_its_own()
+    public async Task Server_stops_with_0_and_refuses_damaged_or_foreign_data()
     {
         var (config, ports) = _folder.Configure(1);
         string[] arguments = ["--config", config, "--server", "1", "--data", _folder.At("1")];
@@ -100,20 +100,20 @@ public sealed class ExitCodeTests : IDisposable
         {
             using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{ports[2]}") };
             await program.EventuallyAsync(() => IsReadyAsync(http), "the server is ready");
-            Assert.Equal("+OK", await RedisClient.AskAsync(ports[1], "PUT color blue"));
+            Assert.Equal("+OK", await RedisClient.SendAsync(ports[1], "PUT color blue"));
             await HttpChecks.RunAsync(http);
-            Assert.Equal("+OK", await RedisClient.AskAsync(ports[1], "CONFIG SET requirepass secret"));
+            Assert.Equal("+OK", await RedisClient.SendAsync(ports[1], "CONFIG SET requirepass secret"));
             await HttpChecks.RunWithPasswordAsync(http, ":secret");
 
             program.Terminate();
-            Assert.Equal(ExitCode.Stopped, await program.ExitCodeAsync());
+            Assert.Equal(ExitCode.Success, await program.ExitCodeAsync());
         }
 
-        await RefusesDataOfAnotherServerAsync();
-        await RefusesDamagedDataAsync(arguments);
+        await AssertForeignDataIsRefusedAsync();
+        await AssertDamagedDataIsRefusedAsync(arguments);
     }
 
-    private async Task RefusesDataOfAnotherServerAsync()
+    private async Task AssertForeignDataIsRefusedAsync()
     {
         var (config, _) = _folder.Configure(3);
         await using var program = new ServerProgram("--config", config, "--server", "2", "--data", _folder.At("1"));
@@ -125,9 +125,9 @@ public sealed class ExitCodeTests : IDisposable
             StringComparison.Ordinal);
     }
 
-    private async Task RefusesDamagedDataAsync(string[] arguments)
+    private async Task AssertDamagedDataIsRefusedAsync(string[] arguments)
     {
-        // The head of the first segment: nothing behind it can be trusted.
+        // Corrupts the header of the first segment, so that nothing after it can be trusted.
         var log = Directory.GetFiles(_folder.At("1"), "log-*.wal").Order(StringComparer.Ordinal).First();
         var bytes = File.ReadAllBytes(log);
         for (var i = 8; i < 64; i++)
@@ -145,8 +145,8 @@ public sealed class ExitCodeTests : IDisposable
     {
         try
         {
-            using var answer = await http.GetAsync(new Uri("/readyz", UriKind.Relative));
-            return answer.IsSuccessStatusCode;
+            using var response = await http.GetAsync(new Uri("/readyz", UriKind.Relative));
+            return response.IsSuccessStatusCode;
         }
         catch (HttpRequestException)
         {

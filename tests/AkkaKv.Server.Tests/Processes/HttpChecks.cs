@@ -6,7 +6,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>What a lone server that is ready and holds one key says over HTTP.</summary>
+/// <summary>Assertions on the HTTP endpoints of a single server that is ready and holds one key.</summary>
 internal static partial class HttpChecks
 {
     public static async Task RunAsync(HttpClient http)
@@ -20,7 +20,7 @@ internal static partial class HttpChecks
         Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
     }
 
-    /// <summary>Once clients need a password, people need it, too, and their tools do not.</summary>
+    /// <summary>Once clients need a password, the status page needs it too, while probes and metrics stay public.</summary>
     public static async Task RunWithPasswordAsync(HttpClient http, string login)
     {
         Assert.Equal("ok\n", await http.GetStringAsync(At("/healthz")));
@@ -33,15 +33,15 @@ internal static partial class HttpChecks
 
         http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
         await CheckPageAsync(http);
-        Assert.Equal((HttpStatusCode.OK, """["blue"]"""), await AskAsync(http, """[["GET","color"]]"""));
+        Assert.Equal((HttpStatusCode.OK, """["blue"]"""), await PostKeysAsync(http, """[["GET","color"]]"""));
     }
 
     private static async Task CheckMetricsAsync(HttpClient http)
     {
-        using var answer = await http.GetAsync(At("/metrics"));
-        Assert.Equal("text/plain", answer.Content.Headers.ContentType?.MediaType);
+        using var response = await http.GetAsync(At("/metrics"));
+        Assert.Equal("text/plain", response.Content.Headers.ContentType?.MediaType);
 
-        var text = await answer.Content.ReadAsStringAsync();
+        var text = await response.Content.ReadAsStringAsync();
         Assert.EndsWith("\n", text, StringComparison.Ordinal);
         var described = new HashSet<string>();
         var values = new Dictionary<string, double>();
@@ -56,7 +56,7 @@ internal static partial class HttpChecks
             var sample = Value().Match(line);
             Assert.True(sample.Success, $"No line of Prometheus text: {line}");
             var name = sample.Groups[1].Value;
-            Assert.Contains(PartOfHistogram().Replace(name, ""), described);
+            Assert.Contains(HistogramSuffix().Replace(name, ""), described);
             Assert.True(values.TryAdd(name, double.Parse(sample.Groups[2].Value, CultureInfo.InvariantCulture)), $"{name} is there twice.");
         }
 
@@ -70,13 +70,13 @@ internal static partial class HttpChecks
         Assert.True(values["akkakv_commit_index"] >= 1);
     }
 
-    /// <summary>The page, its parts, and what it asks for.</summary>
+    /// <summary>Checks the status page, its assets and the JSON that it polls.</summary>
     private static async Task CheckPageAsync(HttpClient http)
     {
-        using var answer = await http.GetAsync(At("/"));
-        Assert.Equal("text/html", answer.Content.Headers.ContentType?.MediaType);
+        using var response = await http.GetAsync(At("/"));
+        Assert.Equal("text/html", response.Content.Headers.ContentType?.MediaType);
 
-        var page = await answer.Content.ReadAsStringAsync();
+        var page = await response.Content.ReadAsStringAsync();
         foreach (var part in new[] { "page.css", "page.js" })
         {
             Assert.Contains($"\"{part}\"", page, StringComparison.Ordinal);
@@ -88,25 +88,25 @@ internal static partial class HttpChecks
         Assert.Equal(
             (1, 1, true, "leader", 1L), ((int)cluster["self"]!, (int)server["id"]!, (bool)server["ready"]!, (string)server["state"]!,
                 (long)server["keys"]!));
-        Assert.Contains(server["events"]!.AsArray(), said => ((string)said![2]!).StartsWith("Leads", StringComparison.Ordinal));
+        Assert.Contains(server["events"]!.AsArray(), logged => ((string)logged![2]!).StartsWith("Leads", StringComparison.Ordinal));
     }
 
-    /// <summary>Keys can be looked at, and not changed, nor by a page from elsewhere whose name leads here.</summary>
+    /// <summary>The key browser reads keys, but refuses writes and DNS rebinding.</summary>
     private static async Task CheckKeysAsync(HttpClient http)
     {
-        Assert.Equal((HttpStatusCode.OK, """["blue",-1]"""), await AskAsync(http, """[["GET","color"],["PTTL","color"]]"""));
-        Assert.Equal(HttpStatusCode.BadRequest, (await AskAsync(http, """[["SET","color","red"]]""")).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, (await AskAsync(http, "7")).Status);
-        Assert.Equal(HttpStatusCode.Forbidden, (await AskAsync(http, """[["GET","color"]]""", "evil.example")).Status);
+        Assert.Equal((HttpStatusCode.OK, """["blue",-1]"""), await PostKeysAsync(http, """[["GET","color"],["PTTL","color"]]"""));
+        Assert.Equal(HttpStatusCode.BadRequest, (await PostKeysAsync(http, """[["SET","color","red"]]""")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await PostKeysAsync(http, "7")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await PostKeysAsync(http, """[["GET","color"]]""", "evil.example")).Status);
     }
 
-    private static async Task<(HttpStatusCode Status, string Text)> AskAsync(HttpClient http, string commands, string? host = null)
+    private static async Task<(HttpStatusCode Status, string Text)> PostKeysAsync(HttpClient http, string commands, string? host = null)
     {
         using var content = new StringContent($$"""{"database":0,"commands":{{commands}}}""", Encoding.UTF8, "application/json");
         using var request = new HttpRequestMessage(HttpMethod.Post, At("/keys")) { Content = content };
         request.Headers.Host = host;
-        using var answer = await http.SendAsync(request);
-        return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await http.SendAsync(request);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     private static Uri At(string path) => new(path, UriKind.Relative);
@@ -115,7 +115,7 @@ internal static partial class HttpChecks
     private static partial Regex Description();
 
     [GeneratedRegex("(_bucket|_sum|_count)?\\{.*$")]
-    private static partial Regex PartOfHistogram();
+    private static partial Regex HistogramSuffix();
 
     [GeneratedRegex("^([a-z_]+(?:\\{[a-z]+=[^ ]+\\})?) ([-+0-9.eE]+)$")]
     private static partial Regex Value();

@@ -4,7 +4,7 @@ using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>How data comes from another store and goes to another one; two servers start for it.</summary>
+/// <summary>Moves data between two servers with <c>import</c> and <c>export</c>.</summary>
 [Collection(nameof(RealProcesses))]
 public sealed class ImportTests : IDisposable
 {
@@ -18,7 +18,7 @@ public sealed class ImportTests : IDisposable
     }
 
     [Fact]
-    public async Task Another_server_takes_everything_over_and_commands_bring_it_back()
+    public async Task Import_and_export_preserve_all_data_and_bench_leaves_no_keys()
     {
         var (config, ports) = _folder.Configure(1);
         await using var first = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("first"));
@@ -26,15 +26,16 @@ public sealed class ImportTests : IDisposable
         await using var second = new ServerProgram("--config", otherConfig, "--server", "1", "--data", _otherFolder.At("second"));
         var (source, target) = ($"127.0.0.1:{ports[1]}", $"127.0.0.1:{otherPorts[1]}");
         await first.EventuallyAsync(
-            async () => await Ran("status", "--servers", $"{source},{target}") is (ExitCode.Stopped, _), "both serve");
+            async () => await RunAsync("status", "--servers", $"{source},{target}") is (ExitCode.Success, _), "both serve");
         using (var filled = Terminal.Connect([new ServerAddress("127.0.0.1", ports[1])]))
-            Assert.DoesNotContain(BackupTests.Writes.Select(line => filled.Ask(line.Split(' '))), static reply => reply.IsError);
-        var before = Look(ports[1]);
+            Assert.DoesNotContain(BackupCommandTests.Writes.Select(line => filled.Ask(line.Split(' '))), static reply => reply.IsError);
+        var before = ReadContent(ports[1]);
 
-        Assert.Equal((ExitCode.Stopped, true), Says(await Ran("import", $"redis://{source}", "--servers", target), "as many keys"));
-        Assert.Equal(before, Look(otherPorts[1]));
+        Assert.Equal(
+            (ExitCode.Success, true), Contains(await RunAsync("import", $"redis://{source}", "--servers", target), "as many keys"));
+        Assert.Equal(before, ReadContent(otherPorts[1]));
 
-        Assert.Equal((ExitCode.Stopped, true), Says(await Ran("export", _folder.At("commands"), "--servers", target), "9 keys"));
+        Assert.Equal((ExitCode.Success, true), Contains(await RunAsync("export", _folder.At("commands"), "--servers", target), "9 keys"));
         using (var socket = new TcpClient("127.0.0.1", otherPorts[1]))
         using (var commands = File.OpenRead(_folder.At("commands")))
         using (var replies = new StreamReader(socket.GetStream()))
@@ -45,25 +46,26 @@ public sealed class ImportTests : IDisposable
             Assert.DoesNotContain((await replies.ReadToEndAsync()).Split("\r\n"), static line => line.StartsWith('-'));
         }
 
-        Assert.Equal(before, Look(otherPorts[1]));
-        var figures = await Ran("bench", "GET", "SETEX akkakv-bench:# 60 value", "--servers", target, "--seconds", "1", "--keys", "100");
-        Assert.Equal((ExitCode.Stopped, true), Says(figures, "SETEX"));
-        Assert.Equal(before, Look(otherPorts[1]));
+        Assert.Equal(before, ReadContent(otherPorts[1]));
+        var benchmark =
+            await RunAsync("bench", "GET", "SETEX akkakv-bench:# 60 value", "--servers", target, "--seconds", "1", "--keys", "100");
+        Assert.Equal((ExitCode.Success, true), Contains(benchmark, "SETEX"));
+        Assert.Equal(before, ReadContent(otherPorts[1]));
     }
 
-    private static List<string> Look(int port)
+    private static List<string> ReadContent(int port)
     {
         using var client = Terminal.Connect([new ServerAddress("127.0.0.1", port)]);
-        return [.. BackupTests.Reads.Append("DBSIZE").Select(line => client.Ask(line.Split(' ')).ToString())];
+        return [.. BackupCommandTests.Reads.Append("DBSIZE").Select(line => client.Ask(line.Split(' ')).ToString())];
     }
 
-    private static async Task<(int Code, string Output)> Ran(params string[] arguments)
+    private static async Task<(int Code, string Output)> RunAsync(params string[] arguments)
     {
         await using var program = new ServerProgram(arguments);
         var code = await program.ExitCodeAsync();
         return (code, program.Output);
     }
 
-    private static (int Code, bool IsSaid) Says((int Code, string Output) ran, string expected) =>
-        (ran.Code, ran.Output.Contains(expected, StringComparison.Ordinal));
+    private static (int Code, bool HasText) Contains((int Code, string Output) result, string expected) =>
+        (result.Code, result.Output.Contains(expected, StringComparison.Ordinal));
 }

@@ -8,7 +8,7 @@ using AkkaKv.Server.Commands.Transfer;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>Restores where they meet other features: failover, the memory limit, users and the clients that are connected.</summary>
+/// <summary>Tests restore together with failover, the memory limit, users and connected clients.</summary>
 [Collection(nameof(RealProcesses))]
 public sealed class RestoreTests : IAsyncLifetime, IDisposable
 {
@@ -27,13 +27,13 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_restore_continues_when_its_server_is_the_leader_and_is_killed_halfway()
+    public async Task Restore_continues_when_the_leader_is_killed_halfway()
     {
         const int Keys = 20_000;
         await StartAsync(servers: 3);
-        var leader = Enumerable.Range(0, 3).Single(i => Ask(i, "INFO", "all").Contains("state:leader", StringComparison.Ordinal));
+        var leader = Enumerable.Range(0, 3).Single(i => Send(i, "INFO", "all").Contains("state:leader", StringComparison.Ordinal));
         var survivor = (leader + 1) % 3;
-        Ask(survivor, "SET", "old", "1");
+        Send(survivor, "SET", "old", "1");
 
         using var staging = StagingClient.Begin([_servers[leader], .. _servers.RemoveAt(leader)], replaceExisting: true);
         for (var i = 0; i < Keys; i++)
@@ -46,17 +46,17 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
             _programs.RemoveAt(leader);
         }
 
-        Assert.Equal("1", Ask(survivor, "DBSIZE"));
+        Assert.Equal("1", Send(survivor, "DBSIZE"));
         Assert.Equal(Keys + 1, staging.Commit());
-        Assert.Equal(($"{Keys}", "0"), (Ask(survivor, "GET", "counter"), Ask(survivor, "EXISTS", "old")));
+        Assert.Equal(($"{Keys}", "0"), (Send(survivor, "GET", "counter"), Send(survivor, "EXISTS", "old")));
     }
 
     [Fact]
-    public async Task A_restore_that_does_not_fit_is_refused_and_evicts_nothing()
+    public async Task Restore_that_does_not_fit_is_refused_and_evicts_nothing()
     {
         await StartAsync(servers: 1, "akkakv { max-memory = 8MiB, max-memory-policy = allkeys-lru }");
         for (var i = 0; i < 50; i++)
-            Ask(0, "SET", $"key{i}", new string('x', 100_000));
+            Send(0, "SET", $"key{i}", new string('x', 100_000));
         var file = Backup();
 
         var refusal = Assert.Throws<IOException>(() => Restore(file));
@@ -70,8 +70,8 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
             Assert.Contains("max-memory", refusal.Message, StringComparison.Ordinal);
         }
 
-        Assert.Equal("50", Ask(0, "DBSIZE"));
-        Ask(0, "FLUSHALL");
+        Assert.Equal("50", Send(0, "DBSIZE"));
+        Send(0, "FLUSHALL");
         Assert.Contains("50 keys", Restore(file), StringComparison.Ordinal);
     }
 
@@ -79,32 +79,32 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
     public async Task Users_are_restored_only_on_request()
     {
         await StartAsync(servers: 1);
-        Ask(0, "ACL", "SETUSER", "revoked", "on", ">password", "+@all");
+        Send(0, "ACL", "SETUSER", "revoked", "on", ">password", "+@all");
         var file = Backup();
-        Ask(0, "ACL", "DELUSER", "revoked");
+        Send(0, "ACL", "DELUSER", "revoked");
 
         Assert.Contains("--users", Restore(file), StringComparison.Ordinal);
-        Assert.StartsWith("WRONGPASS", Ask(0, "AUTH", "revoked", "password"), StringComparison.Ordinal);
+        Assert.StartsWith("WRONGPASS", Send(0, "AUTH", "revoked", "password"), StringComparison.Ordinal);
 
         Restore(file, restoresUsers: true);
-        Assert.Equal("OK", Ask(0, "AUTH", "revoked", "password"));
+        Assert.Equal("OK", Send(0, "AUTH", "revoked", "password"));
     }
 
     [Fact]
     public async Task Connected_clients_notice_that_all_data_was_replaced()
     {
         await StartAsync(servers: 1);
-        Ask(0, "RPUSH", "jobs", "restored");
-        Ask(0, "SET", "watched", "1");
+        Send(0, "RPUSH", "jobs", "restored");
+        Send(0, "SET", "watched", "1");
         var file = Backup();
-        Ask(0, "DEL", "jobs");
+        Send(0, "DEL", "jobs");
         using var client = Terminal.Connect(_servers);
         client.Ask("WATCH", "watched");
         var before = client.Ask("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
         using var worker = Terminal.Connect(_servers);
         var blocked = Task.Run(() => worker.Ask("BLPOP", "jobs", "0"));
         await _programs[0].EventuallyAsync(
-            () => Task.FromResult(Ask(0, "INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal)), "BLPOP blocks");
+            () => Task.FromResult(Send(0, "INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal)), "BLPOP blocks");
 
         Restore(file);
 
@@ -112,7 +112,7 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
         client.Ask("MULTI");
         client.Ask("SET", "watched", "2");
         Assert.True(client.Ask("EXEC").IsNull);
-        Assert.StartsWith("GONE", Ask(0, "XREAD", "STREAMS", "akkakv:changes", before), StringComparison.Ordinal);
+        Assert.StartsWith("GONE", Send(0, "XREAD", "STREAMS", "akkakv:changes", before), StringComparison.Ordinal);
         var after = client.Ask("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
         client.Ask("SET", "later", "1");
         var changes = client.Ask("XREAD", "BLOCK", "0", "STREAMS", "akkakv:changes", after);
@@ -127,10 +127,13 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
         for (var id = 1; id <= servers; id++)
             _programs.Add(new ServerProgram("--config", config, "--server", $"{id}", "--data", _folder.At($"{id}")));
         foreach (var (program, server) in _programs.Zip(_servers))
-            await program.EventuallyAsync(async () => await RedisClient.AskAsync(server.Port, "STAGE END 1") == "+OK", "it serves");
+        {
+            await program.EventuallyAsync(
+                async () => await RedisClient.SendAsync(server.Port, "STAGE END 1") == "+OK", "the server is ready");
+        }
     }
 
-    private string Ask(int server, params string[] command)
+    private string Send(int server, params string[] command)
     {
         using var connection = Terminal.Connect([_servers[server]]);
         var reply = connection.Ask(command);
@@ -139,14 +142,14 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
 
     private string Backup()
     {
-        Assert.Equal(ExitCode.Stopped, BackupCommand.Run(_servers, _folder.At("backup"), TextWriter.Null));
+        Assert.Equal(ExitCode.Success, BackupCommand.Run(_servers, _folder.At("backup"), TextWriter.Null));
         return _folder.At("backup");
     }
 
     private string Restore(string file, bool restoresUsers = false)
     {
         using var output = new StringWriter();
-        Assert.Equal(ExitCode.Stopped, new RestoreCommand(_servers, replacesData: true, restoresUsers, output).Run(file));
+        Assert.Equal(ExitCode.Success, new RestoreCommand(_servers, replacesData: true, restoresUsers, output).Run(file));
         return output.ToString();
     }
 }

@@ -3,7 +3,7 @@ using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>Servers in a network that nobody trusts.</summary>
+/// <summary>Tests a cluster whose servers authenticate each other with TLS.</summary>
 [Collection(nameof(RealProcesses))]
 public sealed class SecureClusterTests : IDisposable
 {
@@ -11,14 +11,14 @@ public sealed class SecureClusterTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    /// <param name="isPortable">As on macOS and Windows.</param>
+    /// <param name="isPortable">True to use the portable I/O of macOS and Windows.</param>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Three_servers_with_certificates_replicate_and_outlive_a_kill(bool isPortable)
+    public async Task TLS_cluster_replicates_and_survives_a_kill(bool isPortable)
     {
-        if (!TryMakeCertificates("127.0.0.1"))
-            return; // There is no openssl.
+        if (!TryCreateCertificates("127.0.0.1"))
+            return; // OpenSSL is not installed.
         var (config, ports) = _folder.Configure(3);
         File.AppendAllText(config, $$"""
             akkakv.tls {
@@ -28,23 +28,23 @@ public sealed class SecureClusterTests : IDisposable
             }
             """);
         await using var cluster = new ServerProgram(isPortable, "cluster", "--config", config, "--data", _folder.At("data"));
-        await cluster.SaysAsync("All servers are ready");
+        await cluster.WaitForOutputAsync("All servers are ready");
 
-        Assert.Equal("+OK", await RedisClient.AskAsync(ports[1], "PUT color blue"));
+        Assert.Equal("+OK", await RedisClient.SendAsync(ports[1], "PUT color blue"));
         ClusterCommandTests.KillServer(_folder.At("data/1"));
         await cluster.EventuallyAsync(
-            async () => await RedisClient.AskAsync(ports[4], "PUT color green") == "+OK", "the others go on");
-        Assert.Equal("green", await RedisClient.AskAsync(ports[7], "GET color"));
+            async () => await RedisClient.SendAsync(ports[4], "PUT color green") == "+OK", "the other servers accept writes");
+        Assert.Equal("green", await RedisClient.SendAsync(ports[7], "GET color"));
         await cluster.EventuallyAsync(
-            async () => await RedisClient.AskAsync(ports[1], "GET color") == "green", "the server that was killed answers again");
+            async () => await RedisClient.SendAsync(ports[1], "GET color") == "green", "the server that was killed answers again");
 
         cluster.Terminate();
-        Assert.Equal(ExitCode.Stopped, await cluster.ExitCodeAsync());
+        Assert.Equal(ExitCode.Success, await cluster.ExitCodeAsync());
         Assert.DoesNotContain("trusted", cluster.Output, StringComparison.Ordinal);
     }
 
-    /// <summary>As an operator does.</summary>
-    private bool TryMakeCertificates(string host)
+    /// <summary>Creates certificates with the script that operators use.</summary>
+    private bool TryCreateCertificates(string host)
     {
         try
         {

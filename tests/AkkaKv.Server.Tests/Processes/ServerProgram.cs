@@ -6,7 +6,7 @@ using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>The real program as a child process: what it writes, how it ends. It is gone when the test is.</summary>
+/// <summary>Runs the real program as a child process, and captures its output and exit code. Disposing kills the process.</summary>
 internal sealed partial class ServerProgram : IAsyncDisposable
 {
     private const int SigTerm = 15;
@@ -19,8 +19,8 @@ internal sealed partial class ServerProgram : IAsyncDisposable
     {
     }
 
-    /// <param name="isPortable">Servers use nothing that only Linux has.</param>
-    /// <param name="arguments">As people type them.</param>
+    /// <param name="isPortable">True if the servers must use no Linux-specific I/O.</param>
+    /// <param name="arguments">The command line.</param>
     public ServerProgram(bool isPortable, params string[] arguments)
         : this(isPortable ? new() { [EventLoop.PortableVariable] = "1" } : new Dictionary<string, string>(), arguments)
     {
@@ -42,42 +42,42 @@ internal sealed partial class ServerProgram : IAsyncDisposable
         foreach (var argument in arguments)
             start.ArgumentList.Add(argument);
         _process = Process.Start(start)!;
-        DataReceivedEventHandler keep = (_, line) =>
+        DataReceivedEventHandler collect = (_, line) =>
         {
             if (line.Data is { } text)
                 _lines.Enqueue(text);
         };
-        _process.OutputDataReceived += keep;
-        _process.ErrorDataReceived += keep;
+        _process.OutputDataReceived += collect;
+        _process.ErrorDataReceived += collect;
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>Generous, for machines that have other things to do.</summary>
-    public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(90);
+    /// <summary>The limit for every wait. It is generous because test machines may be busy.</summary>
+    public static TimeSpan WaitTimeout { get; } = TimeSpan.FromSeconds(90);
 
-    /// <summary>All that it has written so far.</summary>
+    /// <summary>Everything that the process has printed so far.</summary>
     public string Output => string.Join('\n', _lines);
 
     public async Task<int> ExitCodeAsync()
     {
-        await _process.WaitForExitAsync().WaitAsync(Patience);
+        await _process.WaitForExitAsync().WaitAsync(WaitTimeout);
         return _process.ExitCode;
     }
 
     public void Terminate() => Assert.Equal(0, SendSignal(_process.Id, SigTerm));
 
-    public Task SaysAsync(string text) =>
+    public Task WaitForOutputAsync(string text) =>
         EventuallyAsync(() => Task.FromResult(Output.Contains(text, StringComparison.Ordinal)), text);
 
-    /// <summary>Waits; a process that ends before, or that takes too long, fails with what it wrote.</summary>
-    public async Task EventuallyAsync(Func<Task<bool>> condition, string what)
+    /// <summary>Waits for a condition. Fails with the process's output if it exits first or the wait times out.</summary>
+    public async Task EventuallyAsync(Func<Task<bool>> condition, string description)
     {
-        var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
+        var deadline = Environment.TickCount64 + (long)WaitTimeout.TotalMilliseconds;
         while (!await condition())
         {
-            Assert.False(_process.HasExited, $"It ended before: {what}\n{Output}");
-            Assert.True(Environment.TickCount64 < deadline, $"It did not come about in time: {what}\n{Output}");
+            Assert.False(_process.HasExited, $"It ended before: {description}\n{Output}");
+            Assert.True(Environment.TickCount64 < deadline, $"It did not come about in time: {description}\n{Output}");
             await Task.Delay(50);
         }
     }

@@ -6,7 +6,7 @@ namespace AkkaKv.Server.Tests.Processes;
 [Collection(nameof(RealProcesses))]
 public sealed class SubcommandLoginTests : IDisposable
 {
-    /// <summary>Starts like the name of a response file, and needs escaping in a URI.</summary>
+    /// <summary>A password that starts like the name of a response file, and needs escaping in a URI.</summary>
     private const string Password = "@top:secret";
 
     private readonly TemporaryFolder _folder = new();
@@ -18,22 +18,22 @@ public sealed class SubcommandLoginTests : IDisposable
     {
         var (config, ports) = _folder.Configure(1);
         await using var server = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1"));
-        await server.EventuallyAsync(async () => await RedisClient.AskAsync(ports[1], "SET color blue") == "+OK", "it serves");
-        Assert.Equal("+OK", await RedisClient.AskAsync(ports[1], $"ACL SETUSER ops on >{Password} ~* &* +@all"));
+        await server.EventuallyAsync(async () => await RedisClient.SendAsync(ports[1], "SET color blue") == "+OK", "the server is ready");
+        Assert.Equal("+OK", await RedisClient.SendAsync(ports[1], $"ACL SETUSER ops on >{Password} ~* &* +@all"));
         var address = new ServerAddress("127.0.0.1", ports[1]) { Credentials = new("ops", Password) };
         using (var client = Terminal.Connect([address]))
-            client.Ask("ACL", "SETUSER", "default", "off").Required();
+            client.Ask("ACL", "SETUSER", "default", "off").ThrowIfError();
         string[] named = ["--servers", $"{address}", "--user", "ops", "-a", Password];
         string[] uri = ["-u", $"redis://ops:{Uri.EscapeDataString(Password)}@{address}"];
 
         await ExpectAsync(ExitCode.RuntimeFailure, "NOAUTH", ["verify", "--servers", $"{address}"]);
         await ExpectAsync(ExitCode.BadConfiguration, "WRONGPASS", ["status", .. uri, "-a", "wrong-secret"]);
-        await ExpectAsync(ExitCode.Stopped, "leader", ["status", "--servers", $"{address}", "--user", "ops"], passwordVariable: Password);
-        await ExpectAsync(ExitCode.Stopped, "read back", ["backup", _folder.At("backup"), .. named], passwordVariable: "overridden");
-        await ExpectAsync(ExitCode.Stopped, "1 key", ["restore", _folder.At("backup"), "--force", .. uri]);
-        await ExpectAsync(ExitCode.Stopped, "1 key", ["export", _folder.At("commands"), .. uri]);
-        await ExpectAsync(ExitCode.Stopped, "Linearizable", ["verify", "--seconds", "1", "--clients", "1", .. named]);
-        await ExpectAsync(ExitCode.Stopped, "SET", ["bench", "SET", "--seconds", "1", "--clients", "1", "--keys", "10", .. uri]);
+        await ExpectAsync(ExitCode.Success, "leader", ["status", "--servers", $"{address}", "--user", "ops"], passwordVariable: Password);
+        await ExpectAsync(ExitCode.Success, "read back", ["backup", _folder.At("backup"), .. named], passwordVariable: "overridden");
+        await ExpectAsync(ExitCode.Success, "1 key", ["restore", _folder.At("backup"), "--force", .. uri]);
+        await ExpectAsync(ExitCode.Success, "1 key", ["export", _folder.At("commands"), .. uri]);
+        await ExpectAsync(ExitCode.Success, "Linearizable", ["verify", "--seconds", "1", "--clients", "1", .. named]);
+        await ExpectAsync(ExitCode.Success, "SET", ["bench", "SET", "--seconds", "1", "--clients", "1", "--keys", "10", .. uri]);
         await ExpectAsync(ExitCode.RuntimeFailure, "exit code 1", ["restart", .. named, "--", "false"]);
 
         // The exit code of doctor also depends on the machine that runs the test.

@@ -2,14 +2,14 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>A folder for the time of a test.</summary>
+/// <summary>A directory that is deleted after the test.</summary>
 internal sealed class TemporaryFolder : IDisposable
 {
     private readonly string _path = Directory.CreateTempSubdirectory("akkakv-server-").FullName;
 
     public string At(string name) => Path.Combine(_path, name);
 
-    /// <summary>A configuration of that many servers on free ports of this machine: cluster, client and HTTP of each.</summary>
+    /// <summary>Writes a configuration with free ports, and returns the cluster, client and HTTP port of each server in turn.</summary>
     public (string File, int[] Ports) Configure(int servers, string host = "127.0.0.1")
     {
         var ports = FreePorts.Take(3 * servers);

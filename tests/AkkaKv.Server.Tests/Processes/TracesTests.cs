@@ -5,7 +5,7 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>Traces as a collector of OpenTelemetry gets them.</summary>
+/// <summary>Checks the traces that an OpenTelemetry collector receives.</summary>
 [Collection(nameof(RealProcesses))]
 public sealed class TracesTests : IDisposable
 {
@@ -14,7 +14,7 @@ public sealed class TracesTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_collector_gets_commands_and_where_their_time_went()
+    public async Task Collector_receives_command_spans_with_write_stages()
     {
         var collector = $"http://127.0.0.1:{FreePorts.Take(1)[0]}/";
         using var listener = new HttpListener { Prefixes = { collector } };
@@ -22,22 +22,23 @@ public sealed class TracesTests : IDisposable
         var (config, ports) = _folder.Configure(1);
         await File.AppendAllTextAsync(config, $$"""akkakv.traces { endpoint = "{{collector}}", one-in = 1 }""");
         await using var program = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1"));
-        await program.EventuallyAsync(async () => await RedisClient.AskAsync(ports[1], "SET traced 1") == "+OK", "it writes");
-        Assert.StartsWith("-WRONGTYPE", await RedisClient.AskAsync(ports[1], "LPOP traced"), StringComparison.Ordinal);
-        program.Terminate(); // It sends what is left.
+        await program.EventuallyAsync(
+            async () => await RedisClient.SendAsync(ports[1], "SET traced 1") == "+OK", "the server accepts writes");
+        Assert.StartsWith("-WRONGTYPE", await RedisClient.SendAsync(ports[1], "LPOP traced"), StringComparison.Ordinal);
+        program.Terminate(); // Shutdown flushes the remaining spans.
 
-        var words = "";
-        while (!words.Contains("LPOP", StringComparison.Ordinal))
-            words += await AcceptAsync(listener);
-        Assert.Equal(ExitCode.Stopped, await program.ExitCodeAsync());
+        var received = "";
+        while (!received.Contains("LPOP", StringComparison.Ordinal))
+            received += await AcceptAsync(listener);
+        Assert.Equal(ExitCode.Success, await program.ExitCodeAsync());
 
         string[] expected = ["SET", "queue", "replicate", "sync", "apply", "WRONGTYPE"];
-        Assert.All(expected, word => Assert.Contains(word, words, StringComparison.Ordinal));
+        Assert.All(expected, name => Assert.Contains(name, received, StringComparison.Ordinal));
     }
 
     private static async Task<string> AcceptAsync(HttpListener listener)
     {
-        var call = await listener.GetContextAsync().WaitAsync(ServerProgram.Patience);
+        var call = await listener.GetContextAsync().WaitAsync(ServerProgram.WaitTimeout);
         Assert.Equal("/v1/traces", call.Request.Url!.AbsolutePath);
         using var reader = new StreamReader(call.Request.InputStream, Encoding.Latin1);
         var text = await reader.ReadToEndAsync();

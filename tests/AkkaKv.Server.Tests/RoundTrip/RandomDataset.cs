@@ -78,9 +78,9 @@ internal sealed class RandomDataset(int seed)
     private IEnumerable<string[]> Hash(string key, int count)
     {
         var fields = Enumerable.Range(0, count).Select(Unique).ToList();
-        var expiring = Some(fields, percent: count == LargeCount ? 10 : 50 * _random.Next(3));
+        var expiring = PickRandom(fields, percent: count == LargeCount ? 10 : 50 * _random.Next(3));
         return Batches("HSET", key, count, i => [fields[i], Element()])
-            .Concat(expiring.Chunk(3).Select(some => (string[])["HPEXPIREAT", key, Expiry(), "FIELDS", $"{some.Length}", .. some]));
+            .Concat(expiring.Chunk(3).Select(batch => (string[])["HPEXPIREAT", key, Expiry(), "FIELDS", $"{batch.Length}", .. batch]));
     }
 
     /// <summary>Groups read part of the stream before entries are deleted and trimmed, so some pending entries have no message.</summary>
@@ -100,12 +100,12 @@ internal sealed class RandomDataset(int seed)
                 yield return ["XREADGROUP", "GROUP", group, consumer, "COUNT", $"{delivered}", "STREAMS", key, ">"];
             }
 
-            yield return ["XACK", key, group, "0-1", .. Some(ids, percent: 20)];
+            yield return ["XACK", key, group, "0-1", .. PickRandom(ids, percent: 20)];
             yield return ["XCLAIM", key, group, "claimer", "0", ids[0], "TIME", $"{_random.Next()}", "RETRYCOUNT", $"{_random.Next(9)}"];
         }
 
         if (count == LargeCount || _random.Next(2) == 0)
-            yield return ["XDEL", key, "0-1", .. Some(ids, percent: count == LargeCount ? 1 : 30)];
+            yield return ["XDEL", key, "0-1", .. PickRandom(ids, percent: count == LargeCount ? 1 : 30)];
         if (count == LargeCount || _random.Next(2) == 0)
             yield return ["XTRIM", key, "MINID", $"{_random.Next(Math.Min(count + 3, 50))}"];
     }
@@ -124,9 +124,10 @@ internal sealed class RandomDataset(int seed)
     ]).Select(static line => line.Split(' '));
 
     private static IEnumerable<string[]> Batches(string command, string key, int count, Func<int, string[]> element) =>
-        Enumerable.Range(0, count).Select(element).Chunk(1000).Select(some => (string[])[command, key, .. some.SelectMany(static e => e)]);
+        Enumerable.Range(0, count).Select(element).Chunk(1000).Select(
+            batch => (string[])[command, key, .. batch.SelectMany(static e => e)]);
 
-    private List<string> Some(List<string> all, int percent) => [.. all.Where(_ => _random.Next(100) < percent)];
+    private List<string> PickRandom(List<string> all, int percent) => [.. all.Where(_ => _random.Next(100) < percent)];
 
     private string Expiry() => $"{Future + _random.Next()}";
 

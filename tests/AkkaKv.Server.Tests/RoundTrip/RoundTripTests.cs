@@ -22,8 +22,8 @@ public sealed class RoundTripTests : IDisposable
     {
         await using var sourceServer = Start(_sourceFolder, out var sourcePort);
         await using var targetServer = Start(_targetFolder, out var targetPort);
-        await sourceServer.EventuallyAsync(async () => await RedisClient.AskAsync(sourcePort, "FLUSHALL") == "+OK", "the source serves");
-        await targetServer.EventuallyAsync(async () => await RedisClient.AskAsync(targetPort, "FLUSHALL") == "+OK", "the target serves");
+        await sourceServer.EventuallyAsync(async () => await RedisClient.SendAsync(sourcePort, "FLUSHALL") == "+OK", "the source serves");
+        await targetServer.EventuallyAsync(async () => await RedisClient.SendAsync(targetPort, "FLUSHALL") == "+OK", "the target serves");
         using var source = new BinaryClient(sourcePort);
         using var target = new BinaryClient(targetPort);
         var dataset = new RandomDataset(seed);
@@ -61,7 +61,7 @@ public sealed class RoundTripTests : IDisposable
     private static async Task RunAsync(int port, params string[] arguments)
     {
         await using var program = new ServerProgram([.. arguments, "--servers", $"127.0.0.1:{port}"]);
-        Assert.True(await program.ExitCodeAsync() == ExitCode.Stopped, program.Output);
+        Assert.True(await program.ExitCodeAsync() == ExitCode.Success, program.Output);
     }
 
     /// <summary>Sends the file while it reads the replies, as <c>redis-cli --pipe</c> does.</summary>
@@ -73,7 +73,8 @@ public sealed class RoundTripTests : IDisposable
         await using (var commands = File.OpenRead(file))
             await commands.CopyToAsync(client.GetStream());
         await client.GetStream().WriteAsync("QUIT\r\n"u8.ToArray());
-        Assert.Empty((await replies.WaitAsync(ServerProgram.Patience)).Split("\r\n").Where(static line => line.StartsWith('-')).Distinct());
+        Assert.Empty(
+            (await replies.WaitAsync(ServerProgram.WaitTimeout)).Split("\r\n").Where(static line => line.StartsWith('-')).Distinct());
     }
 
     private static List<string> WithoutConsumerTimes(List<string> lines) =>

@@ -3,7 +3,7 @@ namespace AkkaKv.Server.Commands.Import;
 /// <summary>A command or transaction from a replication stream.</summary>
 /// <param name="EndOffset">The replication offset after it.</param>
 /// <param name="Bytes">Its length in the stream.</param>
-internal sealed record ReceivedUnit(ReplicationLink Link, List<Change> Changes, long EndOffset, long Bytes);
+internal sealed record ReceivedUnit(ReplicationLink Link, List<SourceChange> Changes, long EndOffset, long Bytes);
 
 /// <summary>Reads the replication streams of all shards ahead, each on its own thread, into one bounded queue.</summary>
 internal sealed class ChangeQueue : IDisposable

@@ -30,7 +30,7 @@ internal sealed class ChangeWriter(Connection target, ImportWarnings warnings)
 
     /// <summary>Applies the units in order, each of them atomically unless it is too large for one transaction.</summary>
     /// <exception cref="IOException">The target refuses a change, or stays unavailable.</exception>
-    public void Write(IReadOnlyList<List<Change>> units)
+    public void Write(IReadOnlyList<List<SourceChange>> units)
     {
         if (units.Count == 0 || TryApply([.. units.SelectMany(static unit => unit)]) is not { } refusal)
             return;
@@ -66,11 +66,11 @@ internal sealed class ChangeWriter(Connection target, ImportWarnings warnings)
     private static bool IsTransient(RespValue reply) =>
         reply.IsError && reply.Text.Split(' ')[0] is "LOADING" or "TRYAGAIN" or "NOREPLICAS" or "UNCERTAIN";
 
-    private static IOException Refused(Change change, string error) =>
-        new($"The target refused {string.Join(' ', change.Command.Take(2).Select(static word => Arg.Quote(word.Span)))}: {error}");
+    private static IOException Refused(SourceChange change, string error) =>
+        new($"The target refused {string.Join(' ', change.Command.Take(2).Select(static argument => Arg.Quote(argument.Span)))}: {error}");
 
     /// <summary>Returns null when the changes have been applied, or the error with which the target refused all of them.</summary>
-    private string? TryApply(List<Change> changes)
+    private string? TryApply(List<SourceChange> changes)
     {
         var steps = BuildTransaction(changes);
         var commands = steps.ConvertAll(static step => step.Command);
@@ -126,16 +126,16 @@ internal sealed class ChangeWriter(Connection target, ImportWarnings warnings)
     }
 
     /// <summary>Returns the commands between MULTI and EXEC.</summary>
-    private List<Change> BuildTransaction(List<Change> changes)
+    private List<SourceChange> BuildTransaction(List<SourceChange> changes)
     {
-        var (steps, database) = (new List<Change>(), MarkerDatabase);
+        var (steps, database) = (new List<SourceChange>(), MarkerDatabase);
         if (changes.Any(static change => change.Command[0].Is("SWAPDB"))) // It would carry the marker to another database.
-            changes = [new Change(MarkerDatabase, Arg.Command("DEL", _marker)), .. changes];
+            changes = [new SourceChange(MarkerDatabase, Arg.Command("DEL", _marker)), .. changes];
         var setMarker = Arg.Command("SET", _marker, $"{_sequence + 1}", "PX", MarkerLifetimeMilliseconds);
-        foreach (var change in changes.Append(new Change(MarkerDatabase, setMarker)))
+        foreach (var change in changes.Append(new SourceChange(MarkerDatabase, setMarker)))
         {
             if (change.Database != database)
-                steps.Add(new Change(database = change.Database, Select(database)));
+                steps.Add(new SourceChange(database = change.Database, Select(database)));
             steps.Add(change);
         }
 

@@ -21,7 +21,7 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
     private static readonly FrozenSet<string> Dropped = ["PING", "REPLCONF", "SCRIPT", "PFCOUNT", "PFDEBUG", "XCFGSET", "XIDMPRECORD"];
 
     /// <summary>Returns why the store cannot apply a change, or null if it can.</summary>
-    public static string? FindProblem(Change change)
+    public static string? FindProblem(SourceChange change)
     {
         var name = Arg.Upper(change.Command[0]);
         var isSupported = Supported.Contains(name);
@@ -52,7 +52,7 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
     /// <summary>Removes IDMP, IDMPAUTO and LIMIT. Redis propagates a trim as the exact one that it made, and ignores LIMIT then.</summary>
     private ReadOnlyMemory<byte>[] WithPlainStreamOptions(ReadOnlyMemory<byte>[] command)
     {
-        var (kept, next) = (command[..2].ToList(), 2);
+        var (retained, next) = (command[..2].ToList(), 2);
         while (next + 1 < command.Length)
         {
             var option = Arg.Upper(command[next]);
@@ -69,11 +69,11 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
             if (option is "IDMP" or "IDMPAUTO")
                 warnings.AddDroppedProducers(command[1].Span);
             else if (option != "LIMIT")
-                kept.AddRange(command.AsSpan(next, length));
+                retained.AddRange(command.AsSpan(next, length));
             next += length;
         }
 
-        return [.. kept, .. command.AsSpan(next)];
+        return [.. retained, .. command.AsSpan(next)];
     }
 
     /// <summary>

@@ -57,7 +57,7 @@ internal sealed class FileSource(ImportSink sink)
         while (input.Peek() >= 0)
         {
             var offset = input.Offset;
-            List<Change> changes;
+            List<SourceChange> changes;
             try
             {
                 changes = reader.Read();

@@ -3,7 +3,7 @@ namespace AkkaKv.Server.Commands.Import;
 /// <summary>Applies the replication streams of the source's shards to the target, until it is asked to stop and has caught up.</summary>
 /// <param name="write">Applies atomic units of changes to the target, and returns when they are committed there.</param>
 internal sealed class Follower(
-    IReadOnlyList<ReplicationLink> links, ChangeQueue queue, Action<IReadOnlyList<List<Change>>> write, ImportWarnings warnings)
+    IReadOnlyList<ReplicationLink> links, ChangeQueue queue, Action<IReadOnlyList<List<SourceChange>>> write, ImportWarnings warnings)
 {
     /// <summary>Stream bytes in one batch. Even the shortest elements stay near what one transaction may write.</summary>
     private const int BatchBytes = 128 * 1024;
@@ -47,7 +47,7 @@ internal sealed class Follower(
         }
     }
 
-    private static bool IsAckRequest(Change change) =>
+    private static bool IsAckRequest(SourceChange change) =>
         change.Command is [var name, var option, ..] && name.Is("REPLCONF") && option.Is("GETACK");
 
     /// <summary>Applies what has arrived, and returns its length in the streams.</summary>
@@ -67,7 +67,7 @@ internal sealed class Follower(
         return received.Sum(static unit => unit.Bytes);
     }
 
-    private IEnumerable<Change> Translate(Change change)
+    private IEnumerable<SourceChange> Translate(SourceChange change)
     {
         if (links.Count > 1)
             RequireShardLocal(change.Command);

@@ -21,7 +21,7 @@ internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool 
         using var staging = StagingClient.Begin(servers, isForced);
         var expired = Fill(staging, expectedKeys: 0, sink => new FileSource(sink).Load(path)).Expired;
         output.WriteLine($"Imported {staging.Commit()} keys from {path}.{(expired == 0 ? "" : $" {expired} more had expired.")}");
-        return ExitCode.Stopped;
+        return ExitCode.Success;
     }
 
     /// <summary>Imports a running server or cluster as a client of it.</summary>
@@ -50,7 +50,7 @@ internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool 
         output.WriteLine(keys == after.Keys ? "Both sides have as many keys."
             : isExplained ? $"The source has {after.Keys} keys. Keys that expired meanwhile can explain the difference."
             : $"The source has {after.Keys} keys, so clients wrote to it meanwhile. Stop them and import again with --force.");
-        return isExplained ? ExitCode.Stopped : ExitCode.RuntimeFailure;
+        return isExplained ? ExitCode.Success : ExitCode.RuntimeFailure;
     }
 
     /// <summary>Imports a running server or cluster as a replica of it, and applies its changes until a signal or cancellation.</summary>
@@ -86,7 +86,7 @@ internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool 
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
             output.WriteLine($"Imported {staging.Commit(holdExpiry: true)} keys from {Describe(topology, source)}. Following its changes.");
             ApplyChanges(staging, topology, links, queue, stop.Token);
-            return ExitCode.Stopped;
+            return ExitCode.Success;
         }
         finally
         {
@@ -161,7 +161,7 @@ internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool 
             writer.RemoveMarker();
         }
 
-        void Write(IReadOnlyList<List<Change>> units)
+        void Write(IReadOnlyList<List<SourceChange>> units)
         {
             writer.Write(units);
             staging.ThrowIfLost();

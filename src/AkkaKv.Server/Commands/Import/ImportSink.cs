@@ -7,7 +7,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Server.Commands.Import;
 
 /// <summary>A key of the source.</summary>
-/// <param name="ExpireAt">Unix milliseconds, or <see cref="Item.NoExpiry"/>.</param>
+/// <param name="ExpireAt">The expiry time in Unix milliseconds, or <see cref="Item.NoExpiry"/>.</param>
 internal readonly record struct SourceKey(int Database, ReadOnlyMemory<byte> Name, long ExpireAt = Item.NoExpiry);
 
 /// <summary>

@@ -68,7 +68,7 @@ internal sealed class ReplicationLink : IDisposable
     }
 
     /// <summary>Waits for the next command or transaction, and returns it with the replication offset of its end.</summary>
-    public (List<Change> Changes, long EndOffset) Read()
+    public (List<SourceChange> Changes, long EndOffset) Read()
     {
         try
         {

@@ -7,7 +7,7 @@ namespace AkkaKv.Server.Commands.Import;
 /// <summary>Reads RESP2 from an <see cref="InputBuffer"/>. Malformed input throws <see cref="InvalidDataException"/>.</summary>
 internal static class RespInput
 {
-    /// <summary>Deeper nesting than any reply has, and too little to overflow the stack.</summary>
+    /// <summary>Deeper than any real reply, and shallow enough not to overflow the stack.</summary>
     private const int DepthMax = 32;
 
     /// <summary>The longest bulk string that fits an array while the array doubles. Redis's own limit is half of it.</summary>

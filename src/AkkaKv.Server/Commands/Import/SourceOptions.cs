@@ -8,7 +8,7 @@ internal sealed class SourceOptions
 {
     private const int TimeoutSecondsMax = 24 * 60 * 60;
 
-    private readonly Option<string?> _authority = File("--source-cacert", "The CA that signed the source's certificate (PEM).");
+    private readonly Option<string?> _caFile = File("--source-cacert", "The CA that signed the source's certificate (PEM).");
     private readonly Option<string?> _certificate = File("--source-cert", "A client certificate for the source (PEM).");
     private readonly Option<string?> _key = File("--source-key", "The private key of that certificate (PEM).");
 
@@ -26,7 +26,7 @@ internal sealed class SourceOptions
             if (result.Tokens is [var token] && int.TryParse(token.Value, out var seconds) && seconds is < 1 or > TimeoutSecondsMax)
                 result.AddError($"--source-timeout must be between 1 and {TimeoutSecondsMax} seconds.");
         });
-        foreach (var option in new Option[] { _authority, _certificate, _key, _timeout })
+        foreach (var option in new Option[] { _caFile, _certificate, _key, _timeout })
             command.Options.Add(option);
     }
 
@@ -34,7 +34,7 @@ internal sealed class SourceOptions
     {
         var tls = new Tls
         {
-            AuthorityFile = parsed.GetValue(_authority),
+            AuthorityFile = parsed.GetValue(_caFile),
             CertificateFile = parsed.GetValue(_certificate),
             KeyFile = parsed.GetValue(_key),
         };

@@ -15,16 +15,16 @@ internal static class BackupCommand
         using var connection = Terminal.Connect(servers);
         var progress = new ProgressReporter(output, "Backing up", ProgressReporter.Bytes);
         var state = BackupFile.Write(file, sink => Download(connection, sink, progress));
-        var size = TextTable.Bytes(new FileInfo(file).Length);
+        var size = TextTable.FormatBytes(new FileInfo(file).Length);
         output.WriteLine($"{file}: all data of {connection.Server} as of entry {state.AppliedIndex}, {size}, read back from the disk.");
-        return ExitCode.Stopped;
+        return ExitCode.Success;
     }
 
     /// <summary>Passes the bytes of a new backup to a sink.</summary>
     public static void Download(Connection connection, BackupFile.ChunkSink sink, ProgressReporter? progress = null)
     {
-        var number = connection.Ask("BACKUP", "BEGIN").Required().Text;
-        while (connection.Ask("BACKUP", "NEXT", number).Required() is { IsNull: false } chunk)
+        var number = connection.Ask("BACKUP", "BEGIN").ThrowIfError().Text;
+        while (connection.Ask("BACKUP", "NEXT", number).ThrowIfError() is { IsNull: false } chunk)
         {
             if (chunk.Bytes.IsEmpty)
                 Thread.Sleep(PollInterval); // The server has not begun its snapshot yet.

@@ -25,8 +25,8 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
         var directory = file == StandardOutput ? Path.GetTempPath() : Path.GetDirectoryName(Path.GetFullPath(file))!;
         using var snapshot = backup is null ? Download(directory) : BackupFile.Open(backup);
         var (keys, index) = file == StandardOutput ? ExportToStandardOutput(snapshot) : ExportToFile(snapshot, file);
-        log.WriteLine($"{keys} keys were written as they were at entry {index}. `redis-cli --pipe` reads them.");
-        return ExitCode.Stopped;
+        log.WriteLine($"Exported {keys} keys as of entry {index}. Load them with `redis-cli --pipe`.");
+        return ExitCode.Success;
     }
 
     /// <summary>Downloads into a nameless file, because a server abandons a backup that pauses for a slow consumer.</summary>

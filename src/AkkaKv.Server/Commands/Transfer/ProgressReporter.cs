@@ -28,5 +28,5 @@ internal sealed class ProgressReporter(TextWriter output, string activity, strin
         output.WriteLine($"{activity}: {Format(Count)}{share} after {elapsed.TotalSeconds:0} s");
     }
 
-    private string Format(long count) => unit == Bytes ? TextTable.Bytes(count) : $"{count:N0} {unit}";
+    private string Format(long count) => unit == Bytes ? TextTable.FormatBytes(count) : $"{count:N0} {unit}";
 }

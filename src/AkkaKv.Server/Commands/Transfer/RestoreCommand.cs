@@ -47,7 +47,7 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
             output.WriteLine(restoresUsers ? "The users were restored too." : "The backup's users were left out; --users restores them.");
         else if (restoresUsers)
             output.WriteLine("The users were not changed: the backup holds none, because its cluster used those of its configuration.");
-        return ExitCode.Stopped;
+        return ExitCode.Success;
     }
 
     /// <summary>Verifies the checksums of the backup, and that its data fits beside the data that it replaces.</summary>
@@ -64,10 +64,10 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
         if (max == 0 || used + needed <= max)
             return;
         throw new IOException(needed > max
-            ? $"The backup needs {TextTable.Bytes(needed)}, but max-memory is {TextTable.Bytes(max)}. "
+            ? $"The backup needs {TextTable.FormatBytes(needed)}, but max-memory is {TextTable.FormatBytes(max)}. "
                 + "The store was not changed. Raise max-memory."
-            : $"The backup needs {TextTable.Bytes(needed)} beside the {TextTable.Bytes(used)} in use, but max-memory is "
-                + $"{TextTable.Bytes(max)}. The store was not changed. {MemoryAdvice}");
+            : $"The backup needs {TextTable.FormatBytes(needed)} beside the {TextTable.FormatBytes(used)} in use, but max-memory is "
+                + $"{TextTable.FormatBytes(max)}. The store was not changed. {MemoryAdvice}");
 
         long Field(string name) => info.FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal)) is { } line
             ? long.Parse(line.AsSpan(name.Length), CultureInfo.InvariantCulture)

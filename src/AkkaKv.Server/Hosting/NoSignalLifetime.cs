@@ -2,8 +2,8 @@ using Microsoft.Extensions.Hosting;
 
 namespace AkkaKv.Server.Hosting;
 
-/// <summary>The process answers signals, once for all its hosts and all lives of the server.</summary>
-internal sealed class NoSignals : IHostLifetime
+/// <summary>A host lifetime that ignores signals. <see cref="ServerRunner"/> handles them once, for all hosts in the process.</summary>
+internal sealed class NoSignalLifetime : IHostLifetime
 {
     public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -9,21 +9,21 @@ using Microsoft.Extensions.Logging;
 namespace AkkaKv.Server.Hosting;
 
 /// <summary>
-/// The process of one server: signals, HTTP, exit code, and one life of the server in the cluster after the other.
+/// Runs a server process: signal handling, the HTTP endpoints, the exit code, and one <see cref="ServerIncarnation"/> after another.
 /// </summary>
-internal sealed class ServerProcess
+internal sealed class ServerRunner
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RejoinDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ReadinessPollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly KeyValueStore _store;
     private readonly RecentEvents _events;
     private readonly ILoggerFactory _loggers;
 
-    private ServerProcess(KeyValueStore store, RecentEvents events, ILoggerFactory loggers) =>
+    private ServerRunner(KeyValueStore store, RecentEvents events, ILoggerFactory loggers) =>
         (_store, _events, _loggers) = (store, events, loggers);
 
-    /// <summary>Runs until it is asked to stop.</summary>
+    /// <summary>Runs until a signal requests shutdown.</summary>
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(KeyValueStoreOptions options)
     {
@@ -39,41 +39,41 @@ internal sealed class ServerProcess
 
         using var events = new RecentEvents();
         using var loggers = LoggerFactory.Create(log => ServerLog.Configure(log, events));
-        using var traces = Traces.Begin(options);
-        using var store = new KeyValueStore(options, Die);
+        using var traces = TraceExporter.Start(options);
+        using var store = new KeyValueStore(options, FailFast);
         if (Environment.GetEnvironmentVariable(ChildServer.SupervisedVariable) is not null)
         {
             StopWithParent(stop);
-            new Thread(() => TellParentWhenReady(store)) { IsBackground = true, Name = "readiness" }.Start();
+            new Thread(() => NotifyParentWhenReady(store)) { IsBackground = true, Name = "readiness" }.Start();
         }
 
-        return await new ServerProcess(store, events, loggers).RunAsync(stop.Token).ConfigureAwait(false);
+        return await new ServerRunner(store, events, loggers).RunAsync(stop.Token).ConfigureAwait(false);
     }
 
     private async Task<int> RunAsync(CancellationToken stop)
     {
         var log = _loggers.CreateLogger("AkkaKv.Server");
         var options = _store.Options;
-        log.LogInformation("Server {Id} starts with its data in {Directory}", options.ServerId, options.DataDirectory);
-        // The engine's transport would keep a pool of 16 MiB for a few small messages a second. It can be told in no other way.
+        log.LogInformation("Server {Id} is starting with data directory {Directory}", options.ServerId, options.DataDirectory);
+        // DotNetty would reserve a 16 MiB buffer pool for a few small messages per second, and has no other way to configure this.
         Environment.SetEnvironmentVariable("io.netty.allocator.type", "unpooled");
-        ShortPauses.Begin();
+        GcPauseLimiter.Start();
         try
         {
             _store.Open();
-            using var spare = new SpareMemory(_store);
+            using var trimmer = new IdleMemoryTrimmer(_store);
             await using var http = await HttpEndpoints.StartAsync(_store, _events, _loggers).ConfigureAwait(false);
-            await ServerLife.RunAsync(_store, _loggers, stop).ConfigureAwait(false);
+            await ServerIncarnation.RunAsync(_store, _loggers, stop).ConfigureAwait(false);
             while (!stop.IsCancellationRequested)
             {
-                log.LogWarning("This server was taken out of the cluster; it comes back");
-                await Task.Delay(Pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                log.LogWarning("This server was removed from the cluster and is rejoining");
+                await Task.Delay(RejoinDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!stop.IsCancellationRequested)
-                    await ServerLife.RunAsync(_store, _loggers, stop).ConfigureAwait(false);
+                    await ServerIncarnation.RunAsync(_store, _loggers, stop).ConfigureAwait(false);
             }
 
             log.LogInformation("Server {Id} has stopped", options.ServerId);
-            return ExitCode.Stopped;
+            return ExitCode.Success;
         }
         catch (StoreRefusedException refused)
         {
@@ -87,10 +87,8 @@ internal sealed class ServerProcess
         }
     }
 
-    /// <summary>
-    /// Ends the process on the spot (rule R13): what is in memory is not trusted any more, not even to say good-bye.
-    /// </summary>
-    private static void Die(Exception reason)
+    /// <summary>Exits at once (rule R13). The state in memory can no longer be trusted, not even for a graceful shutdown.</summary>
+    private static void FailFast(Exception reason)
     {
         var (code, text) = reason switch
         {
@@ -108,10 +106,10 @@ internal sealed class ServerProcess
         Environment.Exit(code);
     }
 
-    private static void TellParentWhenReady(KeyValueStore store)
+    private static void NotifyParentWhenReady(KeyValueStore store)
     {
         while (!store.View.Status.Ready)
-            Thread.Sleep(BetweenLooks);
+            Thread.Sleep(ReadinessPollInterval);
         Console.WriteLine(ChildServer.ReadyLine);
     }
 
@@ -129,7 +127,7 @@ internal sealed class ServerProcess
             }
             catch (ObjectDisposedException)
             {
-                // The server has stopped already.
+                // The server has already stopped.
             }
         })
         {

@@ -5,9 +5,9 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>What an operator does with a running server, by the program itself, and by TLS with certificates on both sides.</summary>
+/// <summary>Runs the subcommands as an operator would, as processes and over mutual TLS.</summary>
 [Collection(nameof(RealProcesses))]
-public sealed class BackupTests : IDisposable
+public sealed class BackupCommandTests : IDisposable
 {
     internal static readonly string[] Writes =
     [
@@ -28,7 +28,7 @@ public sealed class BackupTests : IDisposable
     private readonly CertificateFolder _certificates = new();
     private readonly Tls _tls;
 
-    public BackupTests()
+    public BackupCommandTests()
     {
         var (certificate, key) = _certificates.Write("both");
         _tls = new Tls { AuthorityFile = _certificates.AuthorityFile, CertificateFile = certificate, KeyFile = key };
@@ -41,7 +41,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_backup_brings_back_everything_as_it_was()
+    public async Task Backup_and_restore_over_TLS_preserve_all_data()
     {
         var (config, ports) = _folder.Configure(1);
         await File.AppendAllTextAsync(
@@ -54,43 +54,44 @@ public sealed class BackupTests : IDisposable
             """);
         var server = $"127.0.0.1:{ports[1]}";
         await using var running = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1"));
-        await running.EventuallyAsync(async () => await Ran("status", "--servers", server) is (ExitCode.Stopped, _), "it serves");
+        await running.EventuallyAsync(
+            async () => await RunAsync("status", "--servers", server) is (ExitCode.Success, _), "the server is ready");
         using var client = Terminal.Connect([new ServerAddress("127.0.0.1", ports[1]) { Tls = _tls }]);
         Assert.DoesNotContain(Writes.Select(line => client.Ask(line.Split(' '))), reply => reply.IsError);
         client.Ask("SELECT", "0");
         client.Ask(["RPUSH", "long", .. Enumerable.Range(0, 2000).Select(i => i.ToString(CultureInfo.InvariantCulture))]);
-        Assert.Equal((0, "blue"), await Ran("--servers", server, "GET", "text"));
+        Assert.Equal((0, "blue"), await RunAsync("--servers", server, "GET", "text"));
         var before = Reads.Select(line => client.Ask(line.Split(' ')).ToString()).ToList();
 
         var file = _folder.At("backup");
-        Assert.Equal((ExitCode.Stopped, "read back"), Shortened(await Ran("backup", file, "--servers", server), "read back"));
-        Assert.Equal((ExitCode.RuntimeFailure, "exists"), Shortened(await Ran("backup", file, "--servers", server), "exists"));
+        Assert.Equal((ExitCode.Success, "read back"), Excerpt(await RunAsync("backup", file, "--servers", server), "read back"));
+        Assert.Equal((ExitCode.RuntimeFailure, "exists"), Excerpt(await RunAsync("backup", file, "--servers", server), "exists"));
         client.Ask("SET", "text", "green");
         client.Ask("SET", "later", "1");
 
-        Assert.Equal((ExitCode.RuntimeFailure, "--force"), Shortened(await Ran("restore", file, "--servers", server), "--force"));
+        Assert.Equal((ExitCode.RuntimeFailure, "--force"), Excerpt(await RunAsync("restore", file, "--servers", server), "--force"));
         Assert.Equal("green", client.Ask("GET", "text").Text);
-        Assert.Equal((ExitCode.Stopped, "10 keys"), Shortened(await Ran("restore", file, "--servers", server, "--force"), "10 keys"));
+        Assert.Equal((ExitCode.Success, "10 keys"), Excerpt(await RunAsync("restore", file, "--servers", server, "--force"), "10 keys"));
         Assert.Equal(before, Reads.Select(line => client.Ask(line.Split(' ')).ToString()));
 
-        using var strangers = new CertificateFolder();
-        await using var distrustful = new ServerProgram("--cacert", strangers.AuthorityFile, "--servers", server, "PING");
-        Assert.Equal(ExitCode.BadConfiguration, await distrustful.ExitCodeAsync());
-        Assert.Contains($"was not signed by {strangers.AuthorityFile}", distrustful.Output, StringComparison.Ordinal);
+        using var otherAuthority = new CertificateFolder();
+        await using var untrusting = new ServerProgram("--cacert", otherAuthority.AuthorityFile, "--servers", server, "PING");
+        Assert.Equal(ExitCode.BadConfiguration, await untrusting.ExitCodeAsync());
+        Assert.Contains($"was not signed by {otherAuthority.AuthorityFile}", untrusting.Output, StringComparison.Ordinal);
 
-        var verdict = await Ran("verify", "--servers", server, "--seconds", "1");
-        Assert.Equal((ExitCode.Stopped, "Linearizable"), Shortened(verdict, "Linearizable"));
+        var verified = await RunAsync("verify", "--servers", server, "--seconds", "1");
+        Assert.Equal((ExitCode.Success, "Linearizable"), Excerpt(verified, "Linearizable"));
 
         var bytes = await File.ReadAllBytesAsync(file);
         bytes[bytes.Length / 2] ^= 1;
         await File.WriteAllBytesAsync(file, bytes);
-        var refused = await Ran("restore", file, "--servers", server, "--force");
-        Assert.Equal((ExitCode.RuntimeFailure, "not a valid backup"), Shortened(refused, "not a valid backup"));
+        var refused = await RunAsync("restore", file, "--servers", server, "--force");
+        Assert.Equal((ExitCode.RuntimeFailure, "not a valid backup"), Excerpt(refused, "not a valid backup"));
         client.Ask("SELECT", "0");
         Assert.Equal("blue", client.Ask("GET", "text").Text);
     }
 
-    private async Task<(int Code, string Output)> Ran(params string[] arguments)
+    private async Task<(int Code, string Output)> RunAsync(params string[] arguments)
     {
         var servers = Array.IndexOf(arguments, "--servers");
         string[] tls = ["--cacert", _tls.AuthorityFile!, "--cert", _tls.CertificateFile!, "--key", _tls.KeyFile!];
@@ -99,7 +100,7 @@ public sealed class BackupTests : IDisposable
         return (code, program.Output);
     }
 
-    /// <summary>So that a failure shows what was said instead.</summary>
-    private static (int Code, string Output) Shortened((int Code, string Output) ran, string expected) =>
-        ran.Output.Contains(expected, StringComparison.Ordinal) ? (ran.Code, expected) : ran;
+    /// <summary>Reduces the output to the expected text if it contains it, so that a failed assertion shows the whole output.</summary>
+    private static (int Code, string Output) Excerpt((int Code, string Output) result, string expected) =>
+        result.Output.Contains(expected, StringComparison.Ordinal) ? (result.Code, expected) : result;
 }

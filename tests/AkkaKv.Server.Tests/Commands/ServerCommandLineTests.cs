@@ -2,7 +2,7 @@ using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Commands;
 
-public sealed class VerbsTests
+public sealed class ServerCommandLineTests
 {
     [Theory]
     [InlineData("--config")]
@@ -18,13 +18,13 @@ public sealed class VerbsTests
     [InlineData("cluster", "--data")]
     [InlineData("backup")]
     [InlineData("status", "--servers", "here")]
-    public async Task What_is_not_understood_is_refused(params string[] args) =>
-        Assert.Equal(ExitCode.BadConfiguration, await Verbs.RunAsync(args));
+    public async Task Invalid_arguments_exit_with_2(params string[] args) =>
+        Assert.Equal(ExitCode.BadConfiguration, await ServerCommandLine.RunAsync(args));
 
     [Theory]
     [InlineData("--help")]
     [InlineData("help", "backup")]
     [InlineData("cluster", "--help")]
-    public async Task Help_is_given_wherever_it_is_asked_for(params string[] args) =>
-        Assert.Equal(ExitCode.Stopped, await Verbs.RunAsync(args));
+    public async Task Help_succeeds_in_every_form(params string[] args) =>
+        Assert.Equal(ExitCode.Success, await ServerCommandLine.RunAsync(args));
 }

@@ -12,13 +12,13 @@ using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace AkkaKv.Server.Tests.Hosting;
 
-public sealed class EngineLogTests
+public sealed class AkkaLoggerTests
 {
-    /// <summary>Akka logs every connection that talks nonsense, and a stranger can make thousands in a second.</summary>
+    /// <summary>Akka.NET logs every connection that sends garbage, and an attacker can open thousands per second.</summary>
     [Fact]
-    public async Task The_engine_cannot_fill_the_log_and_the_product_is_heard()
+    public async Task Akka_events_are_rate_limited_and_own_events_are_not()
     {
-        var lines = new Lines();
+        var lines = new CapturingProvider();
         using var loggers = new LoggerFactory([lines]);
         using var system = ActorSystem.Create("AkkaKv", ActorSystemSetup.Create(
             new LoggerFactorySetup(loggers),
@@ -32,23 +32,23 @@ public sealed class EngineLogTests
         var before = 0;
         while (await lines.NextAsync() != $"{typeof(KeyValueActor)}: the disk is full")
             before++;
-        Assert.InRange(before, EngineLog.LinesMax, EngineLog.LinesMax + 10);
+        Assert.InRange(before, AkkaLogger.LinesPerMinuteMax, AkkaLogger.LinesPerMinuteMax + 10);
     }
 
-    private sealed class Lines : ILoggerProvider
+    private sealed class CapturingProvider : ILoggerProvider
     {
         private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
 
         public Task<string> NextAsync() => _lines.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
 
-        public ILogger CreateLogger(string categoryName) => new Logger(categoryName, _lines.Writer);
+        public ILogger CreateLogger(string categoryName) => new CapturingLogger(categoryName, _lines.Writer);
 
         public void Dispose()
         {
         }
     }
 
-    private sealed class Logger(string category, ChannelWriter<string> lines) : ILogger
+    private sealed class CapturingLogger(string category, ChannelWriter<string> lines) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;

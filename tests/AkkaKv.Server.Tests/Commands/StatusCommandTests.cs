@@ -3,10 +3,10 @@ using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Commands;
 
-public sealed class StatusTests
+public sealed class StatusCommandTests
 {
     [Fact]
-    public void One_table_shows_who_leads_who_is_behind_and_who_is_silent()
+    public void Table_shows_leader_lagging_and_unreachable_servers()
     {
         var text = StatusCommand.Format(new ClusterReport(
         [
@@ -20,10 +20,10 @@ public sealed class StatusTests
 
         Assert.Equal(
             """
-            server  is                   epoch   index  behind  reads       keys     data  process  clients  version  clock
-            a:1     leader               e2.1   12,345       0  own            5  3.0 MiB  100 MiB        7    0.1.0      ?
-            b:2     follower, not ready  e2.1   12,340       5  ask leader     4      0 B      0 B        0               ?
-            c:3     silent
+            server  role                 epoch   index  behind  reads       keys     data  process  clients  version  clock
+            a:1     leader                   2  12,345       0  local          5  3.0 MiB  100 MiB        7    0.1.0      ?
+            b:2     follower, not ready      2  12,340       5  via leader     4      0 B      0 B        0               ?
+            c:3     unreachable
 
             c:3 does not answer: Connection refused
             1 of 3 serve reads and writes.

@@ -7,17 +7,17 @@ using OpenTelemetry.Trace;
 
 namespace AkkaKv.Server.Hosting;
 
-/// <summary>Sends traces of clients' commands to a collector, where the configuration names one.</summary>
-internal static class Traces
+/// <summary>Exports traces of client commands to an OpenTelemetry collector, if one is configured.</summary>
+internal static class TraceExporter
 {
-    private const int MillisecondsOfSending = 2000;
+    private const int ExportTimeoutMilliseconds = 2000;
 
-    /// <returns>Sends what is left when it is disposed of; null where there is nobody to send it to.</returns>
-    public static IDisposable? Begin(KeyValueStoreOptions options) => options.Traces.Endpoint.Length > 0 ? Send(options) : null;
+    /// <returns>A handle that flushes the remaining spans when it is disposed; null if no collector is configured.</returns>
+    public static IDisposable? Start(KeyValueStoreOptions options) => options.Traces.Endpoint.Length > 0 ? CreateProvider(options) : null;
 
-    // A method of its own: servers that trace nothing do not even load the library.
+    // A separate method, so that a server without tracing never loads OpenTelemetry.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static TracerProvider Send(KeyValueStoreOptions options) => Sdk.CreateTracerProviderBuilder()
+    private static TracerProvider CreateProvider(KeyValueStoreOptions options) => Sdk.CreateTracerProviderBuilder()
         .AddSource(KeyValueStore.ClientActivitySourceName)
         .SetSampler(new TraceIdRatioBasedSampler(1.0 / options.Traces.OneIn))
         .ConfigureResource(server => server.AddService("akkakv", serviceInstanceId: $"{options.ServerId}"))
@@ -25,7 +25,7 @@ internal static class Traces
         {
             collector.Endpoint = new Uri(options.Traces.Endpoint.TrimEnd('/') + "/v1/traces");
             collector.Protocol = OtlpExportProtocol.HttpProtobuf;
-            collector.TimeoutMilliseconds = MillisecondsOfSending;
+            collector.TimeoutMilliseconds = ExportTimeoutMilliseconds;
         })
         .Build();
 }

@@ -9,43 +9,44 @@ using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>What the program can do, as its command line says it.</summary>
-internal static class Verbs
+/// <summary>Defines the subcommands and their options, and runs the one that the arguments select.</summary>
+internal static class ServerCommandLine
 {
     /// <summary>
-    /// What comes first when it is not for the console. In capitals some of these words are commands for servers. Whoever begins with the
-    /// options of a server wants to serve; so it was said before there were verbs.
+    /// The first arguments that select a subcommand instead of the console. They are case-sensitive, because some are also server commands.
+    /// The options of <c>serve</c> imply that subcommand, for compatibility with releases that had no subcommands.
     /// </summary>
-    public static readonly ImmutableArray<string> Names =
+    public static readonly ImmutableArray<string> FirstArguments =
     [
         "cluster", "serve", "status", "restart", "backup", "restore", "import", "export", "doctor", "verify", "bench",
         "help", "--help", "--version",
         "--config", "--server", "--data", "--discard-damaged",
     ];
 
-    /// <summary>Carries out what the arguments say.</summary>
-    /// <returns>The exit code, see <see cref="ExitCode"/>.</returns>
+    /// <summary>Runs the subcommand that the arguments select.</summary>
+    /// <returns>An <see cref="ExitCode"/>.</returns>
     public static async Task<int> RunAsync(string[] args)
     {
-        string[] words = args[0] switch
+        string[] arguments = args[0] switch
         {
             "--config" or "--server" or "--data" or "--discard-damaged" => ["serve", .. args],
             "help" => [.. args[1..], "--help"],
             _ => args,
         };
         // A password may start with '@', which would otherwise name a response file and be printed in the error.
-        var parsed = Root().Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = CreateRoot().Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors.Count > 0)
         {
             foreach (var error in parsed.Errors)
                 Console.Error.WriteLine(error.Message);
-            Console.Error.WriteLine(parsed.CommandResult.Command is RootCommand ? "See: akkakv --help" : $"See: akkakv {words[0]} --help");
+            Console.Error.WriteLine(
+                parsed.CommandResult.Command is RootCommand ? "See: akkakv --help" : $"See: akkakv {arguments[0]} --help");
             return ExitCode.BadConfiguration;
         }
 
         try
         {
-            // Servers answer signals themselves, and exceptions are told here.
+            // The subcommands handle signals themselves, and exceptions are reported below.
             return await parsed.InvokeAsync(new InvocationConfiguration
             {
                 EnableDefaultExceptionHandler = false,
@@ -74,19 +75,20 @@ internal static class Verbs
         }
     }
 
-    private static RootCommand Root() => new(
+    private static RootCommand CreateRoot() => new(
         "AkkaKv: a replicated, strongly consistent key-value store that speaks Redis's protocol.\n\n"
         + "Without a verb it is the console: akkakv [OPTION ...] [COMMAND [ARG ...]], for example akkakv GET color. More: akkakv -h.\n"
         + "Exit codes: 0 as asked, 1 failed while running, 2 bad arguments or configuration, 3 damaged data.")
     {
-        Cluster(), Serve(), Status(), Restart(), Backup(), Restore(), Import(), Export(), Doctor(), Verify(), Bench(),
+        CreateCluster(), CreateServe(), CreateStatus(), CreateRestart(), CreateBackup(), CreateRestore(), CreateImport(), CreateExport(),
+        CreateDoctor(), CreateVerify(), CreateBench(),
     };
 
-    private static Command Cluster()
+    private static Command CreateCluster()
     {
-        var config = Config("The servers; without it, three on this machine.");
-        var data = Data("Where each server has a folder of its own.");
-        var command = new Command("cluster", "Starts all servers of a configuration on this machine, each a process of its own.")
+        var config = Config("The configuration file. Default: three servers on this machine.");
+        var data = Data("The directory in which each server gets a subdirectory. Default: the data-directory setting.");
+        var command = new Command("cluster", "Starts all servers of a configuration on this machine, as separate processes.")
         {
             config, data,
         };
@@ -94,20 +96,20 @@ internal static class Verbs
         return command;
     }
 
-    private static Command Serve()
+    private static Command CreateServe()
     {
-        var config = Config("The servers; the same file on each of them.");
+        var config = Config("The configuration file, which is the same on all servers.");
         config.Required = true;
         var server = new Option<int>("--server")
         {
-            Description = "Which of them this is.",
+            Description = "The id of this server in the configuration.",
             HelpName = "ID",
             Required = true,
         };
-        var data = Data("This server's own folder; without it, that of its id where the configuration says.");
+        var data = Data("This server's data directory. Default: a subdirectory of the data-directory setting, named after the id.");
         var discard = new Option<bool>("--discard-damaged")
         {
-            Description = "Set damaged data aside, and be filled again by the other servers.",
+            Description = "Move damaged data aside, and resynchronize from the other servers.",
         };
         var command = new Command("serve", "Runs one server in the foreground.") { config, server, data, discard };
         command.SetAction((parsed, _) => ServeCommand.RunAsync(
@@ -115,68 +117,70 @@ internal static class Verbs
         return command;
     }
 
-    private static Command Status()
+    private static Command CreateStatus()
     {
         var servers = new ServersOption();
-        var command = new Command("status", "Shows all servers in a table. Ends with 0 if all serve, 1 if some do not, 2 if none answers.");
+        var command = new Command("status", "Shows all servers. Exit code: 0 if all are healthy, 1 if not, 2 if none is reachable.");
         command.SetAction((parsed, _) => StatusCommand.RunAsync(servers.Read(parsed), Console.Out));
         return servers.AddTo(command);
     }
 
-    private static Command Restart()
+    private static Command CreateRestart()
     {
         var servers = new ServersOption();
-        var patience = Number("--patience", 120, "Seconds that a server may take to serve again.");
-        var words = new Argument<string[]>("COMMAND")
+        var timeout = Number("--timeout", 120, "Seconds to wait for each server to become ready again.");
+        timeout.Aliases.Add("--patience");
+        var restartCommand = new Argument<string[]>("COMMAND")
         {
-            Description = "What restarts one server, behind `--`. {host}, {port} and {id} stand for that server.",
+            Description = "The command that restarts one server, after `--`. {host}, {port} and {id} are replaced for each server.",
             Arity = ArgumentArity.OneOrMore,
         };
         var command = new Command(
             "restart",
             "Restarts all servers one after the other, while clients go on: akkakv restart -- ssh {host} systemctl restart akkakv")
         {
-            patience, words,
+            timeout, restartCommand,
         };
         command.SetAction((parsed, _) => new RestartCommand(
-            servers.Read(parsed), parsed.GetValue(words)!, TimeSpan.FromSeconds(parsed.GetValue(patience)), Console.Out).RunAsync());
+            servers.Read(parsed), parsed.GetValue(restartCommand)!, TimeSpan.FromSeconds(parsed.GetValue(timeout)), Console.Out)
+            .RunAsync());
         return servers.AddTo(command);
     }
 
-    private static Command Backup()
+    private static Command CreateBackup()
     {
         var servers = new ServersOption();
-        var file = File("The file to write. One that exists is left alone.");
-        var data = Data("A server that is stopped keeps its data here: the backup is of what was, see --until.");
+        var file = File("The file to write. An existing file is never overwritten.");
+        var data = Data("Read a stopped server's data directory instead of running servers, for point-in-time recovery (see --until).");
         var until = new Option<string?>("--until")
         {
-            Description = "With --data: the last moment that counts, a time like 2030-01-31T14:30:00Z or 14:30, or the index of an entry.",
-            HelpName = "MOMENT",
+            Description = "With --data: the last entry to include, as a time (2030-01-31T14:30:00Z, 14:30) or a log index.",
+            HelpName = "TIME|INDEX",
         };
         var from = new Option<string?>("--from")
         {
-            Description = "With --data: an earlier backup to begin with, where the moment is before the server's snapshot.",
+            Description = "With --data: an earlier backup to start from, if --until is before the server's snapshot.",
             HelpName = "BACKUP",
         };
-        var command = new Command("backup", "Writes all data as of one moment into a file, while the servers go on.")
+        var command = new Command("backup", "Writes a point-in-time snapshot of all data to a file, without downtime.")
         {
             file, data, until, from,
         };
         command.Validators.Add(parsed =>
         {
-            if (parsed.GetResult(data) is null && (parsed.GetResult(until) ?? parsed.GetResult(from)) is { } lost)
-                parsed.AddError($"{lost.Option.Name} needs --data: running servers give what they have now");
+            if (parsed.GetResult(data) is null && (parsed.GetResult(until) ?? parsed.GetResult(from)) is { } orphan)
+                parsed.AddError($"{orphan.Option.Name} needs --data: running servers give what they have now");
         });
         command.SetAction((parsed, _) => Task.Run(() => parsed.GetValue(data) is { } directory
-            ? PastBackup.Run(directory, parsed.GetValue(from), parsed.GetValue(until), parsed.GetValue(file)!, Console.Out)
+            ? PointInTimeBackup.Run(directory, parsed.GetValue(from), parsed.GetValue(until), parsed.GetValue(file)!, Console.Out)
             : BackupCommand.Run(servers.Read(parsed), parsed.GetValue(file)!, Console.Out)));
         return servers.AddTo(command);
     }
 
-    private static Command Restore()
+    private static Command CreateRestore()
     {
         var (servers, force) = (new ServersOption(), Force());
-        var file = File("What `backup` wrote.");
+        var file = File("A file written by `backup`.");
         var users = new Option<bool>("--users")
         {
             Description = "Replace the users with those of the backup. This can revive revoked passwords.",
@@ -190,7 +194,7 @@ internal static class Verbs
         return servers.AddTo(command);
     }
 
-    private static Command Import()
+    private static Command CreateImport()
     {
         var (servers, force, sourceOptions) = (new ServersOption(), Force(), new SourceOptions());
         var source = new Argument<string>("SOURCE")
@@ -216,16 +220,16 @@ internal static class Verbs
         return servers.AddTo(command);
     }
 
-    private static Command Export()
+    private static Command CreateExport()
     {
         var servers = new ServersOption();
         var file = File("The file to write, or - for standard output. One that exists is left alone.");
         var backup = new Option<string?>("--from")
         {
-            Description = "What `backup` wrote, in the place of the servers.",
+            Description = "Export a backup file instead of running servers.",
             HelpName = "BACKUP",
         };
-        var command = new Command("export", "Writes all data as commands, for `redis-cli --pipe` and any server that speaks the protocol.")
+        var command = new Command("export", "Writes all data as commands that `redis-cli --pipe` can send to any compatible server.")
         {
             file, backup,
         };
@@ -234,11 +238,11 @@ internal static class Verbs
         return servers.AddTo(command);
     }
 
-    private static Command Doctor()
+    private static Command CreateDoctor()
     {
-        var (servers, config) = (new ServersOption(), Config("What the servers are started with; then it says where they are."));
-        var data = Data("Where the server of this machine keeps its data; without it, the working directory is looked at.");
-        var command = new Command("doctor", "Looks at servers, this machine and a configuration: what is wrong, and what to do about it.")
+        var (servers, config) = (new ServersOption(), Config("A configuration file to check. Its servers replace --servers."));
+        var data = Data("The data directory whose disk is checked. Default: the working directory.");
+        var command = new Command("doctor", "Checks the servers, this machine and a configuration, and suggests fixes.")
         {
             config, data,
         };
@@ -247,11 +251,11 @@ internal static class Verbs
         return servers.AddTo(command);
     }
 
-    private static Command Verify()
+    private static Command CreateVerify()
     {
         var servers = new ServersOption();
-        var (seconds, clients) = (Number("--seconds", 10, "How long."), Number("--clients", 8, "How many fight over a few keys."));
-        var command = new Command("verify", "Finds out whether running servers are linearizable. Do to them what you like meanwhile.")
+        var (seconds, clients) = (Number("--seconds", 10, "The duration of the run."), Number("--clients", 8, "Concurrent clients."));
+        var command = new Command("verify", "Checks that running servers are linearizable. You may kill servers during the run.")
         {
             seconds, clients,
         };
@@ -260,54 +264,54 @@ internal static class Verbs
         return servers.AddTo(command);
     }
 
-    private static Command Bench()
+    private static Command CreateBench()
     {
         var servers = new ServersOption();
-        var clients = Number("--clients", 64, "Connections.");
-        var depth = Number("--pipeline", 1, "Requests under way on each of them.");
-        var bytes = Number("--size", 100, "Bytes of a value.", least: Dataset.ValueBytesMin);
-        var keys = Number("--keys", 10_000, "How many are written and read, by chance.");
-        var seconds = Number("--seconds", 3, "For each command.");
-        var wanted = new Argument<string[]>("COMMAND")
+        var clients = Number("--clients", 64, "The number of connections.");
+        var depth = Number("--pipeline", 1, "Requests in flight on each connection.");
+        var bytes = Number("--size", 100, "The value size in bytes.", minimum: Dataset.ValueBytesMin);
+        var keys = Number("--keys", 10_000, "The number of keys, which are accessed at random.");
+        var seconds = Number("--seconds", 3, "The duration for each command.");
+        var workloads = new Argument<string[]>("COMMAND")
         {
             Description = $"Some of {string.Join(", ", BenchCommand.Names)}, or one of your own like 'SETEX name:# 60 value'.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        wanted.Validators.Add(static parsed =>
+        workloads.Validators.Add(static parsed =>
         {
-            foreach (var word in parsed.Tokens.Select(static token => token.Value))
+            foreach (var workload in parsed.Tokens.Select(static token => token.Value))
             {
-                if (!word.Contains(' ', StringComparison.Ordinal) && !BenchCommand.Names.Contains(word.ToUpperInvariant()))
-                    parsed.AddError($"'{word}' is none of {string.Join(", ", BenchCommand.Names)}");
+                if (!workload.Contains(' ', StringComparison.Ordinal) && !BenchCommand.Names.Contains(workload.ToUpperInvariant()))
+                    parsed.AddError($"'{workload}' is none of {string.Join(", ", BenchCommand.Names)}");
             }
         });
-        var command = new Command("bench", "Measures how fast running servers carry out usual commands.")
+        var command = new Command("bench", "Measures the throughput and latency of running servers.")
         {
-            wanted, clients, depth, bytes, keys, seconds,
+            workloads, clients, depth, bytes, keys, seconds,
         };
         command.SetAction((parsed, _) =>
         {
             var options = new LoadOptions
             {
-                Servers = BenchCommand.PlacesOf(servers.Read(parsed)),
+                Servers = BenchCommand.ResolveEndpoints(servers.Read(parsed)),
                 Connections = parsed.GetValue(clients),
                 Depth = parsed.GetValue(depth),
                 WarmUp = TimeSpan.FromSeconds(0.5),
                 Duration = TimeSpan.FromSeconds(parsed.GetValue(seconds)),
             };
             var data = new Dataset(parsed.GetValue(keys), parsed.GetValue(bytes));
-            return new BenchCommand(servers.Read(parsed), options, data, Console.Out).RunAsync(parsed.GetValue(wanted)!);
+            return new BenchCommand(servers.Read(parsed), options, data, Console.Out).RunAsync(parsed.GetValue(workloads)!);
         });
         return servers.AddTo(command);
     }
 
-    private static Option<int> Number(string name, int usual, string description, int least = 1)
+    private static Option<int> Number(string name, int defaultValue, string description, int minimum = 1)
     {
-        var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => usual };
+        var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => defaultValue };
         option.Validators.Add(parsed =>
         {
-            if (parsed.Tokens.Count > 0 && parsed.GetValueOrDefault<int>() < least)
-                parsed.AddError($"{name} must be {least} or more");
+            if (parsed.Tokens.Count > 0 && parsed.GetValueOrDefault<int>() < minimum)
+                parsed.AddError($"{name} must be {minimum} or more");
         });
         return option;
     }

@@ -3,12 +3,12 @@ using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Commands;
 
-public sealed class ShippedFileTests
+public sealed class DefaultConfigTests
 {
     [Fact]
-    public void The_file_that_ships_describes_three_servers_of_this_machine()
+    public void Default_configuration_has_three_loopback_servers()
     {
-        var settings = SettingsReader.Read(ClusterCommand.ShippedFile);
+        var settings = SettingsReader.Read(ClusterCommand.DefaultConfigFile);
 
         Assert.Equal([7001, 7002, 7003], settings.Servers.Select(server => server.ClientPort));
         Assert.Equal([8001, 8002, 8003], settings.Servers.Select(server => server.HttpPort));

@@ -4,7 +4,7 @@ using AkkaKv.Core;
 namespace AkkaKv.Server.Tests.Import;
 
 /// <summary>Builds RESP and RDB data as Latin-1 strings, in which each character is one byte.</summary>
-internal static class Wire
+internal static class SourceData
 {
     public static byte[] Bytes(string data) => Encoding.Latin1.GetBytes(data);
 

@@ -1,0 +1,124 @@
+using System.Globalization;
+using AkkaKv.Core;
+using AkkaKv.Core.State;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Server.Commands.Transfer;
+
+/// <summary>
+/// Makes a backup of an earlier point in time from a stopped server's data directory: it loads the snapshot or an earlier backup, and
+/// replays the log from there. The directory is not modified.
+/// </summary>
+/// <param name="store">The stopped server's store.</param>
+internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
+{
+    private const int ReadBytes = 4 * 1024 * 1024;
+
+    /// <param name="directory">The server's data directory.</param>
+    /// <param name="backup">The backup to start from; null for the server's snapshot.</param>
+    /// <param name="until">The time or log index of the last entry to include; null for the whole log.</param>
+    /// <param name="file">The backup file to write.</param>
+    /// <param name="output">Receives the summary.</param>
+    /// <exception cref="IOException">The file cannot be written, or the log does not cover the recovery point.</exception>
+    /// <exception cref="StoreRefusedException">The directory is in use, or is not a data directory.</exception>
+    /// <exception cref="DamagedDataException">The directory's data is damaged.</exception>
+    public static int Run(string directory, string? backup, string? until, string file, TextWriter output)
+    {
+        var end = RecoveryPoint.Parse(until);
+        if (!Directory.Exists(directory))
+            throw new StoreRefusedException($"{directory} is not a directory");
+        using var store = StoppedStore.Open(LocalFiles.In(directory));
+        var recovery = new PointInTimeBackup(store);
+        var state = recovery.LoadBase(directory, backup);
+        if (!end.Includes(state.AppliedIndex, state.Stamp))
+        {
+            throw new IOException(
+                $"That is before {backup ?? "the server's snapshot"}, which ends with {Describe(state.AppliedIndex, state.Stamp)}. "
+                + "Start from an earlier backup (--from), or try another server, whose snapshot may be older.");
+        }
+
+        var next = recovery.Replay(state, end);
+        if (state.AppliedIndex == LogIndex.Zero)
+            throw new IOException($"{directory} held no data yet at that time.");
+        var written = BackupFile.Write(file, sink => WriteSnapshot(state, sink));
+        output.WriteLine($"{file}: all data as of {Describe(written.AppliedIndex, written.Stamp)}, read back from the disk.");
+        output.WriteLine(
+            next is null ? "This is the server's last entry." : $"Left out: {Describe(next.Index, next.Stamp)}, and those after it.");
+        return ExitCode.Success;
+    }
+
+    public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
+    {
+        // No client waits for the results of a replay.
+    }
+
+    private KeyValueState LoadBase(string directory, string? backup)
+    {
+        if (backup is null)
+        {
+            using var snapshot = store.OpenSnapshot();
+            return snapshot is null
+                ? new KeyValueState(store.Identity.ClusterId)
+                : BackupFile.ReadSnapshot(snapshot.OpenContent(), new SnapshotReader());
+        }
+
+        var state = BackupFile.Read(backup, new SnapshotReader());
+        return state.Cluster == store.Identity.ClusterId
+            ? state
+            : throw new IOException($"{backup} is not of the cluster that {directory} belongs to.");
+    }
+
+    /// <summary>Applies the log up to the recovery point.</summary>
+    /// <returns>The first entry that is excluded; null if the log ends before the recovery point.</returns>
+    private Entry? Replay(KeyValueState state, RecoveryPoint end)
+    {
+        while (store.Read(state.AppliedIndex.Next, ReadBytes) is { Count: > 0 } entries)
+        {
+            foreach (var entry in entries)
+            {
+                if (!end.Includes(entry.Index, entry.Stamp))
+                    return entry;
+                state.Apply(entry, this);
+            }
+        }
+
+        return state.AppliedIndex >= store.Snapshot.Index ? null : throw new IOException(
+            $"The log does not reach back to the backup, which ends with entry {state.AppliedIndex}: it begins at {store.First}. "
+            + "Try another server. The log-retention setting controls how much of the log is retained.");
+    }
+
+    private static void WriteSnapshot(KeyValueState state, BackupFile.ChunkSink sink)
+    {
+        using var view = state.BeginCapture();
+        var (writer, chunk) = (new SnapshotWriter(view), new System.Buffers.ArrayBufferWriter<byte>());
+        while (writer.WriteNext(chunk))
+        {
+            sink(chunk.WrittenSpan);
+            chunk.ResetWrittenCount();
+        }
+
+        sink(chunk.WrittenSpan);
+    }
+
+    private static string Describe(LogIndex index, long timestamp) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"entry {index} of {DateTimeOffset.FromUnixTimeMilliseconds(timestamp):yyyy-MM-dd'T'HH:mm:ss.fff'Z'}");
+
+    /// <summary>The last entry to include, given by its log index or its time.</summary>
+    private readonly record struct RecoveryPoint(long Index, long Timestamp)
+    {
+        /// <exception cref="IOException">The text is neither a time nor a log index.</exception>
+        public static RecoveryPoint Parse(string? text)
+        {
+            if (text is null)
+                return new RecoveryPoint(long.MaxValue, long.MaxValue);
+            if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
+                return new RecoveryPoint(index, long.MaxValue);
+            return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
+                ? new RecoveryPoint(long.MaxValue, time.ToUnixTimeMilliseconds())
+                : throw new IOException($"--until: '{text}' is neither a time, like 2030-01-31T14:30:00Z or 14:30, nor an entry's index.");
+        }
+
+        public bool Includes(LogIndex index, long timestamp) => index.Value <= Index && timestamp <= Timestamp;
+    }
+}

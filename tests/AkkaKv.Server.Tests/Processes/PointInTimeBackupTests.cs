@@ -1,0 +1,79 @@
+using System.Globalization;
+using AkkaKv.Cli;
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+using AkkaKv.Server.Commands;
+using AkkaKv.Server.Commands.Transfer;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Server.Tests.Processes;
+
+/// <summary>Point-in-time recovery after an accidental FLUSHALL.</summary>
+[Collection(nameof(RealProcesses))]
+public sealed class PointInTimeBackupTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly StringWriter _output = new();
+
+    public void Dispose()
+    {
+        _folder.Dispose();
+        _output.Dispose();
+    }
+
+    [Fact]
+    public async Task Data_before_a_mistake_is_recovered_by_time_or_by_log_index()
+    {
+        var (config, ports) = _folder.Configure(1);
+        string entry, time;
+        await using (var server = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1")))
+        {
+            await server.EventuallyAsync(
+                async () => await RedisClient.SendAsync(ports[1], "SET first 1") == "+OK", "the server accepts writes");
+            using var client = Terminal.Connect([new ServerAddress("127.0.0.1", ports[1])]);
+            Assert.Equal(ExitCode.Success, BackupCommand.Run([new ServerAddress("127.0.0.1", ports[1])], _folder.At("early"), _output));
+            client.Ask("RPUSH", "list", "a", "b");
+            var written = Milliseconds(client.Ask("TIME"));
+            while (Milliseconds(client.Ask("TIME")) <= written + 1)
+            {
+                // Waits until the next write gets a later timestamp.
+            }
+
+            client.Ask("FLUSHALL");
+            client.Ask("SET", "later", "1");
+            var mistake = client.Ask("XRANGE", "akkakv:changes", "-", "+").Items
+                .Single(change => change.Items[1].Items.Any(field => field.Text == "flushall"));
+            entry = mistake.Items[0].Text.Split('-')[0];
+            var fields = mistake.Items[1].Items.Select(field => field.Text).ToList();
+            time = fields[fields.IndexOf("time") + 1];
+            server.Terminate();
+            Assert.Equal(ExitCode.Success, await server.ExitCodeAsync());
+        }
+
+        var before = $"{long.Parse(entry, CultureInfo.InvariantCulture) - 1}";
+        Assert.Equal(2, CountKeysInBackup("by-entry", before));
+        Assert.Equal(2, CountKeysInBackup("from-backup", before, _folder.At("early")));
+        var flushedAt = DateTimeOffset.FromUnixTimeMilliseconds(long.Parse(time, CultureInfo.InvariantCulture));
+        Assert.Equal(2, CountKeysInBackup("by-time", (flushedAt - TimeSpan.FromMilliseconds(1)).ToString("O")));
+        Assert.Equal(1, CountKeysInBackup("all", null));
+        Assert.Contains("This is the server's last entry.", _output.ToString(), StringComparison.Ordinal);
+
+        var tooEarly = Assert.Throws<IOException>(() => CountKeysInBackup("too-early", "1", _folder.At("early")));
+        Assert.Contains("--until is before ", tooEarly.Message, StringComparison.Ordinal);
+        Assert.Throws<IOException>(() => CountKeysInBackup("before-all", "1999-12-31"));
+        Assert.Throws<IOException>(() => CountKeysInBackup("nonsense", "yesterday"));
+        Assert.Throws<StoreRefusedException>(
+            () => PointInTimeBackup.Run(_folder.At("none"), null, null, _folder.At("none.backup"), _output));
+        Assert.False(Directory.Exists(_folder.At("none")));
+    }
+
+    private static long Milliseconds(RespValue time) =>
+        (long.Parse(time.Items[0].Text, CultureInfo.InvariantCulture) * 1000)
+        + (long.Parse(time.Items[1].Text, CultureInfo.InvariantCulture) / 1000);
+
+    private long CountKeysInBackup(string name, string? until, string? from = null)
+    {
+        Assert.Equal(ExitCode.Success, PointInTimeBackup.Run(_folder.At("1"), from, until, _folder.At(name), _output));
+        return BackupFile.Read(_folder.At(name), new SnapshotReader()).CountOf(0).Keys;
+    }
+}
