@@ -5,22 +5,22 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Polling;
 
-/// <summary>Linux's own means, which costs the same however many sockets there are.</summary>
+/// <summary>The Linux poller. The cost of a wait does not depend on the number of sockets.</summary>
 internal sealed unsafe class EpollPoller : Poller
 {
     private const int EventsMax = 256;
 
-    /// <summary>Nobody's: its event means nothing but that the wait is over.</summary>
+    /// <summary>The key of the wake-up event, which belongs to no member.</summary>
     private const ulong WakeKey = ulong.MaxValue;
 
-    /// <summary>The kernel packs its event on x64, and aligns the key to its size on other processors.</summary>
+    /// <summary>The size of <c>epoll_event</c>. The struct is packed on x64; on other CPUs the key is aligned to 8 bytes.</summary>
     private static readonly int EventBytes = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 12 : 16;
 
     private readonly SafeFileHandle _handle = NativeSocket.CreatePoll();
     private readonly SafeFileHandle _wake = NativeSocket.CreateEvent();
     private readonly byte[] _events = GC.AllocateUninitializedArray<byte>(EventsMax * EventBytes, pinned: true);
 
-    // Edges: a wake-up is one write, and nobody has to read it.
+    // Edge-triggered, so a wake-up costs one write and the eventfd never has to be read.
     public EpollPoller() => Control(NativeSocket.Add, (int)_wake.DangerousGetHandle(), WakeKey, NativeSocket.In | NativeSocket.Edge);
 
     public override void Add(Socket socket, ulong key, int interest) => Control(NativeSocket.Add, DescriptorOf(socket), key, interest);
@@ -49,7 +49,7 @@ internal sealed unsafe class EpollPoller : Poller
 
     private static int DescriptorOf(Socket socket) => (int)socket.SafeHandle.DangerousGetHandle();
 
-    private byte* EventAddress(int index) => (byte*)Unsafe.AsPointer(ref _events[index * EventBytes]); // It is pinned.
+    private byte* EventAddress(int index) => (byte*)Unsafe.AsPointer(ref _events[index * EventBytes]); // The array is pinned.
 
     private void Control(int operation, int descriptor, ulong key, int interest)
     {

@@ -4,12 +4,14 @@ using System.Net.Sockets;
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// One thread that waits for many descriptors and lets their owners do what they can without waiting. Whatever takes long must be done
-/// elsewhere: it would keep all others of this loop waiting.
+/// A thread that polls many sockets and calls their <see cref="LoopMember"/>s. Callbacks must not block or run for long, because that would
+/// stall every other member of the loop.
 /// </summary>
 public class EventLoop : IDisposable
 {
-    /// <summary>Set in the environment of a test, a server does everything on Linux in the way of other operating systems.</summary>
+    /// <summary>
+    /// An environment variable for tests. When it is set, a server on Linux uses the code paths for other operating systems.
+    /// </summary>
     public const string PortableVariable = "AKKAKV_TEST_PORTABLE";
 
     private readonly Poller _poller;
@@ -20,17 +22,17 @@ public class EventLoop : IDisposable
     private readonly Stack<int> _freeSlots = new();
     private int _load;
 
-    /// <summary>What was posted and not seen yet, the latest first.</summary>
+    /// <summary>A lock-free stack of the members that have pending signals, newest first.</summary>
     private LoopMember? _posted;
 
-    /// <summary>1 while the thread may be waiting, so that a post must wake it.</summary>
+    /// <summary>1 while the thread may be blocked in the poller, in which case a post must wake it.</summary>
     private int _isAsleep;
 
     private volatile bool _isStopping;
     private readonly Thread _thread;
 
-    /// <param name="name">Of the thread.</param>
-    /// <param name="isPortable">Waits in the way of other operating systems on Linux, too, so that it can be tested there.</param>
+    /// <param name="name">The thread's name.</param>
+    /// <param name="isPortable">Uses the portable poller even on Linux, so that it can be tested there.</param>
     public EventLoop(string name, bool isPortable = false)
     {
         IsNative = OperatingSystem.IsLinux() && !isPortable && !IsPortable;
@@ -39,40 +41,40 @@ public class EventLoop : IDisposable
         _thread.Start();
     }
 
-    /// <summary>See <see cref="PortableVariable"/>.</summary>
+    /// <summary>True if <see cref="PortableVariable"/> is set.</summary>
     public static bool IsPortable { get; } = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(PortableVariable));
 
-    /// <summary>Members that were given to the loop and have not left it. Readable from any thread.</summary>
+    /// <summary>The number of members assigned to this loop. Readable from any thread.</summary>
     public int Load => Volatile.Read(ref _load);
 
     /// <summary>
-    /// Milliseconds, as <see cref="Environment.TickCount64"/> counts them, but exactly: that one is up to 4 ms behind, and a thread that
-    /// went by it woke up to three times for one call.
+    /// Monotonic time in milliseconds. <see cref="Environment.TickCount64"/> lags by up to 4 ms, which would wake the thread several times
+    /// per timer.
     /// </summary>
     public static long Clock => Stopwatch.GetTimestamp() / (Stopwatch.Frequency / 1000);
 
-    /// <summary>What <see cref="Clock"/> said when the loop last woke.</summary>
+    /// <summary>The value of <see cref="Clock"/> when the loop last woke up.</summary>
     public long Now { get; private set; } = Clock;
 
-    /// <summary>How often the loop has looked for events: all that are handled in between wait for one another.</summary>
+    /// <summary>The number of times the loop has polled. Events in the same iteration are handled one after another.</summary>
     public long Iterations { get; private set; }
 
     /// <summary>
-    /// Several members are being told that they are ready, and <see cref="OnBatchDispatched"/> comes next. One may be told so at other
-    /// times, too: of what TLS has deciphered.
+    /// True while the loop dispatches a batch of two or more events; <see cref="OnBatchDispatched"/> follows. Members can also be notified
+    /// outside a batch, for example about data that TLS has already decrypted.
     /// </summary>
     public bool IsDispatchingBatch { get; private set; }
 
-    /// <summary>It uses the calls that only Linux has.</summary>
+    /// <summary>True if the loop uses Linux system calls directly.</summary>
     internal bool IsNative { get; }
 
     /// <summary>Whether the caller is on the loop's thread.</summary>
     public bool IsCurrent => Thread.CurrentThread == _thread;
 
-    /// <summary>Counts a member that is about to join. Callable from any thread.</summary>
+    /// <summary>Adds a member that is about to register to <see cref="Load"/>. Callable from any thread.</summary>
     public void AddMember() => Interlocked.Increment(ref _load);
 
-    /// <summary>Ends the thread when no member is left. Callable from any thread.</summary>
+    /// <summary>Stops the thread once no members remain. Callable from any thread.</summary>
     public void Dispose()
     {
         _isStopping = true;
@@ -80,21 +82,21 @@ public class EventLoop : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Ends the thread, and waits until it has ended. Not for the thread itself.</summary>
-    /// <returns>False when it goes on after that time.</returns>
+    /// <summary>Stops the thread and waits for it to exit. Must not be called on the loop's thread.</summary>
+    /// <returns>False if the thread is still running after the timeout.</returns>
     public bool Stop(TimeSpan timeout)
     {
         Dispose();
         return _thread.Join(timeout);
     }
 
-    /// <summary>Begins to wait for a member's socket.</summary>
+    /// <summary>Starts polling a member's socket.</summary>
     public void Register(LoopMember member, Socket socket, int interest)
     {
         if (_freeSlots.Count == 0)
             AddSlots();
 
-        // Events that were fetched before a member left must not reach the one that takes its place.
+        // The generation prevents events fetched for a previous member from reaching the member that reuses its slot.
         var slot = _freeSlots.Peek();
         var generation = _members[slot].Generation + 1;
         member.Key = ((ulong)generation << 32) | (uint)slot;
@@ -103,10 +105,10 @@ public class EventLoop : IDisposable
         _freeSlots.Pop();
     }
 
-    /// <summary>Waits for something else with a member's socket.</summary>
+    /// <summary>Changes the events that are polled for a member's socket.</summary>
     public void SetInterest(LoopMember member, Socket socket, int interest) => _poller.Change(socket, member.Key, interest);
 
-    /// <summary>Forgets a member's socket, which the member closes.</summary>
+    /// <summary>Stops polling a member's socket. The member must close the socket itself.</summary>
     public void Unregister(LoopMember member, Socket socket)
     {
         var slot = (int)(uint)member.Key;
@@ -115,16 +117,19 @@ public class EventLoop : IDisposable
         _freeSlots.Push(slot);
     }
 
-    /// <summary>A member has nothing to do here any more.</summary>
+    /// <summary>Removes a finished member from <see cref="Load"/>.</summary>
     public void RemoveMember() => Interlocked.Decrement(ref _load);
 
-    /// <summary>Calls a member at a time, or a little later. A call that is not wanted any more comes all the same.</summary>
+    /// <summary>
+    /// Calls <see cref="LoopMember.OnTimer"/> at or shortly after <paramref name="time"/>. Timers cannot be cancelled, so members must
+    /// ignore stale ones.
+    /// </summary>
     public void ScheduleTimer(LoopMember member, long time) => _timers.Enqueue(member, time);
 
-    /// <summary>Calls a member when the others have had their turn.</summary>
+    /// <summary>Calls <see cref="LoopMember.OnTimeSlice"/> after the other members have run.</summary>
     public void ScheduleSlice(LoopMember member) => _nextSlices.Add(member);
 
-    /// <summary>Puts a member into the mail. It must not be there already.</summary>
+    /// <summary>Queues a member that has pending signals. The member must not already be queued.</summary>
     public void EnqueuePosted(LoopMember member)
     {
         var head = Volatile.Read(ref _posted);
@@ -140,12 +145,12 @@ public class EventLoop : IDisposable
         Wake();
     }
 
-    /// <summary>Several members were ready in this round, and all have been told; mail and times come next. It must not throw.</summary>
+    /// <summary>Called after a batch of two or more events, before signals and timers are processed. Must not throw.</summary>
     protected virtual void OnBatchDispatched()
     {
     }
 
-    /// <summary>The last thing that the thread does: nothing is called any more.</summary>
+    /// <summary>Called on the loop's thread just before it exits. No callback follows.</summary>
     protected virtual void OnStopped()
     {
     }
@@ -158,7 +163,7 @@ public class EventLoop : IDisposable
             _freeSlots.Push(slot);
     }
 
-    /// <summary>One write wakes the thread for all that was posted until it looks.</summary>
+    /// <summary>Wakes the thread if it may be blocked. One wake-up covers all posts until the thread waits again.</summary>
     private void Wake()
     {
         if (Interlocked.CompareExchange(ref _isAsleep, 0, 1) != 1)
@@ -170,7 +175,7 @@ public class EventLoop : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // It woke by itself, and had nothing left to do.
+            // The thread woke up on its own and has already exited.
         }
     }
 
@@ -208,7 +213,7 @@ public class EventLoop : IDisposable
         if (_nextSlices.Count > 0)
             return _poller.Wait(0);
 
-        // Whoever posts after this looks sees that the thread must be woken.
+        // Set the flag before checking for work, so that any later post sees it and wakes the thread.
         Interlocked.Exchange(ref _isAsleep, 1);
         var hasWork = Volatile.Read(ref _posted) is not null || _isStopping;
         var count = _poller.Wait(hasWork ? 0 : MillisecondsToNextTimer());
@@ -222,7 +227,7 @@ public class EventLoop : IDisposable
     private void Dispatch(ulong key, int ready)
     {
         if ((uint)key >= _members.Length)
-            return; // Nobody's: the loop was woken.
+            return; // The wake-up event.
         var (member, generation) = _members[(int)(uint)key];
         if (member is null || generation != (uint)(key >> 32))
             return;
@@ -249,7 +254,7 @@ public class EventLoop : IDisposable
 
         while (first is { } member)
         {
-            // From DeliverSignals on it may be in the mail again.
+            // Unlink first: once DeliverSignals starts, another thread may queue the member again.
             (first, member.NextPosted) = (member.NextPosted, null);
             try
             {

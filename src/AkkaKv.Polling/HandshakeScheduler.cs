@@ -1,16 +1,16 @@
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// Does the arithmetic of handshakes on the thread pool: it takes up to a few milliseconds, which a loop does not have. Only so many are at
-/// it at once, in the order in which they came: a flood of strangers leaves the other processors to those who are served.
+/// Runs TLS handshake steps on the thread pool, because each can take several milliseconds and would stall an event loop. Steps run in FIFO
+/// order with limited concurrency, so a flood of new connections cannot starve established clients of CPU.
 /// </summary>
-/// <param name="concurrencyMax">How many.</param>
+/// <param name="concurrencyMax">The maximum number of steps that run at once.</param>
 public sealed class HandshakeScheduler(int concurrencyMax) : IThreadPoolWorkItem
 {
     private readonly Queue<IThreadPoolWorkItem> _steps = new();
     private int _running;
 
-    /// <summary>One that leaves half of this machine's processors to others.</summary>
+    /// <summary>Creates a scheduler that uses at most half of this machine's CPUs.</summary>
     public static HandshakeScheduler ForThisMachine() => new(Math.Max(1, Environment.ProcessorCount / 2));
 
     internal void Schedule(IThreadPoolWorkItem step)

@@ -1,8 +1,8 @@
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// Something that lives on an <see cref="EventLoop"/>: it has a descriptor, and everything that is called here is called on the loop's
-/// thread, one thing after the other. Others reach it with <see cref="Post"/>.
+/// An object that is driven by an <see cref="EventLoop"/>, usually the owner of a socket. All callbacks run on the loop's thread, one at a
+/// time. Other threads notify the member with <see cref="Post"/>.
 /// </summary>
 public abstract class LoopMember(EventLoop loop)
 {
@@ -10,42 +10,44 @@ public abstract class LoopMember(EventLoop loop)
 
     public EventLoop Loop { get; } = loop;
 
-    /// <summary>What the loop waits for with this member's key; the loop's own.</summary>
+    /// <summary>The poller key: generation and slot. Managed by the loop.</summary>
     internal ulong Key { get; set; }
 
-    /// <summary>The next one in the loop's mail; the loop's own.</summary>
+    /// <summary>The next member in the loop's list of posted members. Managed by the loop.</summary>
     internal LoopMember? NextPosted { get; set; }
 
-    /// <summary>Calls <see cref="OnSignals"/> soon. Signals that were not seen yet are seen together. Callable from any thread.</summary>
-    /// <param name="signals">Bits that mean something to the member.</param>
+    /// <summary>
+    /// Schedules a call to <see cref="OnSignals"/>. Signals posted before that call are combined. Callable from any thread.
+    /// </summary>
+    /// <param name="signals">Flags that the member defines.</param>
     public void Post(int signals)
     {
         if (Interlocked.Or(ref _signals, signals) == 0)
             Loop.EnqueuePosted(this);
     }
 
-    /// <summary>The descriptor is ready.</summary>
-    /// <param name="ready">Bits of <see cref="NativeSocket"/>. Errors come unasked.</param>
+    /// <summary>Called when the socket is ready.</summary>
+    /// <param name="ready">The ready events, as <see cref="NativeSocket"/> flags. Errors are reported regardless of interest.</param>
     public virtual void OnReady(int ready)
     {
     }
 
-    /// <summary>Others want something.</summary>
+    /// <summary>Called with the signals that were passed to <see cref="Post"/>.</summary>
     public virtual void OnSignals(int signals)
     {
     }
 
-    /// <summary>A time has come that was asked for with <see cref="EventLoop.ScheduleTimer"/>.</summary>
+    /// <summary>Called when a timer from <see cref="EventLoop.ScheduleTimer"/> is due.</summary>
     public virtual void OnTimer()
     {
     }
 
-    /// <summary>It is the member's turn again, as asked for with <see cref="EventLoop.ScheduleSlice"/>.</summary>
+    /// <summary>Called once for each <see cref="EventLoop.ScheduleSlice"/>.</summary>
     public virtual void OnTimeSlice()
     {
     }
 
-    /// <summary>One of the calls above threw.</summary>
+    /// <summary>Called when another callback throws.</summary>
     public abstract void OnFailure(Exception failure);
 
     internal void DeliverSignals() => OnSignals(Interlocked.Exchange(ref _signals, 0));

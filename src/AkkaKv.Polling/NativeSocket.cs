@@ -5,8 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// The calls of Linux below .NET's sockets. Theirs wait in another thread than the one that goes on, and to be handed over costs
-/// more than a GET. None of these waits, except for <see cref="Poll"/>; a call that a signal interrupted is repeated.
+/// Direct Linux socket and epoll calls. .NET's async sockets poll on one thread and continue on another, and that handoff costs more than a
+/// GET. Only <see cref="Poll"/> blocks. Other calls are retried when a signal interrupts them.
 /// </summary>
 public static unsafe partial class NativeSocket
 {
@@ -15,7 +15,7 @@ public static unsafe partial class NativeSocket
     public const int Error = 0x8;
     public const int HangUp = 0x10;
 
-    /// <summary>The peer sends nothing more; told only to who asks.</summary>
+    /// <summary>EPOLLRDHUP: the peer has shut down its sending side. Reported only when requested.</summary>
     public const int PeerClosed = 0x2000;
     public const int Edge = 1 << 31;
 
@@ -23,10 +23,10 @@ public static unsafe partial class NativeSocket
     public const int Delete = 2;
     public const int Modify = 3;
 
-    /// <summary>Instead of a number of bytes: nothing can be done now.</summary>
+    /// <summary>Returned instead of a byte count when the call would block.</summary>
     public const int WouldBlock = -1;
 
-    /// <summary>Instead of a number of bytes: the connection is broken.</summary>
+    /// <summary>Returned instead of a byte count when the connection is broken.</summary>
     public const int Broken = -2;
 
     private const int Interrupted = 4;
@@ -34,12 +34,13 @@ public static unsafe partial class NativeSocket
 
     private const int DoNotWait = 0x40;
     private const int More = 0x8000;
-    private const int NoSignal = 0x4000; // A client that is gone is an error of the call, not a signal that ends the process.
+    private const int NoSignal = 0x4000; // MSG_NOSIGNAL: a closed peer causes an error instead of SIGPIPE.
     private const int CloseOnExec = 0x80000;
 
     /// <summary>
-    /// Has Linux take no more than 256 KiB that it cannot send yet (TCP_NOTSENT_LOWAT). Else it takes 4 MiB for each peer that does not
-    /// read: memory that no limit of ours counts, and time to fill it. What is under way on a long link is not bounded by it.
+    /// Limits unsent data in the kernel to 256 KiB (TCP_NOTSENT_LOWAT). Otherwise Linux buffers 4 MiB for each peer that does not read,
+    /// which takes time to fill and is not counted by any of the server's memory limits. Data in flight is not limited, so high-latency
+    /// links keep their throughput.
     /// </summary>
     public static void LimitUnsent(Socket socket)
     {
@@ -51,12 +52,12 @@ public static unsafe partial class NativeSocket
         }
         catch (SocketException)
         {
-            // What only pretends to be Linux may not know it, and works without.
+            // Linux emulation layers may lack this option. The socket works without it.
         }
     }
 
-    /// <summary>Takes what has arrived.</summary>
-    /// <returns>How many bytes; 0 at the end of the stream.</returns>
+    /// <summary>Reads the available bytes.</summary>
+    /// <returns>The number of bytes, 0 at the end of the stream, <see cref="WouldBlock"/> or <see cref="Broken"/>.</returns>
     public static int Receive(int socket, Span<byte> buffer)
     {
         fixed (byte* start = buffer)
@@ -72,11 +73,11 @@ public static unsafe partial class NativeSocket
         }
     }
 
-    /// <summary>Sends as much as there is room for.</summary>
-    /// <param name="socket">Where to.</param>
-    /// <param name="bytes">What.</param>
+    /// <summary>Sends as many bytes as fit in the send buffer.</summary>
+    /// <param name="socket">The file descriptor.</param>
+    /// <param name="bytes">The data.</param>
     /// <param name="isCorked">See <see cref="PolledConnection.IsCorked"/>.</param>
-    /// <returns>How many bytes.</returns>
+    /// <returns>The number of bytes, <see cref="WouldBlock"/> or <see cref="Broken"/>.</returns>
     public static int Send(int socket, ReadOnlySpan<byte> bytes, bool isCorked = false)
     {
         fixed (byte* start = bytes)
@@ -102,8 +103,8 @@ public static unsafe partial class NativeSocket
             throw Failure("epoll_ctl");
     }
 
-    /// <summary>Waits for events, for ever when <paramref name="milliseconds"/> is negative.</summary>
-    /// <returns>How many; 0 also when a signal came.</returns>
+    /// <summary>Waits for events, indefinitely if <paramref name="milliseconds"/> is negative.</summary>
+    /// <returns>The number of events; 0 after a timeout or a signal.</returns>
     public static int Poll(SafeFileHandle poll, byte* events, int eventsMax, int milliseconds)
     {
         var count = WaitForPoll(poll, events, eventsMax, milliseconds);
@@ -112,7 +113,7 @@ public static unsafe partial class NativeSocket
         return Marshal.GetLastPInvokeError() == Interrupted ? 0 : throw Failure("epoll_wait");
     }
 
-    /// <summary>Makes an event descriptor ready.</summary>
+    /// <summary>Makes an eventfd readable.</summary>
     public static void SignalEvent(SafeFileHandle descriptor)
     {
         var one = 1L;

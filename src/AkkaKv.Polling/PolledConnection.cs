@@ -1,36 +1,36 @@
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// What carries the bytes of a member of a loop. None of its methods waits, and all are for the loop's thread. What it is ready for the
-/// member is told by <see cref="LoopMember.OnReady"/>, again and again until that is used up.
+/// A non-blocking connection that belongs to a <see cref="LoopMember"/>. All methods must be called on the loop's thread. Readiness is
+/// level-triggered: <see cref="LoopMember.OnReady"/> is called for as long as the connection stays ready.
 /// </summary>
 public abstract class PolledConnection : IDisposable
 {
-    /// <summary>What the member waits for; bits of <see cref="NativeSocket"/>. Readable from any thread.</summary>
+    /// <summary>The events that the member is waiting for, as <see cref="NativeSocket"/> flags. Readable from any thread.</summary>
     public int Interest { get; protected set; }
 
-    /// <summary>What is sent may wait a moment from now on, so that the last of it and the end of the connection arrive as one.</summary>
+    /// <summary>When set, the kernel may briefly delay sent data (MSG_MORE), so that the last bytes and the FIN arrive together.</summary>
     public bool IsCorked { get; set; }
 
-    /// <summary>The number by which the operating system knows it.</summary>
+    /// <summary>The socket's file descriptor.</summary>
     public abstract int Descriptor { get; }
 
-    /// <summary>Takes what has arrived.</summary>
+    /// <summary>Reads the available bytes.</summary>
     /// <returns>
-    /// How many bytes, 0 at the end of the stream, <see cref="NativeSocket.WouldBlock"/> or <see cref="NativeSocket.Broken"/>.
+    /// The number of bytes, 0 at the end of the stream, <see cref="NativeSocket.WouldBlock"/> or <see cref="NativeSocket.Broken"/>.
     /// </returns>
     public abstract int Receive(Span<byte> buffer);
 
-    /// <summary>Sends as much as there is room for.</summary>
-    /// <returns>How many bytes, <see cref="NativeSocket.WouldBlock"/> or <see cref="NativeSocket.Broken"/>.</returns>
+    /// <summary>Sends as many bytes as fit in the send buffer.</summary>
+    /// <returns>The number of bytes, <see cref="NativeSocket.WouldBlock"/> or <see cref="NativeSocket.Broken"/>.</returns>
     public abstract int Send(ReadOnlySpan<byte> bytes);
 
-    /// <summary>Waits for something else.</summary>
+    /// <summary>Changes <see cref="Interest"/>.</summary>
     public abstract void SetInterest(int interest);
 
-    /// <summary>Tells the peer that nothing more is sent.</summary>
+    /// <summary>Half-closes the connection, so that the peer reads the end of the stream.</summary>
     public abstract void ShutdownSend();
 
-    /// <summary>Closes it. What was sent still arrives.</summary>
+    /// <summary>Closes the connection. Data that was already sent is still delivered.</summary>
     public abstract void Dispose();
 }

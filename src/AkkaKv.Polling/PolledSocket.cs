@@ -3,8 +3,8 @@ using System.Net.Sockets;
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// A socket for which a loop waits. It must be disposed of on the loop's thread, too: elsewhere the number of its descriptor could be given
-/// to a new connection while an event of the old one is still to be looked at.
+/// A plain socket that is polled by an event loop. It must be disposed on the loop's thread. Otherwise its descriptor could be reused for a
+/// new connection while an event for the old one is still pending.
 /// </summary>
 public sealed class PolledSocket : PolledConnection
 {
@@ -12,9 +12,9 @@ public sealed class PolledSocket : PolledConnection
     private readonly Socket _socket;
     private readonly bool _isNative;
 
-    /// <param name="member">Whom the loop tells what the socket is ready for. It has no other socket at the time.</param>
-    /// <param name="socket">It is this one's from now on.</param>
-    /// <param name="interest">What the member waits for; bits of <see cref="NativeSocket"/>.</param>
+    /// <param name="member">The member to notify. It must not have another socket registered.</param>
+    /// <param name="socket">The socket; this object takes ownership.</param>
+    /// <param name="interest">The events to wait for, as <see cref="NativeSocket"/> flags.</param>
     public PolledSocket(LoopMember member, Socket socket, int interest)
     {
         _member = member;
@@ -56,7 +56,7 @@ public sealed class PolledSocket : PolledConnection
         }
         catch (SocketException)
         {
-            // A peer that is gone need not be told.
+            // The peer has already disconnected.
         }
     }
 

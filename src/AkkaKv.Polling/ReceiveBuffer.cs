@@ -3,15 +3,15 @@ using System.Buffers;
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// The input of one connection that was not used yet, in one piece. It begins small, grows as bytes arrive (never because a
-/// length was announced), and shrinks again after an unusually large request. Without input it need not have memory.
+/// A contiguous buffer for a connection's unconsumed input. It starts small, grows as bytes arrive (never because of a declared length),
+/// and shrinks after an unusually large request. An empty buffer can release its memory.
 /// </summary>
 public sealed class ReceiveBuffer : IDisposable
 {
     private const int InitialBytes = 4 * 1024;
     private const int RetainedBytesMax = 64 * 1024;
 
-    /// <summary>More is not taken at once: memory that is new takes its time, and other connections wait for that.</summary>
+    /// <summary>The maximum size of one read. Page faults on fresh memory are slow and would stall the loop's other connections.</summary>
     private const int ReadBytesMax = 512 * 1024;
 
     private byte[] _buffer = [];
@@ -22,10 +22,10 @@ public sealed class ReceiveBuffer : IDisposable
 
     public ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
 
-    /// <summary>How much was not used yet. Callable from any thread, like <see cref="Bytes"/>.</summary>
+    /// <summary>The number of unconsumed bytes. Readable from any thread, like <see cref="Bytes"/>.</summary>
     public int UnreadBytes => Math.Max(0, _end - _start);
 
-    /// <summary>The memory that there is for input.</summary>
+    /// <summary>The buffer's capacity.</summary>
     public int Bytes => _buffer.Length;
 
     public bool IsEmpty => _start == _end;
@@ -35,7 +35,7 @@ public sealed class ReceiveBuffer : IDisposable
 
     public void Consume(int bytes) => _start += bytes;
 
-    /// <summary>Room for more input. Moves or replaces the unread bytes, so spans taken before are void.</summary>
+    /// <summary>Returns free space for the next read. May move the unread bytes, which invalidates earlier spans.</summary>
     public Span<byte> GetSpan()
     {
         if (IsEmpty)
@@ -50,7 +50,7 @@ public sealed class ReceiveBuffer : IDisposable
         }
         else if (_wasFilled && _buffer.Length < RetainedBytesMax)
         {
-            Replace(_buffer.Length * 2); // The reads of a pipeline rarely end between two requests.
+            Replace(_buffer.Length * 2); // A pipelining client's reads rarely end on a request boundary.
         }
         else if (_buffer.Length - _end < _buffer.Length / 4)
         {
@@ -70,8 +70,8 @@ public sealed class ReceiveBuffer : IDisposable
     }
 
     /// <summary>
-    /// Gives the memory back when there is nothing in it: the next connection that receives on this thread takes it while it is still in
-    /// the processor's cache, and one that is idle has none. For the beginning of a request it keeps no more than that needs.
+    /// Returns an empty buffer to the pool, so that idle connections hold no memory and the next connection on this thread reuses it while
+    /// it is still in the CPU cache. A buffer with a partial request is shrunk if it is mostly empty.
     /// </summary>
     public void Release()
     {
@@ -84,7 +84,7 @@ public sealed class ReceiveBuffer : IDisposable
             return;
         }
 
-        _nextRentBytes = Math.Min(_wasFilled ? _buffer.Length * 2 : _buffer.Length, RetainedBytesMax); // Who pipelines needs fewer reads.
+        _nextRentBytes = Math.Min(_wasFilled ? _buffer.Length * 2 : _buffer.Length, RetainedBytesMax); // Grow for pipelining clients.
         _wasFilled = false;
         Dispose();
     }

@@ -4,15 +4,17 @@ using System.Net.Sockets;
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// What .NET has on every operating system. It looks at all sockets each time, and notices late that a peer has gone for whom nothing is
-/// to be done: good for development, and for a few clients.
+/// A portable poller based on <c>Socket.Select</c>. Each wait scans all sockets, and the disconnect of a peer that is not being read is
+/// detected late. Suitable for development and for a few clients.
 /// </summary>
 internal sealed class SelectPoller : Poller
 {
-    /// <summary>Milliseconds between two looks for peers that have ended, which nothing announces while they may not be read.</summary>
+    /// <summary>
+    /// The interval between checks for closed peers. Select does not report them while their sockets are not polled for reading.
+    /// </summary>
     private const int PeerCheckMilliseconds = 50;
 
-    /// <summary>A longer wait ends for nothing: .NET counts it in microseconds, and has 31 bits for them. Milliseconds.</summary>
+    /// <summary>The longest single wait. <c>Socket.Select</c> takes its timeout in microseconds as a 32-bit integer.</summary>
     private const int WaitMillisecondsMax = 1_000_000;
 
     private readonly Dictionary<Socket, (ulong Key, int Interest)> _sockets = [];
@@ -26,7 +28,7 @@ internal sealed class SelectPoller : Poller
     public SelectPoller()
     {
         _wake.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        _wake.Connect(_wake.LocalEndPoint!); // What it sends it gets.
+        _wake.Connect(_wake.LocalEndPoint!); // The socket is connected to itself.
         _wake.Blocking = false;
     }
 

@@ -5,12 +5,12 @@ using System.Security.Cryptography.X509Certificates;
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// How a server proves who it is, and whom it believes, from files in PEM. They are read anew when they have changed, for the connections
-/// that begin then: certificates are renewed while the server runs. Thread-safe.
+/// A server's certificate, private key and trusted CAs, loaded from PEM files. Changed files are reloaded and apply to new connections, so
+/// certificates can be renewed without a restart. Thread-safe.
 /// </summary>
 public sealed class ServerCertificate
 {
-    /// <summary>Milliseconds between two looks at the files.</summary>
+    /// <summary>The minimum interval between checks for changed files.</summary>
     private const int ReloadMilliseconds = 1000;
 
     private readonly Lock _lock = new();
@@ -22,10 +22,10 @@ public sealed class ServerCertificate
     private string? _lastError;
     private long _nextReloadAt;
 
-    /// <param name="certificateFile">The certificate, and behind it those of who signed it, if any are needed.</param>
-    /// <param name="keyFile">Its private key.</param>
-    /// <param name="authorityFile">Who must have signed the certificates of others; empty for whom this machine trusts.</param>
-    /// <exception cref="IOException">The files cannot be used; the message names the one at fault where that is known.</exception>
+    /// <param name="certificateFile">The server's certificate, followed by any intermediate certificates.</param>
+    /// <param name="keyFile">The private key.</param>
+    /// <param name="authorityFile">The CAs that peers' certificates must chain to; empty for the system's trust store.</param>
+    /// <exception cref="IOException">A file is unreadable or invalid. The message names the file if it is known.</exception>
     public ServerCertificate(string certificateFile, string keyFile, string authorityFile)
     {
         (_certificateFile, _keyFile, _authorityFile) = (certificateFile, keyFile, authorityFile);
@@ -40,13 +40,13 @@ public sealed class ServerCertificate
         }
     }
 
-    /// <summary>Told why changed files cannot be used: then the former ones stay in use.</summary>
+    /// <summary>Called with the reason when changed files cannot be loaded. The previous certificates stay in use.</summary>
     public Action<string> OnReloadFailed { get; set; } = static _ => { };
 
     /// <summary>The certificate with its private key.</summary>
     public X509Certificate2 Certificate => Current.Certificate;
 
-    /// <summary>Who must have signed the certificates of others; empty for whom this machine trusts.</summary>
+    /// <summary>The CAs that peers' certificates must chain to; empty for the system's trust store.</summary>
     public X509Certificate2Collection Authority => Current.Authority;
 
     private ParsedPem Current
@@ -66,8 +66,8 @@ public sealed class ServerCertificate
         }
     }
 
-    /// <summary>How to greet who connects.</summary>
-    /// <param name="requiresCertificate">Who has none that the authority signed is sent away.</param>
+    /// <summary>Creates the TLS options for an incoming connection.</summary>
+    /// <param name="requiresCertificate">Rejects clients without a certificate from a trusted CA.</param>
     public SslServerAuthenticationOptions CreateServerOptions(bool requiresCertificate)
     {
         var parsed = Current;
@@ -80,8 +80,10 @@ public sealed class ServerCertificate
         };
     }
 
-    /// <summary>How to connect to another server, which must have a certificate for its name that the authority signed.</summary>
-    /// <param name="host">Its name or address.</param>
+    /// <summary>
+    /// Creates the TLS options for a connection to another server, whose certificate must match the host and come from a trusted CA.
+    /// </summary>
+    /// <param name="host">The other server's host name or address.</param>
     public SslClientAuthenticationOptions CreateClientOptions(string host)
     {
         var parsed = Current;
@@ -95,8 +97,8 @@ public sealed class ServerCertificate
     }
 
     /// <summary>
-    /// Goes by what the files hold: of one that is reached by links, as in Kubernetes, the time does not change. While only one of two is
-    /// renewed they do not suit each other, and the former ones stay in use.
+    /// Reloads the files if their content changed. Modification times are unreliable for symbolic links, as used by Kubernetes. While only
+    /// one of the certificate and the key has been replaced, they do not match and the previous pair stays in use.
     /// </summary>
     private void Reload()
     {
@@ -119,17 +121,17 @@ public sealed class ServerCertificate
     private Pem Read() => new(
         File.ReadAllText(_certificateFile), File.ReadAllText(_keyFile), _authorityFile.Length == 0 ? "" : File.ReadAllText(_authorityFile));
 
-    /// <summary>What the files hold.</summary>
+    /// <summary>The text of the three PEM files.</summary>
     private readonly record struct Pem(string Certificate, string Key, string Authority);
 
-    /// <summary>What that means.</summary>
+    /// <summary>The certificates parsed from a <see cref="Pem"/>.</summary>
     private sealed class ParsedPem
     {
         public ParsedPem(Pem pem, string authorityFile)
         {
             Authority = authorityFile.Length == 0 ? [] : ParseAuthority(pem.Authority, authorityFile);
             Certificate = X509Certificate2.CreateFromPem(pem.Certificate, pem.Key);
-            if (OperatingSystem.IsWindows()) // It cannot use a key that is nowhere but in memory.
+            if (OperatingSystem.IsWindows()) // Windows cannot use an ephemeral key.
                 Certificate = X509CertificateLoader.LoadPkcs12(Certificate.Export(X509ContentType.Pkcs12), null);
             var intermediates = new X509Certificate2Collection();
             intermediates.ImportFromPem(pem.Certificate);
@@ -142,7 +144,7 @@ public sealed class ServerCertificate
 
         public SslStreamCertificateContext Context { get; }
 
-        /// <summary>Nothing is fetched: a stranger's certificate may name any address to fetch others from.</summary>
+        /// <summary>Creates a chain policy with downloads disabled, because an untrusted certificate can name any URL to fetch.</summary>
         public X509ChainPolicy CreatePolicy()
         {
             var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };

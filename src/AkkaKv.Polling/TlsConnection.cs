@@ -7,15 +7,16 @@ using System.Security.Cryptography.X509Certificates;
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// A connection by TLS. It lives on the loop like its member, who is told of nothing before both sides know each other: only the steps of
-/// that run elsewhere (<see cref="HandshakeScheduler"/>). It has no limit of time for them; the member may dispose of it at any moment.
+/// A TLS connection that runs on its member's event loop. Only the handshake steps run elsewhere, on the <see cref="HandshakeScheduler"/>,
+/// and the member receives no events until the handshake ends. There is no handshake timeout: the member may dispose the connection at any
+/// time.
 /// </summary>
 public sealed class TlsConnection : PolledConnection
 {
-    /// <summary>What one record of TLS can hold, and what is kept for a client that takes nothing.</summary>
+    /// <summary>The maximum payload of a TLS record. This also bounds the data buffered for a client that does not read.</summary>
     private const int RecordBytesMax = 16 * 1024;
 
-    /// <summary>For what was sent before the connection was disposed of, in milliseconds.</summary>
+    /// <summary>How long a disposed connection keeps trying to send its buffered data.</summary>
     private const int LingerMilliseconds = 1000;
 
     private readonly SocketMember _socketMember;
@@ -26,7 +27,7 @@ public sealed class TlsConnection : PolledConnection
     private readonly Func<SslStream, Task> _startHandshake;
     private Task? _handshake;
 
-    /// <summary>Completes when there is something to receive, or never will be.</summary>
+    /// <summary>A zero-byte read that completes when data is available or the stream has ended.</summary>
     private ValueTask<int> _readable;
     private bool _isStepRunning;
     private bool _isHandshakeDone;
@@ -48,15 +49,15 @@ public sealed class TlsConnection : PolledConnection
         (_scheduler, _startHandshake) = (scheduler, startHandshake);
     }
 
-    /// <summary>Who is told what it is ready for; another one on the same loop may take it over.</summary>
+    /// <summary>The member to notify. Another member of the same loop may take over the connection.</summary>
     public LoopMember Member { get; set; }
 
-    /// <summary>Who the other side has proved to be; null before that, and of who need not.</summary>
+    /// <summary>The peer's certificate. Null before the handshake ends, or if the peer sent none.</summary>
     public X509Certificate2? PeerCertificate => _isHandshakeDone ? _tls.RemoteCertificate as X509Certificate2 : null;
 
     /// <summary>
-    /// Why the two sides do not speak with each other: one does not trust the other, or speaks no TLS. Null while they may, and when the
-    /// connection was refused or broke.
+    /// Why the handshake failed, for example an untrusted certificate or a peer that does not use TLS. Null if it is pending or succeeded,
+    /// or if the TCP connection itself was refused or broken.
     /// </summary>
     public string? HandshakeError => (_isHandshakeDone ? _handshake!.Exception?.GetBaseException() : null) switch
     {
@@ -67,17 +68,17 @@ public sealed class TlsConnection : PolledConnection
     /// <inheritdoc/>
     public override int Descriptor => _socket.Descriptor;
 
-    /// <summary>Greets who has connected.</summary>
-    /// <param name="member">Whom it serves.</param>
-    /// <param name="socket">It is this one's from now on.</param>
-    /// <param name="options">Say who this server is, and whom it wants to know. Asked for elsewhere: they may come from files.</param>
-    /// <param name="scheduler">Does the arithmetic.</param>
-    /// <param name="interest">What the member waits for; bits of <see cref="NativeSocket"/>.</param>
+    /// <summary>Creates the server side of a TLS connection.</summary>
+    /// <param name="member">The member to notify.</param>
+    /// <param name="socket">The socket; the connection takes ownership.</param>
+    /// <param name="options">Returns the TLS options. Called on the thread pool, because it may read files.</param>
+    /// <param name="scheduler">Runs the handshake steps.</param>
+    /// <param name="interest">The events to wait for, as <see cref="NativeSocket"/> flags.</param>
     public static TlsConnection Accept(
         LoopMember member, Socket socket, Func<SslServerAuthenticationOptions> options, HandshakeScheduler scheduler, int interest) =>
         new(member, socket, scheduler, stream => stream.AuthenticateAsServerAsync(options()), interest, NativeSocket.In);
 
-    /// <summary>Greets somebody to whom the socket connects, or has connected.</summary>
+    /// <summary>Creates the client side of a TLS connection. The socket may still be connecting.</summary>
     /// <inheritdoc cref="Accept"/>
     public static TlsConnection Connect(
         LoopMember member, Socket socket, Func<SslClientAuthenticationOptions> options, HandshakeScheduler scheduler, int interest) =>
@@ -132,7 +133,7 @@ public sealed class TlsConnection : PolledConnection
         try
         {
             bytes[..count].CopyTo(chunk);
-            _tls.WriteAsync(chunk.AsMemory(0, count)).AsTask().GetAwaiter().GetResult(); // It waits for nothing.
+            _tls.WriteAsync(chunk.AsMemory(0, count)).AsTask().GetAwaiter().GetResult(); // Completes synchronously.
             return count;
         }
         catch (IOException)
@@ -165,7 +166,7 @@ public sealed class TlsConnection : PolledConnection
         }
         catch (Exception)
         {
-            _isBroken = true; // Here .NET lets failures of OpenSSL through as they are, of a type that nobody can name.
+            _isBroken = true; // ShutdownAsync can throw OpenSSL exceptions, whose types are internal to .NET.
         }
 
         if (_stream.IsFlushed)
@@ -179,7 +180,7 @@ public sealed class TlsConnection : PolledConnection
             return;
         _isDisposed = true;
         if (_isStepRunning)
-            return; // When the step is done.
+            return; // OnHandshakeStepDone closes the connection.
         if (_isBroken || _stream.IsFlushed)
         {
             Close();
@@ -230,16 +231,16 @@ public sealed class TlsConnection : PolledConnection
             _socket.ShutdownSend();
     }
 
-    /// <summary>Has the next step of the greeting done elsewhere: until it is, nothing here touches the stream.</summary>
+    /// <summary>Schedules the next handshake step. The loop's thread must not touch the stream until the step is done.</summary>
     private void ScheduleHandshakeStep()
     {
         _isStepRunning = true;
-        // That it has ended, which nobody can be kept from hearing, is told once and not again and again.
+        // Hang-ups cannot be masked. Edge triggering reports them only once.
         _socket.SetInterest(NativeSocket.Edge);
         _scheduler.Schedule(_socketMember);
     }
 
-    /// <summary>On the thread pool: everything that waits for what has arrived goes on in here.</summary>
+    /// <summary>Runs on the thread pool. The handshake's continuations execute inline here.</summary>
     private void RunHandshakeStep()
     {
         _stream.ResumeRead();
@@ -263,14 +264,14 @@ public sealed class TlsConnection : PolledConnection
 
         _isHandshakeDone = true;
         _isBroken = !_handshake.IsCompletedSuccessfully;
-        _ = _handshake.Exception; // Seen.
+        _ = _handshake.Exception; // Mark the exception as observed.
         if (!_isBroken)
             StartZeroByteRead();
         UpdateSocketInterest();
         NotifyMember(_isBroken ? NativeSocket.Error | NativeSocket.HangUp : 0);
     }
 
-    /// <summary>Tells the member what it waits for and can have.</summary>
+    /// <summary>Notifies the member of the events that are both ready and of interest to it.</summary>
     private void NotifyMember(int ready)
     {
         if (_isBroken || _isEndOfStream || _readable.IsCompleted)
@@ -281,11 +282,13 @@ public sealed class TlsConnection : PolledConnection
         if (ready != 0)
             Member.OnReady(ready);
         if (!_isDisposed)
-            // Also when there was nothing to tell: room for the last of what was sent is announced until nobody waits for it.
+            // Even without a notification: otherwise a flushed socket would keep reporting that it is writable.
             UpdateSocketInterest();
     }
 
-    /// <summary>What has been deciphered already is announced by no socket: it has a turn of its own.</summary>
+    /// <summary>
+    /// Updates the polled events. Data that is already decrypted raises no socket event, so it is delivered in a time slice.
+    /// </summary>
     private void UpdateSocketInterest()
     {
         _socket.SetInterest(_stream.IsFlushed ? Interest : Interest | NativeSocket.Out);
@@ -295,7 +298,7 @@ public sealed class TlsConnection : PolledConnection
         _socketMember.Loop.ScheduleSlice(_socketMember);
     }
 
-    /// <summary>What the loop calls.</summary>
+    /// <summary>Receives the loop's callbacks for the underlying socket.</summary>
     private sealed class SocketMember(TlsConnection connection, EventLoop loop) : LoopMember(loop), IThreadPoolWorkItem
     {
         public override void OnReady(int ready) => connection.OnReady(ready);

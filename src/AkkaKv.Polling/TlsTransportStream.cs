@@ -3,14 +3,15 @@ using System.Threading.Tasks.Sources;
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// The encrypted side of a connection, as .NET's implementation of TLS wants it: a stream. It waits for nothing: a read for which nothing
-/// has arrived goes on inside of <see cref="ResumeRead"/>, on the thread that calls it, and so does all that waited for the read. What the
-/// socket has no room for is kept, and the caller writes no more before that is gone.
+/// Adapts a non-blocking socket to the stream that <c>SslStream</c> needs. A read without data stays pending until
+/// <see cref="ResumeRead"/>, which runs its continuations inline on the calling thread. Writes never block: bytes that do not fit in the
+/// socket are buffered, and the caller must not write again until they are flushed.
 /// </summary>
 internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTaskSource<int>
 {
     /// <summary>
-    /// Bytes that are read at one go: TLS has records without any content, and who sends nothing but those would keep the others waiting.
+    /// The maximum number of bytes read per readiness event. Without it, a peer that sends only empty TLS records could monopolize the
+    /// loop.
     /// </summary>
     private const int ReadBudgetBytes = 256 * 1024;
 
@@ -21,7 +22,7 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
     private bool _isReadable;
     private int _readBudget;
 
-    /// <summary>All that was written is sent.</summary>
+    /// <summary>True if no written bytes are waiting to be sent.</summary>
     public bool IsFlushed => _unsent.IsEmpty;
 
     public override bool CanRead => true;
@@ -38,7 +39,7 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Something has arrived, or the connection has ended: whoever waits for that goes on.</summary>
+    /// <summary>Resumes a pending read. Called when the socket is readable or the connection has ended.</summary>
     public void ResumeRead()
     {
         (_isReadable, _readBudget) = (true, ReadBudgetBytes);
@@ -55,8 +56,8 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
             _read.SetResult(received);
     }
 
-    /// <summary>Sends what is left.</summary>
-    /// <returns>False when the connection is broken.</returns>
+    /// <summary>Sends as many buffered bytes as the socket accepts.</summary>
+    /// <returns>False if the connection is broken.</returns>
     public bool TryFlush()
     {
         while (!_unsent.IsEmpty)
@@ -73,7 +74,7 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
         return true;
     }
 
-    /// <summary>Without room it only waits until there is something to read: nobody needs memory for that.</summary>
+    /// <summary>Reads from the socket. With an empty buffer it only waits for data, so idle connections need no memory.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         var received = !_isReadable || _readBudget <= 0 ? NativeSocket.WouldBlock : buffer.IsEmpty ? 0 : Receive(buffer.Span);
@@ -100,9 +101,9 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
 
         while (!rest.IsEmpty)
         {
-            var room = _unsent.GetSpan();
-            var count = Math.Min(room.Length, rest.Length);
-            rest[..count].CopyTo(room);
+            var free = _unsent.GetSpan();
+            var count = Math.Min(free.Length, rest.Length);
+            rest[..count].CopyTo(free);
             _unsent.Advance(count);
             rest = rest[count..];
         }
@@ -142,13 +143,13 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
     private int Receive(Span<byte> buffer)
     {
         var received = socket.Receive(buffer);
-        _isReadable = received == buffer.Length || received == 0; // After less there is nothing left; if there is, that is announced.
+        _isReadable = received == buffer.Length || received == 0; // A short read has drained the socket.
         _readBudget -= received;
         return received;
     }
 
     private static ConnectionBrokenException Failure() => new();
 
-    /// <summary>The socket says so, and not what came by it.</summary>
+    /// <summary>A failure of the socket itself, as opposed to a TLS error.</summary>
     internal sealed class ConnectionBrokenException() : IOException("The connection is broken.");
 }

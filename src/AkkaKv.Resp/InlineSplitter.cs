@@ -1,10 +1,12 @@
 namespace AkkaKv.Resp;
 
 /// <summary>
-/// Splits a line into arguments as Redis does: blanks separate; <c>"..."</c> knows <c>\n \r \t \b \a \\ \" \xHH</c>;
-/// <c>'...'</c> knows <c>\'</c> only. A closing quote must be followed by a blank or the end.
+/// Splits an inline command into arguments as Redis does. Whitespace separates arguments. Double quotes support the escapes <c>\n \r \t \b
+/// \a \\ \" \xHH</c>; single quotes support only <c>\'</c>. A closing quote must be followed by whitespace or the end of the line.
 /// </summary>
-/// <remarks>The arguments are written, unquoted, into <c>output</c>, which must be as long as the line: they only get shorter.</remarks>
+/// <remarks>
+/// The unquoted arguments are written to <c>output</c>. Unquoting never adds bytes, so a buffer as long as the line is enough.
+/// </remarks>
 public ref struct InlineSplitter(ReadOnlySpan<byte> line, Span<byte> output)
 {
     private readonly ReadOnlySpan<byte> _line = line;
@@ -12,12 +14,12 @@ public ref struct InlineSplitter(ReadOnlySpan<byte> line, Span<byte> output)
     private int _read;
     private int _written;
 
-    /// <summary>True when a quote was not closed, or something follows a closing quote: the line is no request.</summary>
+    /// <summary>True when a quote is not closed, or a closing quote is not followed by whitespace. The line is then invalid.</summary>
     public bool IsUnbalanced { get; private set; }
 
-    /// <summary>Reads the next argument; false at the end of the line or when it is <see cref="IsUnbalanced"/>.</summary>
-    /// <param name="start">Where the argument begins in the output.</param>
-    /// <param name="length">Its bytes.</param>
+    /// <summary>Reads the next argument. Returns false at the end of the line, or when <see cref="IsUnbalanced"/> is set.</summary>
+    /// <param name="start">The argument's offset in the output.</param>
+    /// <param name="length">The argument's length in bytes.</param>
     public bool TryNext(out int start, out int length)
     {
         while (_read < _line.Length && IsWhitespace(_line[_read]))

@@ -2,13 +2,14 @@ using System.Text;
 
 namespace AkkaKv.Resp;
 
-/// <summary>A request that was not read from a connection: its arguments, the name in front, in memory of its own.</summary>
+/// <summary>
+/// A request that is built in memory rather than parsed from a connection. It owns a copy of the command name and the arguments.
+/// </summary>
 public sealed class OwnedRequest
 {
     private readonly byte[] _data;
     private readonly ArgumentRange[] _ranges;
 
-    /// <summary>Copies the arguments.</summary>
     public OwnedRequest(string name, params ReadOnlySpan<ReadOnlyMemory<byte>> arguments)
     {
         var length = name.Length;
@@ -28,6 +29,6 @@ public sealed class OwnedRequest
 
     public RequestArguments Arguments => new(_data, _ranges);
 
-    /// <summary>The argument at a place; 0 is the name.</summary>
+    /// <summary>The argument at <paramref name="index"/>. Index 0 is the command name.</summary>
     public ReadOnlyMemory<byte> this[int index] => _data.AsMemory(_ranges[index].Start, _ranges[index].Length);
 }

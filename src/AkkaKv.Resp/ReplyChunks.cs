@@ -3,18 +3,18 @@ using System.Buffers;
 namespace AkkaKv.Resp;
 
 /// <summary>
-/// What a <see cref="ReplyWriter"/> has written before its present buffer: full buffers, and long values that stay where they lie. So a
-/// long reply needs no long array, which would be costly to get, to fill again and again while it grows, and to give back.
+/// The output that precedes a <see cref="ReplyWriter"/>'s current buffer: filled buffers, and large values that are borrowed instead of
+/// copied. Chunking avoids one large array per large reply, which would be expensive to rent and to copy each time it grows.
 /// </summary>
 internal sealed class ReplyChunks
 {
     private readonly List<Chunk> _chunks = [];
     private readonly List<byte[]> _buffers = [];
 
-    /// <summary>The piece that was asked for last: pieces are sent one after another.</summary>
+    /// <summary>The index of the last chunk read. Chunks are sent in order, so the next search starts here.</summary>
     private int _cursor;
 
-    /// <summary>Bytes of all of them.</summary>
+    /// <summary>The total length of all chunks in bytes.</summary>
     public int Length => _chunks.Count == 0 ? 0 : _chunks[^1].End;
 
     public void Add(ReadOnlyMemory<byte> bytes, bool isBorrowed = false)
@@ -23,13 +23,15 @@ internal sealed class ReplyChunks
             _chunks.Add(new Chunk(checked(Length + bytes.Length), bytes, isBorrowed));
     }
 
-    /// <summary>All of them for good: what lies in a buffer is copied, what was lent is not.</summary>
+    /// <summary>
+    /// Returns chunks that stay valid after <see cref="Clear"/>. Chunks in pooled buffers are copied; borrowed chunks are not.
+    /// </summary>
     public ReadOnlyMemory<byte>[] Detach() => [.. _chunks.Select(static chunk => chunk.IsBorrowed ? chunk.Bytes : chunk.Bytes.ToArray())];
 
-    /// <summary>Takes a buffer that nothing more is written to, and gives it back when all is forgotten.</summary>
+    /// <summary>Takes ownership of a filled buffer. <see cref="Clear"/> returns it to the pool.</summary>
     public void TakeOwnership(byte[] buffer) => _buffers.Add(buffer);
 
-    /// <summary>The rest of the piece that has an offset.</summary>
+    /// <summary>Returns the bytes from <paramref name="offset"/> to the end of the chunk that contains it.</summary>
     public ReadOnlyMemory<byte> From(int offset)
     {
         if (_cursor >= _chunks.Count || offset < _chunks[_cursor].Start)
@@ -39,7 +41,7 @@ internal sealed class ReplyChunks
         return _chunks[_cursor].Bytes[(offset - _chunks[_cursor].Start)..];
     }
 
-    /// <summary>Forgets what is behind an offset.</summary>
+    /// <summary>Discards everything after the first <paramref name="length"/> bytes.</summary>
     public void Truncate(int length)
     {
         while (_chunks.Count > 0 && _chunks[^1].Start >= length)
@@ -57,9 +59,9 @@ internal sealed class ReplyChunks
         _cursor = 0;
     }
 
-    /// <param name="End">Bytes up to its end.</param>
-    /// <param name="Bytes">What it is.</param>
-    /// <param name="IsBorrowed">It never changes, and lies in no buffer of the writer.</param>
+    /// <param name="End">The offset in the output at which the chunk ends.</param>
+    /// <param name="Bytes">The content.</param>
+    /// <param name="IsBorrowed">True if the bytes are immutable and are not in one of the writer's buffers.</param>
     private readonly record struct Chunk(int End, ReadOnlyMemory<byte> Bytes, bool IsBorrowed)
     {
         public int Start => End - Bytes.Length;

@@ -3,16 +3,16 @@ using System.Buffers;
 namespace AkkaKv.Resp;
 
 /// <summary>
-/// Reads replies from the front of a connection's input into trees. Like <see cref="ReplyScanner"/> it must get the same bytes
-/// with more behind until a reply is complete, and no bytes can make it throw.
+/// Parses replies from a connection's input into <see cref="RespValue"/> trees. Until a reply is complete, each call must pass the same
+/// bytes as the previous one, plus any that have arrived since. Invalid input never throws.
 /// </summary>
 public sealed class ReplyReader
 {
     private readonly ReplyScanner _scanner = new();
 
-    /// <summary>Reads the reply that begins <paramref name="input"/>; its bytes are copied.</summary>
-    /// <param name="value">The reply when it is <see cref="OperationStatus.Done"/>, otherwise null.</param>
-    /// <param name="consumed">Bytes of the reply when it is Done, otherwise 0.</param>
+    /// <summary>Reads the reply at the start of <paramref name="input"/> and copies its bytes.</summary>
+    /// <param name="value">The reply if the result is <see cref="OperationStatus.Done"/>, otherwise null.</param>
+    /// <param name="consumed">The reply's length in bytes if the result is Done, otherwise 0.</param>
     public OperationStatus Read(ReadOnlySpan<byte> input, out RespValue? value, out int consumed)
     {
         value = null;

@@ -4,16 +4,16 @@ using System.Buffers.Binary;
 namespace AkkaKv.Resp;
 
 /// <summary>
-/// Finds the end of the next reply in a connection's input without building it: for load generators, which only count, and
-/// as the first half of <see cref="ReplyReader"/>. It remembers how far it came, so a large reply is scanned once; until it is
-/// complete each call must get the same bytes with more behind. It allocates nothing and no bytes can make it throw.
+/// Finds the end of the next reply without parsing it into objects. Used by load generators, which only count replies, and by
+/// <see cref="ReplyReader"/>. The scan is incremental: until a reply is complete, each call must pass the same bytes as the previous one,
+/// plus any that have arrived since. Scanning does not allocate, and invalid input never throws.
 /// </summary>
 public sealed class ReplyScanner
 {
-    /// <summary>Arrays within arrays that are followed. Deeper replies are refused, so that nobody's recursion can be exhausted.</summary>
+    /// <summary>The maximum nesting depth. Deeper replies are rejected so that a recursive parser cannot overflow the stack.</summary>
     public const int DepthMax = 32;
 
-    /// <summary>Bytes of one bulk string: the bound of Redis itself.</summary>
+    /// <summary>The maximum length of a bulk string, as in Redis.</summary>
     public const int BulkBytesMax = 512 * 1024 * 1024;
 
     private const int LineBytesMax = 64 * 1024;
@@ -22,9 +22,9 @@ public sealed class ReplyScanner
     private int _depth;
     private int _position;
 
-    /// <summary>Looks for the end of the reply that begins <paramref name="input"/>.</summary>
-    /// <param name="consumed">Bytes of the reply when it is <see cref="OperationStatus.Done"/>, otherwise 0.</param>
-    /// <returns>Done, NeedMoreData, or InvalidData when the bytes are no reply.</returns>
+    /// <summary>Finds the end of the reply at the start of <paramref name="input"/>.</summary>
+    /// <param name="consumed">The reply's length in bytes if the result is <see cref="OperationStatus.Done"/>, otherwise 0.</param>
+    /// <returns>Done, NeedMoreData, or InvalidData if the input is not valid RESP.</returns>
     public OperationStatus Scan(ReadOnlySpan<byte> input, out int consumed)
     {
         consumed = 0;
@@ -55,7 +55,7 @@ public sealed class ReplyScanner
         }
     }
 
-    /// <summary>What most arrays consist of, in a fraction of the time. The last element, and any that is unusual, is left.</summary>
+    /// <summary>Fast path for arrays of short bulk strings. Stops before the last element and before any other kind of element.</summary>
     private void SkipShortStrings(ReadOnlySpan<byte> input, ref long remaining)
     {
         const int DigitsMax = 4;
@@ -69,7 +69,7 @@ public sealed class ReplyScanner
             if (input[end] != '\r' || input[end + 1] != '\n' || input.Length - end < length + 4)
                 break;
 
-            // Neighbours are often equally long, and then the processor need not wait for one to find the next.
+            // Adjacent strings often have the same length. Assuming so lets the CPU run ahead instead of waiting for each length.
             var (step, shift) = (end + length + 4 - offset, 64 - (8 * (end + 2 - offset)));
             var header = ReadEightBytes(input, offset) << shift;
             for (offset += step; left > 2 && input.Length - offset > step && ReadEightBytes(input, offset) << shift == header; left--)
@@ -123,7 +123,7 @@ public sealed class ReplyScanner
         children = Math.Max(0, type switch
         {
             (byte)'%' => 2 * length,
-            (byte)'|' => (2 * length) + 1, // Attributes, and the reply that they describe.
+            (byte)'|' => (2 * length) + 1, // The attribute pairs, plus the reply they describe.
             _ => length,
         });
         return OperationStatus.Done;

@@ -3,12 +3,12 @@ using System.Text;
 namespace AkkaKv.Resp;
 
 /// <summary>
-/// Copies replies that were written in RESP3 to a client of either version. What RESP2 cannot say is said with its nearest word, as
-/// <see cref="ReplyWriter"/> does. It reads what this program wrote: bytes that are no replies make it throw.
+/// Copies RESP3 replies to a client of either protocol version. Types that RESP2 lacks are converted as in <see cref="ReplyWriter"/>. The
+/// input must come from this server: malformed input throws.
 /// </summary>
 public static class ReplyTranscoder
 {
-    /// <summary>Takes one reply from the front of <paramref name="replies"/> and writes it.</summary>
+    /// <summary>Consumes the first reply of <paramref name="replies"/> and writes it to <paramref name="writer"/>.</summary>
     public static void Copy(scoped ref ReadOnlySpan<byte> replies, ReplyWriter writer) => Copy(ref replies, 1, writer);
 
     private static void Copy(scoped ref ReadOnlySpan<byte> replies, long count, ReplyWriter writer)
@@ -82,7 +82,7 @@ public static class ReplyTranscoder
             writer.Error(Encoding.UTF8.GetString(reply[start..^2]));
     }
 
-    /// <summary>Writes what begins an aggregate, and says how many replies belong to it.</summary>
+    /// <summary>Writes an aggregate's header and returns the number of elements that the caller still has to copy.</summary>
     private static long CopyAggregateHeader(byte type, int count, scoped ref ReadOnlySpan<byte> replies, ReplyWriter writer)
     {
         switch (type)
@@ -121,7 +121,7 @@ public static class ReplyTranscoder
 
                 return 0;
             case (byte)'|':
-                // Attributes: they say something about the reply behind them, and RESP2 has no place for them.
+                // Attributes describe the reply that follows them. RESP2 has no attributes, so they are dropped there.
                 var lengthBefore = writer.Length;
                 if (writer.IsResp3)
                     writer.Attributes(count);

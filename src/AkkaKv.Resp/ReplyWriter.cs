@@ -5,56 +5,62 @@ using System.Text;
 namespace AkkaKv.Resp;
 
 /// <summary>
-/// Writes replies into pooled buffers, in RESP2 or RESP3. What RESP2 cannot say is said with its nearest word: a map is a
-/// flat array, a double or verbatim text a bulk string, a push an array. Not safe for several threads at once.
+/// Writes replies into pooled buffers, in RESP2 or RESP3. Types that RESP2 lacks use the closest equivalent: a map becomes a flat array, a
+/// double or verbatim string becomes a bulk string, and a push becomes an array. Not thread-safe.
 /// </summary>
 public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
 {
     private const int RetainedBytesMax = 64 * 1024;
 
-    /// <summary>Buffers do not grow beyond this when a reply may be in pieces.</summary>
+    /// <summary>The size at which a buffer stops growing when <see cref="IsChunked"/> is set.</summary>
     private const int ChunkBytes = 256 * 1024;
 
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(initialBytes);
 
-    /// <summary>What was written before the present buffer's part; null until something was.</summary>
+    /// <summary>The output that precedes the current buffer. Null until the first chunk is completed.</summary>
     private ReplyChunks? _chunks;
 
-    /// <summary>Bytes of that.</summary>
+    /// <summary>The number of bytes in completed chunks.</summary>
     private int _chunkedBytes;
 
-    /// <summary>Where in the buffer its part begins: what is in front belongs to a piece.</summary>
+    /// <summary>The offset in the buffer at which the current chunk starts. Earlier bytes belong to completed chunks.</summary>
     private int _start;
 
-    /// <summary>Where in the buffer the next byte goes.</summary>
+    /// <summary>The offset in the buffer of the next byte to write.</summary>
     private int _end;
 
     /// <summary>True after <c>HELLO 3</c>.</summary>
     public bool IsResp3 { get; set; }
 
     /// <summary>
-    /// <see cref="ReplyTranscoder"/> will read what is written. It has to tell a missing array from a missing value, for which RESP3 has
-    /// one word and RESP2 two, pairs from other arrays, and tables from other maps, which differ in RESP2 alone: each has its own form.
+    /// True if the output will be read by <see cref="ReplyTranscoder"/>. Null arrays, pair lists and tables then use their own encodings,
+    /// because RESP3 does not distinguish them from null values, arrays and maps, but RESP2 does.
     /// </summary>
     public bool IsTranscoded { get; init; }
 
-    /// <summary>What is long may be in pieces, each of which <see cref="From"/> gives. Otherwise all is in one.</summary>
+    /// <summary>
+    /// True if large output may be split into chunks, which are read with <see cref="From"/>. Otherwise the output is contiguous.
+    /// </summary>
     public bool IsChunked { get; init; }
 
     /// <summary>Bytes written since <see cref="Clear"/>.</summary>
     public int Length => _chunkedBytes + _end - _start;
 
-    /// <summary>What was written since <see cref="Clear"/>, if it is in one piece; valid until the next write.</summary>
+    /// <summary>The output since <see cref="Clear"/>, or its first chunk if there are several. Valid until the next write.</summary>
     public ReadOnlyMemory<byte> Written => From(0);
 
-    /// <summary>What was written from an offset on, or the first piece of that; valid until the next write.</summary>
+    /// <summary>
+    /// Returns the output from <paramref name="offset"/> to the end of the chunk that contains it. Valid until the next write.
+    /// </summary>
     public ReadOnlyMemory<byte> From(int offset) =>
         offset < _chunkedBytes ? _chunks!.From(offset) : _buffer.AsMemory(_start, _end - _start)[(offset - _chunkedBytes)..];
 
-    /// <summary>What was written since <see cref="Clear"/>, in pieces that stay as they are. What was lent is not copied.</summary>
+    /// <summary>
+    /// Returns the output since <see cref="Clear"/> as chunks that outlive the writer's buffers. Borrowed bytes are not copied.
+    /// </summary>
     public ReadOnlyMemory<byte>[] DetachChunks() => EndChunk().Detach();
 
-    /// <summary>Forgets everything that was written, and gives back the memory of an unusually large reply.</summary>
+    /// <summary>Discards the output, and returns an unusually large buffer to the pool.</summary>
     public void Clear()
     {
         ClearChunks();
@@ -65,7 +71,9 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         _buffer = ArrayPool<byte>.Shared.Rent(initialBytes);
     }
 
-    /// <summary>Takes back what was written after <paramref name="length"/>: a reply that is to be written anew, or not at all.</summary>
+    /// <summary>
+    /// Discards the output after the first <paramref name="length"/> bytes, so that a partial reply can be replaced or dropped.
+    /// </summary>
     public void Truncate(int length)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(length, Length);
@@ -76,13 +84,16 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         _chunkedBytes = length;
     }
 
-    /// <summary><c>+OK</c>.</summary>
+    /// <summary>Writes <c>+OK</c>.</summary>
     public void Ok() => Raw("+OK\r\n"u8);
 
-    /// <summary>A short text without line ends.</summary>
+    /// <summary>Writes a simple string, which must not contain CR or LF.</summary>
     public void SimpleString(ReadOnlySpan<byte> text) => Line((byte)'+', text);
 
-    /// <summary>An error: its prefix and words. Line ends, which would break the reply in two, become blanks.</summary>
+    /// <summary>
+    /// Writes an error; <paramref name="text"/> includes the prefix. CR and LF are replaced with spaces, because they would split the
+    /// reply.
+    /// </summary>
     public void Error(string text)
     {
         var bytesMax = Encoding.UTF8.GetMaxByteCount(text.Length);
@@ -96,10 +107,9 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         _end += length + 3;
     }
 
-    /// <summary>A signed integer.</summary>
     public void Integer(long value) => Header((byte)':', value);
 
-    /// <summary>A binary-safe string.</summary>
+    /// <summary>Writes a bulk string.</summary>
     public void Bulk(ReadOnlySpan<byte> value)
     {
         if (value.Length > ChunkBytes)
@@ -111,7 +121,9 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         Advance(RespBytes.WriteBulk(Reserve(RespBytes.HeaderBytesMax + value.Length), value));
     }
 
-    /// <summary>The same of a value that never changes: where replies may be in pieces it is not copied.</summary>
+    /// <summary>
+    /// Writes an immutable value as a bulk string. When <see cref="IsChunked"/> is set, the value is borrowed instead of copied.
+    /// </summary>
     public void Bulk(ReadOnlyMemory<byte> value)
     {
         Header((byte)'$', value.Length);
@@ -119,26 +131,26 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         Raw("\r\n"u8);
     }
 
-    /// <summary>A text as a bulk string in UTF-8.</summary>
+    /// <summary>Writes a bulk string in UTF-8.</summary>
     public void Bulk(string text)
     {
         var bytes = Encoding.UTF8.GetByteCount(text);
         Header((byte)'$', bytes);
-        var destination = Reserve(bytes); // Which may move the end.
+        var destination = Reserve(bytes); // Reserve may change _end, so call it first.
         _end += Encoding.UTF8.GetBytes(text, destination);
         Raw("\r\n"u8);
     }
 
-    /// <summary>No value: <c>_</c> in RESP3, the nil bulk string in RESP2.</summary>
+    /// <summary>Writes a null value: <c>_</c> in RESP3, the null bulk string in RESP2.</summary>
     public void Null() => Raw(IsResp3 ? "_\r\n"u8 : "$-1\r\n"u8);
 
-    /// <summary>No array: <c>_</c> in RESP3, the nil array in RESP2.</summary>
+    /// <summary>Writes a null array: <c>_</c> in RESP3, <c>*-1</c> in RESP2.</summary>
     public void NullArray() => Raw(IsResp3 && !IsTranscoded ? "_\r\n"u8 : "*-1\r\n"u8);
 
-    /// <summary>The head of an array; <paramref name="count"/> replies follow.</summary>
+    /// <summary>Writes an array header; <paramref name="count"/> elements must follow.</summary>
     public void Array(int count) => Header((byte)'*', count);
 
-    /// <summary>An array of texts, as HELP answers.</summary>
+    /// <summary>Writes an array of strings, as HELP subcommands do.</summary>
     public void Lines(params ReadOnlySpan<string> lines)
     {
         Array(lines.Length);
@@ -146,7 +158,7 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
             Bulk(line);
     }
 
-    /// <summary>The head of a map; <paramref name="pairs"/> pairs of a key and a value follow.</summary>
+    /// <summary>Writes a map header; <paramref name="pairs"/> key-value pairs must follow.</summary>
     public void Map(int pairs)
     {
         if (IsResp3)
@@ -156,8 +168,8 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     }
 
     /// <summary>
-    /// The head of pairs that are no map, since they have an order or may come twice: arrays of two in RESP3, one flat array in RESP2. In
-    /// front of each comes <see cref="Pair"/>.
+    /// Writes the header of a list of pairs that is not a map, because order matters or keys may repeat. RESP3 uses two-element arrays and
+    /// RESP2 one flat array. Call <see cref="Pair"/> before each pair.
     /// </summary>
     public void Pairs(int pairs)
     {
@@ -167,7 +179,7 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
             Array(IsResp3 ? pairs : checked(2 * pairs));
     }
 
-    /// <summary>The head of one of <see cref="Pairs"/>; two replies follow.</summary>
+    /// <summary>Starts one pair of a <see cref="Pairs"/> list; two elements must follow.</summary>
     public void Pair()
     {
         if (IsResp3 && !IsTranscoded)
@@ -175,8 +187,8 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     }
 
     /// <summary>
-    /// The head of a map that is no flat array in RESP2 but one of arrays of two: what XREAD found in each stream. In front of each pair
-    /// comes <see cref="Row"/>.
+    /// Writes the header of a map that RESP2 encodes as an array of two-element arrays, such as the reply of XREAD. Call <see cref="Row"/>
+    /// before each pair.
     /// </summary>
     public void Table(int rows)
     {
@@ -188,23 +200,23 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
             Array(rows);
     }
 
-    /// <summary>The head of a pair in a <see cref="Table"/>; two replies follow.</summary>
+    /// <summary>Starts one pair of a <see cref="Table"/>; two elements must follow.</summary>
     public void Row()
     {
         if (!IsResp3)
             Array(2);
     }
 
-    /// <summary>The head of a set; <paramref name="count"/> replies follow.</summary>
+    /// <summary>Writes a set header; <paramref name="count"/> elements must follow.</summary>
     public void Set(int count) => Header(IsResp3 ? (byte)'~' : (byte)'*', count);
 
-    /// <summary>The head of a push, which answers no request; <paramref name="count"/> replies follow.</summary>
+    /// <summary>Writes the header of an out-of-band push message; <paramref name="count"/> elements must follow.</summary>
     public void Push(int count) => Header(IsResp3 ? (byte)'>' : (byte)'*', count);
 
-    /// <summary>The head of attributes of the reply that comes behind them; RESP3 alone has them.</summary>
+    /// <summary>Writes the header of the attributes for the next reply. RESP3 only.</summary>
     public void Attributes(int pairs) => Header((byte)'|', pairs);
 
-    /// <summary>A truth: <c>#t</c> in RESP3, 1 or 0 in RESP2.</summary>
+    /// <summary>Writes a boolean: <c>#t</c> or <c>#f</c> in RESP3, 1 or 0 in RESP2.</summary>
     public void Boolean(bool value)
     {
         if (IsResp3)
@@ -213,14 +225,14 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
             Integer(value ? 1 : 0);
     }
 
-    /// <summary>A floating point number, see <see cref="RespDouble"/>.</summary>
+    /// <summary>Writes a double, formatted by <see cref="RespDouble"/>.</summary>
     public void Double(double value)
     {
         Span<byte> digits = stackalloc byte[RespDouble.CharsMax];
         Double(digits[..RespDouble.Format(value, digits)]);
     }
 
-    /// <summary>The same as a text that somebody else made.</summary>
+    /// <summary>Writes a double that the caller has already formatted.</summary>
     public void Double(ReadOnlySpan<byte> digits)
     {
         if (IsResp3)
@@ -229,7 +241,7 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
             Bulk(digits);
     }
 
-    /// <summary>A number of any length, in decimal digits.</summary>
+    /// <summary>Writes an arbitrary-precision integer, given as decimal digits.</summary>
     public void BigNumber(ReadOnlySpan<byte> digits)
     {
         if (IsResp3)
@@ -238,7 +250,7 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
             Bulk(digits);
     }
 
-    /// <summary>A text for people, marked as such in RESP3.</summary>
+    /// <summary>Writes human-readable text: a verbatim string in RESP3, a bulk string in RESP2.</summary>
     public void Verbatim(string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
@@ -248,7 +260,7 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
             Bulk(bytes);
     }
 
-    /// <summary>Bytes that are a reply already, or a part of one.</summary>
+    /// <summary>Copies bytes that are already encoded as RESP.</summary>
     public void Raw(ReadOnlySpan<byte> bytes)
     {
         for (; IsChunked && bytes.Length > ChunkBytes; bytes = bytes[ChunkBytes..])
@@ -261,7 +273,9 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         _end += bytes.Length;
     }
 
-    /// <summary>The same of bytes that never change: where replies may be in pieces they are not copied.</summary>
+    /// <summary>
+    /// Appends immutable bytes that are already encoded. When <see cref="IsChunked"/> is set, they are borrowed instead of copied.
+    /// </summary>
     public void RawBorrowed(ReadOnlyMemory<byte> bytes)
     {
         if (!IsChunked)
@@ -274,7 +288,9 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         _chunkedBytes += bytes.Length;
     }
 
-    /// <summary>Room for so many bytes or more, for who writes by <see cref="RespBytes"/>; valid until the next write.</summary>
+    /// <summary>
+    /// Returns a span of at least <paramref name="bytes"/> bytes to fill with <see cref="RespBytes"/>. Valid until the next write.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Reserve(int bytes)
     {
@@ -283,7 +299,7 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         return _buffer.AsSpan(_end);
     }
 
-    /// <summary>So many bytes were written at the beginning of what <see cref="Reserve"/> gave.</summary>
+    /// <summary>Commits <paramref name="bytes"/> bytes that the caller wrote to the span from <see cref="Reserve"/>.</summary>
     public void Advance(int bytes) => _end += bytes;
 
     /// <inheritdoc/>
@@ -330,7 +346,7 @@ public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         _buffer = larger;
     }
 
-    /// <summary>What is in the buffer becomes a piece; the rest of the buffer is still free.</summary>
+    /// <summary>Completes the current chunk. The rest of the buffer stays available for writing.</summary>
     private ReplyChunks EndChunk()
     {
         _chunks ??= new ReplyChunks();

@@ -4,37 +4,37 @@ using System.Text;
 
 namespace AkkaKv.Resp;
 
-/// <summary>Where one argument lies in the bytes that hold it.</summary>
+/// <summary>The offset and length of one argument within a request's bytes.</summary>
 public readonly record struct ArgumentRange(int Start, int Length);
 
-/// <summary>The arguments of one request, the command's name first. A view: valid as long as the bytes it was read from.</summary>
+/// <summary>A view of one request's arguments, starting with the command name. Valid only as long as the underlying bytes.</summary>
 public readonly ref struct RequestArguments
 {
     private readonly ReadOnlySpan<byte> _data;
     private readonly ReadOnlySpan<ArgumentRange> _ranges;
 
-    /// <param name="data">Holds all arguments.</param>
-    /// <param name="ranges">Where each lies in there.</param>
+    /// <param name="data">The bytes that contain all arguments.</param>
+    /// <param name="ranges">The location of each argument in <paramref name="data"/>.</param>
     public RequestArguments(ReadOnlySpan<byte> data, ReadOnlySpan<ArgumentRange> ranges)
     {
         _data = data;
         _ranges = ranges;
     }
 
-    /// <summary>The number of arguments, the name included. Zero for an empty line, which is no command at all.</summary>
+    /// <summary>The number of arguments, including the command name. Zero for an empty request.</summary>
     public int Count => _ranges.Length;
 
     /// <summary>The bytes of argument <paramref name="index"/>; 0 is the name.</summary>
     public ReadOnlySpan<byte> this[int index] => _data.Slice(_ranges[index].Start, _ranges[index].Length);
 
-    /// <summary>The request that begins at an argument of this one.</summary>
+    /// <summary>Returns the arguments from <paramref name="index"/> on as a request of their own.</summary>
     public RequestArguments From(int index) => new(_data, _ranges[index..]);
 
     /// <summary>A range of the arguments, as a request of its own.</summary>
     public RequestArguments Slice(int index, int count) => new(_data, _ranges.Slice(index, count));
 
-    /// <summary>Some of the arguments, as if the client had sent no others.</summary>
-    /// <param name="isIncluded">Says so of each.</param>
+    /// <summary>Returns a request with only the selected arguments.</summary>
+    /// <param name="isIncluded">One flag per argument.</param>
     public RequestArguments Where(ReadOnlySpan<bool> isIncluded)
     {
         var ranges = new List<ArgumentRange>();
@@ -47,17 +47,19 @@ public readonly ref struct RequestArguments
         return new RequestArguments(_data, ranges.ToArray());
     }
 
-    /// <summary>True when an argument is this word, in any case.</summary>
+    /// <summary>Returns whether the argument at <paramref name="index"/> equals <paramref name="token"/>, ignoring ASCII case.</summary>
     public bool Is(int index, ReadOnlySpan<byte> token) => Ascii.EqualsIgnoreCase(this[index], token);
 }
 
-/// <summary>Arguments in memory of their own.</summary>
+/// <summary>A growable list of arguments that owns a copy of their bytes.</summary>
 public sealed class OwnedArguments
 {
     private readonly ArrayBufferWriter<byte> _data = new();
     private readonly List<ArgumentRange> _ranges = [];
 
-    /// <summary>Those of a request, with another one in a place.</summary>
+    /// <summary>
+    /// Copies <paramref name="arguments"/>, substituting <paramref name="replacement"/> for the one at <paramref name="index"/>.
+    /// </summary>
     public static OwnedArguments CopyReplacing(RequestArguments arguments, int index, ReadOnlySpan<byte> replacement)
     {
         var copy = new OwnedArguments();
@@ -66,7 +68,7 @@ public sealed class OwnedArguments
         return copy;
     }
 
-    /// <summary>Valid until the next is added.</summary>
+    /// <summary>A view of the arguments, valid until the next <see cref="Add"/>.</summary>
     public RequestArguments Arguments => new(_data.WrittenSpan, CollectionsMarshal.AsSpan(_ranges));
 
     public void Add(ReadOnlySpan<byte> argument)

@@ -4,32 +4,32 @@ using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Resp;
 
-/// <summary>What <see cref="RequestParser.Read"/> found.</summary>
+/// <summary>The result of <see cref="RequestParser.Read"/>.</summary>
 public enum RequestStatus
 {
-    /// <summary>The request is not complete yet. Call again with the same bytes and more behind them.</summary>
+    /// <summary>The request is incomplete. Call again with the same bytes plus those that arrive next.</summary>
     NeedMoreData,
 
-    /// <summary>One request was read. It may be empty (a blank line, <c>*0</c>), which asks for nothing and gets no reply.</summary>
+    /// <summary>One request was read. It may be empty (a blank line or <c>*0</c>), in which case it gets no reply.</summary>
     Complete,
 
-    /// <summary>The bytes are no request, or break a limit: answer <see cref="RequestParser.Error"/> and hang up.</summary>
+    /// <summary>The input is invalid or exceeds a limit. Reply with <see cref="RequestParser.Error"/> and disconnect.</summary>
     Malformed,
 }
 
 /// <summary>
-/// Reads requests from the front of a connection's input: RESP arrays of bulk strings, and inline lines of a human. No bytes
-/// can make it throw, every limit is checked when a length is announced, and it allocates nothing for a pipelined command.
+/// Parses requests from a connection's input: RESP arrays of bulk strings, and inline commands. Invalid input never throws, limits are
+/// checked as soon as a length is declared, and pipelined commands do not allocate.
 /// </summary>
 /// <remarks>
-/// It remembers how far it came, so a large request that arrives in many pieces is scanned once: until it is complete, each
-/// call must get the same bytes as the call before, with more behind. The texts of errors are those of Redis where it has one.
+/// Parsing is incremental, so a large request that arrives in many reads is scanned once. Until a request is complete, each call must pass
+/// the same bytes as the previous one, plus any that have arrived since. Error texts match those of Redis where it has one.
 /// </remarks>
 public sealed class RequestParser(RespLimits limits)
 {
     private const int RetainedRangesMax = 256;
     private const int RetainedInlineBytesMax = 4096;
-    private const int ArgumentBytesMin = 6; // "$0", a line end, no bytes, a line end.
+    private const int ArgumentBytesMin = 6; // The empty argument: "$0", CRLF, CRLF.
 
     private RespLimits _limits = limits;
     private ArgumentRange[] _ranges = new ArgumentRange[16];
@@ -41,23 +41,23 @@ public sealed class RequestParser(RespLimits limits)
     private int _argumentCount;
     private int _bulkLength;
 
-    /// <summary>What was wrong, without the <c>ERR</c> prefix. Only set after <see cref="RequestStatus.Malformed"/>.</summary>
+    /// <summary>The protocol error, without the <c>ERR</c> prefix. Set only after <see cref="RequestStatus.Malformed"/>.</summary>
     public string Error { get; private set; } = "";
 
-    /// <summary>True when the request that was just read is a line, as people type them.</summary>
+    /// <summary>True if the last request was an inline command.</summary>
     public bool IsInline => _isInline;
 
-    /// <summary>True while a request has begun and not ended: its sender owes the rest.</summary>
+    /// <summary>True while a request has been partly received.</summary>
     public bool HasPartialRequest => _started || _scanned > 0;
 
-    /// <summary>The memory that an unusually long request takes here, besides its bytes; 0 for others.</summary>
+    /// <summary>The memory used to index the arguments of an unusually long request; 0 for ordinary requests.</summary>
     public int ExcessBytes => _ranges.Length > RetainedRangesMax ? _ranges.Length * Unsafe.SizeOf<ArgumentRange>() : 0;
 
-    /// <summary>Changes the limits, from the next request on.</summary>
+    /// <summary>Changes the limits, starting with the next request.</summary>
     public void SetLimits(RespLimits limits) => _limits = limits;
 
-    /// <summary>Reads one request from the front of <paramref name="input"/>.</summary>
-    /// <param name="consumed">Bytes of the request when it is complete, otherwise 0.</param>
+    /// <summary>Reads one request from the start of <paramref name="input"/>.</summary>
+    /// <param name="consumed">The request's length in bytes if it is complete, otherwise 0.</param>
     public RequestStatus Read(ReadOnlySpan<byte> input, out int consumed)
     {
         consumed = 0;
@@ -93,13 +93,15 @@ public sealed class RequestParser(RespLimits limits)
         return RequestStatus.Complete;
     }
 
-    /// <summary>The request that was just read from <paramref name="input"/>: the span that <see cref="Read"/> was given.</summary>
+    /// <summary>
+    /// Returns the arguments of the last request. <paramref name="input"/> must be the span that was passed to <see cref="Read"/>.
+    /// </summary>
     public RequestArguments Arguments(ReadOnlySpan<byte> input) => new(_isInline ? _inline : input, _ranges.AsSpan(0, _count));
 
-    /// <summary>Forgets a request that is incomplete or malformed: the next call may get any bytes.</summary>
+    /// <summary>Discards an incomplete or malformed request, so that the next call can pass unrelated input.</summary>
     public void Reset() => (_scanned, _started) = (0, false);
 
-    /// <summary>Gives back what an unusually long request has taken, unless one is under way: it must not be paid for ever after.</summary>
+    /// <summary>Frees the arrays that grew for an unusually long request. Does nothing while a request is partly received.</summary>
     public void TrimExcess()
     {
         if (HasPartialRequest)
@@ -143,13 +145,13 @@ public sealed class RequestParser(RespLimits limits)
         return RequestStatus.Complete;
     }
 
-    /// <summary>Reads a line of a type and a number at the place reached, and steps behind it.</summary>
+    /// <summary>Reads a type byte, a number and CRLF at the current offset, and advances past them.</summary>
     private RequestStatus ReadHeader(ReadOnlySpan<byte> input, string tooLong, string notANumber, out long number)
     {
         number = 0;
         var rest = input[_scanned..];
 
-        // Nearly all have one digit or two.
+        // Fast path: almost all lengths have one or two digits.
         if (rest is [_, >= (byte)'1' and <= (byte)'9' and var first, var second, var third, var fourth, ..])
         {
             var isOneDigit = second == '\r' && third == '\n';

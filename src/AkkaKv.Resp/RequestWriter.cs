@@ -4,13 +4,12 @@ using System.Text;
 
 namespace AkkaKv.Resp;
 
-/// <summary>Writes requests as clients do: an array of bulk strings.</summary>
+/// <summary>Encodes client requests as RESP arrays of bulk strings.</summary>
 public static class RequestWriter
 {
-    /// <summary>Writes the head of a request of <paramref name="arguments"/> arguments, its name included.</summary>
+    /// <summary>Writes the array header. The count <paramref name="arguments"/> includes the command name.</summary>
     public static void Begin(IBufferWriter<byte> output, int arguments) => WriteHeader(output, (byte)'*', arguments);
 
-    /// <summary>Writes one argument.</summary>
     public static void Argument(IBufferWriter<byte> output, ReadOnlySpan<byte> value)
     {
         WriteHeader(output, (byte)'$', value.Length);
@@ -18,7 +17,7 @@ public static class RequestWriter
         output.Write("\r\n"u8);
     }
 
-    /// <summary>Writes a whole request whose arguments are texts.</summary>
+    /// <summary>Writes a complete request, encoding the arguments as UTF-8.</summary>
     public static void Write(IBufferWriter<byte> output, params ReadOnlySpan<string> arguments)
     {
         Begin(output, arguments.Length);
@@ -26,7 +25,7 @@ public static class RequestWriter
             Argument(output, Encoding.UTF8.GetBytes(argument));
     }
 
-    /// <summary>Writes a whole request whose arguments are bytes.</summary>
+    /// <summary>Writes a complete request with binary arguments.</summary>
     public static void Write(IBufferWriter<byte> output, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {
         Begin(output, arguments.Count);

@@ -4,21 +4,27 @@ using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Resp;
 
-/// <summary>The two things that most replies consist of, a hundred times over in one range: made without a call where short.</summary>
+/// <summary>
+/// Fast encoders for headers and bulk strings, which make up most of a large reply. The paths for short values are inlined.
+/// </summary>
 public static class RespBytes
 {
-    /// <summary>The type of a reply, a number, and the end of the line.</summary>
+    /// <summary>The maximum length of a header: the type byte, a number and CRLF.</summary>
     public const int HeaderBytesMax = RespNumber.DigitsMax + 3;
 
-    /// <summary>Of what <see cref="WriteShortBulk"/> takes.</summary>
+    /// <summary>The maximum value length that <see cref="WriteShortBulk"/> accepts.</summary>
     public const int ShortBytesMax = 127;
 
-    /// <summary>Headers of small numbers, each in one word: room for the type in its first byte, and its length in the last.</summary>
+    /// <summary>
+    /// Precomputed headers for small numbers, 64 bits each. The first byte is left zero for the type; the last holds the header's length.
+    /// </summary>
     private static readonly ulong[] ShortHeaders = MakeShortHeaders();
 
-    /// <summary>Writes a binary-safe string.</summary>
-    /// <param name="buffer">Longer than the value by <see cref="HeaderBytesMax"/> or more, any of which may be written.</param>
-    /// <returns>How long it is.</returns>
+    /// <summary>Writes a bulk string.</summary>
+    /// <param name="buffer">
+    /// Must be at least <see cref="HeaderBytesMax"/> bytes longer than the value. Bytes after the result may be overwritten.
+    /// </param>
+    /// <returns>The encoded length.</returns>
     public static int WriteBulk(Span<byte> buffer, ReadOnlySpan<byte> value)
     {
         if (value.Length <= ShortBytesMax)
@@ -29,7 +35,10 @@ public static class RespBytes
         return EndLine(buffer, offset + value.Length);
     }
 
-    /// <summary>The same for up to <see cref="ShortBytesMax"/>. It calls nothing, so a loop around it keeps all in registers.</summary>
+    /// <summary>
+    /// Writes a bulk string of up to <see cref="ShortBytesMax"/> bytes. Makes no calls, so a surrounding loop can keep its variables in
+    /// registers.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int WriteShortBulk(Span<byte> buffer, ReadOnlySpan<byte> value)
     {
@@ -52,8 +61,8 @@ public static class RespBytes
         return EndLine(buffer, offset + value.Length);
     }
 
-    /// <param name="buffer">Of <see cref="HeaderBytesMax"/> or more, any of which may be written.</param>
-    /// <returns>How long it is.</returns>
+    /// <param name="buffer">Must have at least <see cref="HeaderBytesMax"/> bytes. Bytes after the result may be overwritten.</param>
+    /// <returns>The encoded length.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static int WriteHeader(Span<byte> buffer, byte type, long number) =>
         (ulong)number <= ShortBytesMax ? WriteShortHeader(buffer, type, (int)number) : WriteLongHeader(buffer, type, number);
@@ -73,7 +82,7 @@ public static class RespBytes
         return EndLine(buffer, digits + 1);
     }
 
-    /// <summary>Copies of a constant length are a few instructions; the two of them may overlap.</summary>
+    /// <summary>Copies a value as two blocks that may overlap. With a constant length, each copy compiles to a few instructions.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void CopyEnds(ReadOnlySpan<byte> value, Span<byte> body, int bytes)
     {

@@ -4,18 +4,17 @@ using System.Globalization;
 namespace AkkaKv.Resp;
 
 /// <summary>
-/// Floating point numbers as Redis writes them: the fewest digits that read back as the same number, <c>1e+20</c> where there would be many
-/// zeros, and <c>inf</c>.
+/// Formats doubles as Redis does: the shortest digits that round-trip, an exponent (<c>1e+20</c>) instead of many zeros, and <c>inf</c>.
 /// </summary>
 public static class RespDouble
 {
-    /// <summary>Bytes of the longest.</summary>
+    /// <summary>The maximum length of a formatted double.</summary>
     public const int CharsMax = 32;
 
-    /// <summary>Beyond this not every integer is a double.</summary>
+    /// <summary>Integral values below this bound are exact and are formatted as integers.</summary>
     private const double IntegerMax = 1L << 52;
 
-    /// <summary>Writes a number, and returns the length of its text.</summary>
+    /// <summary>Formats <paramref name="value"/> into <paramref name="target"/> and returns the number of bytes written.</summary>
     public static int Format(double value, Span<byte> target)
     {
         if (double.IsInfinity(value))
@@ -38,7 +37,10 @@ public static class RespDouble
         return sign + Write(digits[..count], zeros, target[sign..]);
     }
 
-    /// <summary>The digits of a number without zeros at the ends, and how many zeros follow; less than none behind a point.</summary>
+    /// <summary>
+    /// Writes the significant digits and returns their count. The value equals these digits times 10 to the power of
+    /// <paramref name="zeros"/>.
+    /// </summary>
     private static int ExtractDigits(double value, Span<byte> digits, out int zeros)
     {
         Span<byte> text = stackalloc byte[CharsMax];
@@ -77,7 +79,7 @@ public static class RespDouble
         if (zeros < 0 && (zeros > -7 || Math.Abs(exponent) < 4))
         {
             var integerDigits = Math.Max(0, exponent + 1);
-            var prefixLength = exponent < 0 ? -exponent : integerDigits; // "0.00", or what is in front of the point.
+            var prefixLength = exponent < 0 ? -exponent : integerDigits; // The "0.00" prefix, or the digits before the decimal point.
             if (exponent < 0) target[..(prefixLength + 1)].Fill((byte)'0');
             else digits[..integerDigits].CopyTo(target);
             target[exponent < 0 ? 1 : integerDigits] = (byte)'.';

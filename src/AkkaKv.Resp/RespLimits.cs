@@ -1,26 +1,26 @@
 namespace AkkaKv.Resp;
 
 /// <summary>
-/// What a peer may announce before any of it is buffered. Every bound is checked on the header that announces it, so a
-/// request that is refused costs no more memory than its header.
+/// Size limits for requests. Each limit is checked on the header that declares the size, so a rejected request uses no more memory than its
+/// header.
 /// </summary>
 /// <param name="ArgumentsMax">
-/// Arguments of one request, its name included. Redis allows about two thousand million; a bulk MSET or DEL of a loader
-/// stays far below the default, and memory for arguments grows as they arrive, never from the announced count.
+/// The maximum number of arguments, including the command name. Redis allows about two billion, but even a bulk MSET or DEL stays far below
+/// this default. Memory is allocated as arguments arrive, never from the declared count.
 /// </param>
-/// <param name="BulkBytesMax">Bytes of one argument.</param>
-/// <param name="RequestBytesMax">Bytes of one whole request on the wire, headers included.</param>
-/// <param name="InlineBytesMax">Bytes of one inline request (a human's line), its line end included.</param>
+/// <param name="BulkBytesMax">The maximum length of one argument.</param>
+/// <param name="RequestBytesMax">The maximum length of an encoded request, including headers.</param>
+/// <param name="InlineBytesMax">The maximum length of an inline command, including its line ending.</param>
 public sealed record RespLimits(
     int ArgumentsMax = 1_048_576,
     int BulkBytesMax = 8 * 1024 * 1024,
     int RequestBytesMax = 16 * 1024 * 1024,
     int InlineBytesMax = 64 * 1024)
 {
-    /// <summary>Bytes of a line that only carries a type and a number: a sign, 19 digits and the line end fit well.</summary>
+    /// <summary>The maximum length of a header line. It fits a type byte, a sign, 19 digits and CRLF.</summary>
     public const int HeaderBytesMax = 32;
 
-    /// <summary>The limits for a connection that has not said its password yet: nothing but AUTH and HELLO has to fit.</summary>
+    /// <summary>The limits for an unauthenticated client, which only needs to send AUTH or HELLO.</summary>
     public static readonly RespLimits BeforeAuthentication = new(
         ArgumentsMax: 10, BulkBytesMax: 16 * 1024, RequestBytesMax: 64 * 1024, InlineBytesMax: 4 * 1024);
 }

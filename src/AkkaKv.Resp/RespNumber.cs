@@ -2,13 +2,13 @@ using System.Buffers.Text;
 
 namespace AkkaKv.Resp;
 
-/// <summary>Integers as Redis reads them: no plus sign, no blanks, no leading zeros, nothing behind.</summary>
+/// <summary>Parses integers as strictly as Redis: no plus sign, whitespace, leading zeros or trailing bytes.</summary>
 public static class RespNumber
 {
-    /// <summary>Digits of the longest <see cref="long"/> with its sign.</summary>
+    /// <summary>The maximum length of a formatted <c>long</c>, including its sign.</summary>
     public const int DigitsMax = 20;
 
-    /// <summary>Reads a signed 64-bit integer that fills all of <paramref name="text"/>; false for anything else.</summary>
+    /// <summary>Parses all of <paramref name="text"/> as a signed 64-bit integer. Returns false if it is anything else.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out long value)
     {
         value = 0;
@@ -19,7 +19,7 @@ public static class RespNumber
         if (digits.IsEmpty)
             return false;
         if (digits[0] == (byte)'0')
-            return text.Length == 1; // "0" is the one number that begins with a zero; "-0" is none.
+            return text.Length == 1; // Only "0" may start with a zero; "-0" is invalid.
         if (digits[0] is < (byte)'1' or > (byte)'9')
             return false;
 

@@ -2,16 +2,16 @@ using System.Text;
 
 namespace AkkaKv.Resp;
 
-/// <summary>The kinds of replies of RESP2 and RESP3.</summary>
+/// <summary>The reply types of RESP2 and RESP3.</summary>
 public enum RespKind
 {
-    /// <summary>No value, in any of its spellings.</summary>
+    /// <summary>A null, in any of its encodings.</summary>
     Null,
 
-    /// <summary>A short text.</summary>
+    /// <summary>A single-line string.</summary>
     SimpleString,
 
-    /// <summary>An error, simple or bulk.</summary>
+    /// <summary>A simple or bulk error.</summary>
     Error,
 
     /// <summary>A signed 64-bit integer.</summary>
@@ -20,48 +20,49 @@ public enum RespKind
     /// <summary>A binary-safe string.</summary>
     BulkString,
 
-    /// <summary>A floating point number; its text is kept as it came.</summary>
+    /// <summary>A double. Its text is preserved as received.</summary>
     Double,
 
-    /// <summary>A truth; <see cref="RespValue.Integer"/> is 1 or 0.</summary>
+    /// <summary>A boolean. <see cref="RespValue.Integer"/> is 1 or 0.</summary>
     Boolean,
 
-    /// <summary>An integer of any size; its text is kept as it came.</summary>
+    /// <summary>An arbitrary-precision integer. Its text is preserved as received.</summary>
     BigNumber,
 
-    /// <summary>Text with a format mark; <see cref="RespValue.Bytes"/> is the text without the mark.</summary>
+    /// <summary>A verbatim string. <see cref="RespValue.Bytes"/> excludes the format prefix.</summary>
     Verbatim,
 
-    /// <summary>Replies in a row.</summary>
+    /// <summary>An ordered list of replies.</summary>
     Array,
 
-    /// <summary>Pairs; <see cref="RespValue.Items"/> holds key, value, key, value, ...</summary>
+    /// <summary>Key-value pairs. <see cref="RespValue.Items"/> alternates between keys and values.</summary>
     Map,
 
-    /// <summary>Replies without an order.</summary>
+    /// <summary>An unordered collection of replies.</summary>
     Set,
 
-    /// <summary>Out-of-band data that answers no request.</summary>
+    /// <summary>An out-of-band message that is not the reply to a request.</summary>
     Push,
 }
 
-/// <summary>One reply as a tree, for consoles and tests. Servers and load generators scan replies without building it.</summary>
+/// <summary>
+/// A parsed reply tree, for consoles and tests. Servers and load generators use <see cref="ReplyScanner"/> instead, which does not
+/// allocate.
+/// </summary>
 public sealed record RespValue(RespKind Kind, ReadOnlyMemory<byte> Bytes, long Integer, IReadOnlyList<RespValue> Items)
 {
     internal static readonly RespValue Null = new(RespKind.Null, default, 0, []);
 
-    /// <summary>The bytes as UTF-8 text; the number of an <see cref="RespKind.Integer"/>.</summary>
+    /// <summary>The bytes decoded as UTF-8, or the formatted number for <see cref="RespKind.Integer"/>.</summary>
     public string Text => Kind == RespKind.Integer
         ? Integer.ToString(System.Globalization.CultureInfo.InvariantCulture)
         : Encoding.UTF8.GetString(Bytes.Span);
 
-    /// <summary>True for an error reply.</summary>
     public bool IsError => Kind == RespKind.Error;
 
-    /// <summary>True when there is no value.</summary>
     public bool IsNull => Kind == RespKind.Null;
 
-    /// <summary>The reply in one line, for test failures: <c>[OK, 1, nil]</c>.</summary>
+    /// <summary>Formats the reply on one line, such as <c>[OK, 1, nil]</c>.</summary>
     public override string ToString() => Kind switch
     {
         RespKind.Null => "nil",

@@ -3,14 +3,14 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Makes the next segment ahead of time on a thread of its own, so that the log's writer finds it ready: at a pace, or at once when
-/// the writer waits already. While the disk is full it tries again each second.
+/// Creates the next segment in advance on a background thread, so that the log writer finds it ready. The work is throttled unless the
+/// writer is already waiting. While the disk is full, creation is retried every second.
 /// </summary>
 internal sealed class BackgroundSegmentSource : ISegmentSource
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A server that starts has better things to do: a segment of zeroes was a fifteenth of it.</summary>
+    /// <summary>Delays the first segment, because zero-filling it would slow down the server's startup.</summary>
     private static readonly TimeSpan StartupDelay = TimeSpan.FromSeconds(3);
 
     private readonly object _lock = new();
@@ -41,7 +41,7 @@ internal sealed class BackgroundSegmentSource : ISegmentSource
         }
     }
 
-    /// <summary>Waits when the writer was faster than the disk could be prepared.</summary>
+    /// <summary>Returns the next segment, blocking if it is not ready yet.</summary>
     public IFile? Take()
     {
         lock (_lock)
@@ -97,8 +97,8 @@ internal sealed class BackgroundSegmentSource : ISegmentSource
         }
     }
 
-    /// <summary>Waits for something to make.</summary>
-    /// <returns>False when this ends.</returns>
+    /// <summary>Blocks until a segment has to be created.</summary>
+    /// <returns>False if the source was disposed.</returns>
     private bool WaitForRequest()
     {
         lock (_lock)

@@ -5,15 +5,15 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Builds one batch in a buffer that is kept from batch to batch, so that a steady stream of records allocates nothing. Long payloads are
-/// written from where they are: a copy of 8 MiB needs memory that is new to the process.
+/// Builds one batch at a time in a reused buffer, so that steady traffic does not allocate. Large payloads are written from their own
+/// memory, because copying 8 MiB would fault in fresh pages.
 /// </summary>
 internal sealed class BatchBuilder
 {
-    /// <summary>A buffer that many records made larger than this is given back.</summary>
+    /// <summary>A buffer that has grown beyond this size is released before the next batch.</summary>
     private const int RetainedBytesMax = 8 * 1024 * 1024;
 
-    /// <summary>Shorter payloads are copied: a write for each would cost more.</summary>
+    /// <summary>Smaller payloads are copied, because a separate write for each would cost more.</summary>
     private const int BorrowedBytesMin = 256 * 1024;
 
     private readonly List<BorrowedPayload> _borrowed = [];
@@ -21,12 +21,12 @@ internal sealed class BatchBuilder
     private uint _segmentSeed;
     private long _offset;
 
-    /// <summary>Bytes in the buffer.</summary>
+    /// <summary>The number of bytes used in the buffer.</summary>
     private int _length;
     private int _borrowedBytes;
     private int _records;
 
-    /// <summary>Bytes of the batch so far.</summary>
+    /// <summary>The length of the batch so far, including borrowed payloads.</summary>
     private int Length => _length + _borrowedBytes;
 
     /// <summary>Starts a batch at <paramref name="offset"/> of a segment.</summary>
@@ -41,7 +41,7 @@ internal sealed class BatchBuilder
         _borrowed.Clear();
     }
 
-    /// <returns>Where the record begins in the segment.</returns>
+    /// <returns>The record's offset in the segment.</returns>
     public long Add(in DurableRecord record)
     {
         if (record is { Kind: DurableRecordKind.Append, Entry: { } entry } && entry.Payload.Length >= BorrowedBytesMin)
@@ -74,10 +74,10 @@ internal sealed class BatchBuilder
         Seal(LogRecordKind.Checkpoint, content.Length);
     }
 
-    /// <summary>Completes the batch, header and zeroes up to a whole block included, and writes it; nothing is synced.</summary>
-    /// <param name="file">The segment.</param>
-    /// <param name="checksum">Of the header: the chain of the next batch.</param>
-    /// <returns>Bytes that it has in the file.</returns>
+    /// <summary>Adds the header, pads the batch with zeros to a block boundary, and writes it without syncing.</summary>
+    /// <param name="file">The segment file.</param>
+    /// <param name="checksum">The header's checksum, which is the next batch's chain value.</param>
+    /// <returns>The number of bytes written.</returns>
     public int Write(IFile file, long sequence, LogAddress durable, uint chain, out uint checksum)
     {
         var header = new BatchHeader(sequence, durable, Length - LogFormat.BatchHeaderBytes, _records, PayloadChecksum(), chain);
@@ -120,9 +120,9 @@ internal sealed class BatchBuilder
         return _buffer.AsSpan(_length + LogFormat.RecordHeaderBytes, contentBytes);
     }
 
-    /// <param name="kind">Of the record.</param>
-    /// <param name="contentBytes">Of its content, in the buffer.</param>
-    /// <param name="borrowed">What comes behind that.</param>
+    /// <param name="kind">The record's kind.</param>
+    /// <param name="contentBytes">The length of the content that is in the buffer.</param>
+    /// <param name="borrowed">Further content, which is not copied.</param>
     private long Seal(LogRecordKind kind, int contentBytes, ReadOnlyMemory<byte> borrowed = default)
     {
         var recordOffset = _offset + Length;
@@ -145,8 +145,8 @@ internal sealed class BatchBuilder
         Array.Resize(ref _buffer, Math.Max(bytes, checked(_buffer.Length * 2)));
     }
 
-    /// <summary>Bytes that are not in the buffer.</summary>
-    /// <param name="Offset">They come in front of what is there.</param>
-    /// <param name="Bytes">Nobody writes to them any more.</param>
+    /// <summary>A payload that is written without being copied into the buffer.</summary>
+    /// <param name="Offset">The buffer offset at which the payload is inserted.</param>
+    /// <param name="Bytes">The immutable payload.</param>
     private readonly record struct BorrowedPayload(int Offset, ReadOnlyMemory<byte> Bytes);
 }

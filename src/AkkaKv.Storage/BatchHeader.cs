@@ -3,26 +3,24 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>The header of a batch; layout in <see cref="LogFormat"/>.</summary>
-/// <param name="Sequence">
-/// Number of the batch in its store, from 1. A statement without records has the number of the batch to come.
-/// </param>
-/// <param name="Durable">Everything before this place was synced before this batch was written.</param>
-/// <param name="PayloadLength">Bytes of records.</param>
-/// <param name="Records">How many; none in a statement that only says what is durable.</param>
-/// <param name="PayloadChecksum">CRC32C of the payload.</param>
-/// <param name="Chain">Checksum in the header of the batch before; 0 in the first.</param>
+/// <summary>The header of a batch. <see cref="LogFormat"/> describes the layout.</summary>
+/// <param name="Sequence">The batch's number in the store, starting at 1. A durability marker has the number of the next batch.</param>
+/// <param name="Durable">Everything before this address was synced before this batch was written.</param>
+/// <param name="PayloadLength">The total length of the records in bytes.</param>
+/// <param name="Records">The number of records; 0 in a durability marker.</param>
+/// <param name="PayloadChecksum">The CRC32C of the payload.</param>
+/// <param name="Chain">The header checksum of the previous batch; 0 in the first batch.</param>
 internal readonly record struct BatchHeader(
     long Sequence, LogAddress Durable, int PayloadLength, int Records, uint PayloadChecksum, uint Chain)
 {
     private const uint Magic = 0x424C_4B41; // "AKLB"
 
-    /// <summary>Bytes in the file, padding included.</summary>
+    /// <summary>The batch's length on disk, including padding.</summary>
     public int Bytes => LogFormat.BatchBytes(PayloadLength);
 
     /// <summary>
-    /// The number that the first batch of a segment gives it, by naming the segment before as durable to its end; the very first
-    /// names itself. Nothing is verified: zero, or any number, for bytes that are no header.
+    /// Derives a segment's number from its first batch, whose durable address is the end of the previous segment (or offset 0 of the first
+    /// segment). Nothing is verified, so invalid input yields zero or an arbitrary number.
     /// </summary>
     public static long PeekSegment(ReadOnlySpan<byte> source)
     {
@@ -32,7 +30,7 @@ internal readonly record struct BatchHeader(
         return BinaryPrimitives.ReadInt64LittleEndian(source[24..]) == 0 ? durable : unchecked(durable + 1);
     }
 
-    /// <returns>The header's own checksum: the chain of the next batch.</returns>
+    /// <returns>The header's checksum, which is the next batch's chain value.</returns>
     public uint Write(uint seed, Span<byte> destination)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(destination, Magic);
@@ -48,7 +46,9 @@ internal readonly record struct BatchHeader(
         return checksum;
     }
 
-    /// <summary>False for anything that was not written as a header at this very place.</summary>
+    /// <summary>
+    /// Parses a header. Returns false unless the bytes were written as a header at the address that <paramref name="seed"/> encodes.
+    /// </summary>
     public static bool TryRead(uint seed, ReadOnlySpan<byte> source, out BatchHeader header, out uint checksum)
     {
         header = default;

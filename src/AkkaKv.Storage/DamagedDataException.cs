@@ -1,8 +1,8 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The store holds something that was durable once and cannot be trusted now (rule R12). The server does not start on it:
-/// exit code 3, or, with <c>--discard-damaged</c>, the files are set aside and the replica starts blank and is healed by its peers.
+/// Data that was once durable is corrupt, missing or stale (rule R12). The server refuses to start and exits with code 3. With
+/// <c>--discard-damaged</c>, it instead quarantines the files, starts uninitialized and recovers the data from its peers.
 /// </summary>
 public sealed class DamagedDataException : Exception
 {
@@ -17,9 +17,9 @@ public sealed class DamagedDataException : Exception
     public DamagedDataException(string message, Exception innerException)
         : base(message, innerException) => File = "";
 
-    /// <param name="file">Path of the file.</param>
-    /// <param name="offset">Byte at which the damaged part begins.</param>
-    /// <param name="reason">What is wrong there, as a clause.</param>
+    /// <param name="file">The file's path.</param>
+    /// <param name="offset">The offset at which the damage starts.</param>
+    /// <param name="reason">A clause that describes the damage.</param>
     public DamagedDataException(string file, long offset, string reason)
         : base($"damaged data in {file} at offset {offset}: {reason}")
     {
@@ -33,8 +33,8 @@ public sealed class DamagedDataException : Exception
 }
 
 /// <summary>
-/// The directory is in order but not for this server: another process has it, it belongs to another server, a newer version
-/// wrote it, or its permissions forbid it. Nothing was changed.
+/// The data directory is intact but this server cannot use it: another process has locked it, it belongs to another server, its format
+/// version is unsupported, or access is denied. Nothing was modified.
 /// </summary>
 public sealed class StoreRefusedException : Exception
 {

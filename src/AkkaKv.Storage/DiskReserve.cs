@@ -1,20 +1,20 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Room that is kept for what makes room: a snapshot has to be written before the log that it covers can go, and deletions have to be
-/// logged. It is a file with nothing in it. Whoever meets the end of the disk takes from it; it is made anew when there is room again.
-/// Any thread may use it.
+/// Disk space that is held back so that a full disk can be freed again: a snapshot must be written before the log it covers can be deleted,
+/// and deleting keys requires log entries. The reserve is a preallocated empty file. It shrinks when a write hits a full disk, and grows
+/// back when space is available. Thread-safe.
 /// </summary>
 internal sealed class DiskReserve
 {
-    /// <summary>Given back at a time, at least.</summary>
+    /// <summary>The number of bytes released at a time.</summary>
     private const long StepBytes = 1024 * 1024;
 
     private readonly Lock _lock = new();
     private readonly IFileSystem _files;
     private long _bytes;
 
-    /// <summary>What the log leaves.</summary>
+    /// <summary>The part of the reserve that the log must not use.</summary>
     private long _bytesForSnapshot = long.MaxValue;
 
     public DiskReserve(IFileSystem files)
@@ -25,9 +25,9 @@ internal sealed class DiskReserve
         _bytes = file.Length;
     }
 
-    /// <summary>Makes it hold so much: false, and it stays as it is, when there is no room.</summary>
-    /// <param name="bytesForSnapshot">For the next snapshot, and nothing else.</param>
-    /// <param name="bytesForLog">For the log; a snapshot may have these, too.</param>
+    /// <summary>Resizes the reserve. Returns false and leaves its size unchanged if the disk is too full.</summary>
+    /// <param name="bytesForSnapshot">Space that only the next snapshot may use.</param>
+    /// <param name="bytesForLog">Space that the log or a snapshot may use.</param>
     public bool TryResize(long bytesForSnapshot, long bytesForLog)
     {
         var bytes = bytesForSnapshot + bytesForLog;
@@ -48,14 +48,14 @@ internal sealed class DiskReserve
         }
     }
 
-    /// <summary>It holds at least so much.</summary>
+    /// <summary>Returns whether the reserve holds at least <paramref name="bytes"/> bytes.</summary>
     public bool Has(long bytes)
     {
         lock (_lock) return bytes <= _bytes;
     }
 
-    /// <summary>Writes to a new segment of the log, if need be at the expense of the reserve.</summary>
-    /// <exception cref="StorageFailureException">The disk is full, and the log has had its part; or it failed.</exception>
+    /// <summary>Writes to a new log segment, using the reserve if the disk is full.</summary>
+    /// <exception cref="StorageFailureException">The write failed, or the disk is full and the log's share is used up.</exception>
     public void WriteLog(IFile file, long offset, ReadOnlySpan<byte> source)
     {
         while (!TryWrite(file, offset, source, forLog: true))
@@ -63,8 +63,8 @@ internal sealed class DiskReserve
         }
     }
 
-    /// <summary>Writes to a snapshot, if need be at the expense of the reserve.</summary>
-    /// <exception cref="StorageFailureException">The disk is full, and there is no reserve any more; or it failed.</exception>
+    /// <summary>Writes to a snapshot, using the reserve if the disk is full.</summary>
+    /// <exception cref="StorageFailureException">The write failed, or the disk is full and the reserve is used up.</exception>
     public void WriteSnapshot(IFile file, long offset, ReadOnlySpan<byte> source)
     {
         while (!TryWrite(file, offset, source, forLog: false))
@@ -72,7 +72,7 @@ internal sealed class DiskReserve
         }
     }
 
-    /// <summary>Does something small for which there may be no room, if need be at the expense of the reserve.</summary>
+    /// <summary>Runs a small, repeatable write, using the reserve if the disk is full.</summary>
     public void RunWithReserve(Action write)
     {
         while (true)
@@ -84,7 +84,7 @@ internal sealed class DiskReserve
             }
             catch (StorageFailureException exception) when (exception.IsDiskFull && TryRelease(forLog: false))
             {
-                // Once more.
+                // Space was released. Retry.
             }
         }
     }

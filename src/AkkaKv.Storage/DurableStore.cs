@@ -6,14 +6,14 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Everything one server remembers: opened once at a start, which recovers it, and held until the server stops. Files in
-/// the directory: <c>identity</c>, <c>lock</c>, <c>log-&lt;first index&gt;.wal</c>, <c>log-next.wal</c> (made ahead),
-/// <c>snapshot-&lt;index&gt;.kv</c>, <c>reserve</c>, <c>*.tmp</c> while something is being written, and <c>distrusted</c> in a store that
-/// must not be used again.
+/// A server's persistent state. It is opened and recovered at startup, and stays locked until the server stops. The directory contains
+/// <c>identity</c>, <c>lock</c>, <c>log-&lt;first index&gt;.wal</c>, <c>log-next.wal</c> (the preallocated next segment),
+/// <c>snapshot-&lt;index&gt;.kv</c>, <c>reserve</c>, <c>*.tmp</c> for incomplete files, and <c>distrusted</c> if the store must not be used
+/// again.
 /// </summary>
 /// <remarks>
-/// The log is the one source of truth. A snapshot counts from the record on that names it, the old one and the log before
-/// it are deleted after that record is durable, and the identity file repeats what the log says.
+/// The log is the source of truth. A snapshot becomes current when a log record that refers to it is durable. Only then are the previous
+/// snapshot and the covered segments deleted. The identity file mirrors the log.
 /// </remarks>
 public sealed class DurableStore : IDisposable
 {
@@ -63,24 +63,24 @@ public sealed class DurableStore : IDisposable
 
     public SnapshotStore Snapshots { get; }
 
-    /// <summary>The entries after the snapshot, as they were at the start; all durable. None once they were handed over.</summary>
+    /// <summary>The durable entries after the snapshot, as recovered at startup. Empty after <see cref="Load"/>.</summary>
     public IReadOnlyList<Entry> Entries { get; private set; }
 
-    /// <summary>Bytes of the snapshot in force at the start; null when there was none.</summary>
+    /// <summary>The length of the snapshot that was current at startup, or null if there was none.</summary>
     public long? SnapshotLength { get; private set; }
 
-    /// <summary>The folder into which damaged files were moved at this start; null when there were none.</summary>
+    /// <summary>The folder into which damaged files were moved during this startup, or null if there were none.</summary>
     public string? DiscardedInto { get; private set; }
 
-    /// <summary>Takes the directory and recovers what it holds; an empty directory becomes a blank store.</summary>
-    /// <exception cref="DamagedDataException">Something durable cannot be trusted: exit code 3.</exception>
-    /// <exception cref="StoreRefusedException">The directory is not this server's to use.</exception>
-    /// <exception cref="StorageFailureException">The disk failed.</exception>
-    /// <param name="files">The directory.</param>
-    /// <param name="options">Whose it is.</param>
+    /// <summary>Locks the directory and recovers the store. An empty directory becomes an uninitialized store.</summary>
+    /// <exception cref="DamagedDataException">Durable data is damaged (exit code 3).</exception>
+    /// <exception cref="StoreRefusedException">This server cannot use the directory.</exception>
+    /// <exception cref="StorageFailureException">A disk operation failed.</exception>
+    /// <param name="files">The data directory.</param>
+    /// <param name="options">The store's owner and layout.</param>
     /// <param name="preload">
-    /// Reads the state from a snapshot, on a thread of its own, while the log is being read; <see cref="Load"/> has it then. Null where
-    /// everything must happen on the caller's thread.
+    /// Reads the state from the newest snapshot on a separate thread while the log is being recovered, for <see cref="Load"/> to return.
+    /// Pass null to do all work on the caller's thread.
     /// </param>
     public static DurableStore Open(
         IFileSystem files, StoreOptions options, Func<SnapshotFileReader, KeyValueState>? preload = null)
@@ -93,7 +93,7 @@ public sealed class DurableStore : IDisposable
         {
             RemoveTemporaries(files);
 
-            // Names that a killed process gave may be the kernel's alone: what is built on them now must not outlive them.
+            // A killed process may have left unsynced directory entries. Sync them before anything comes to depend on them.
             files.SyncDirectory();
             try
             {
@@ -115,10 +115,10 @@ public sealed class DurableStore : IDisposable
     }
 
     /// <summary>
-    /// What the replica starts from (rule R11), once. <paramref name="load"/> reads the state from the snapshot unless that was done ahead,
-    /// or makes an empty one when there is none.
+    /// Returns the state that the replica starts from (rule R11). Call it only once. Unless the state was preloaded,
+    /// <paramref name="load"/> reads it from the snapshot, or creates an empty state if there is no snapshot.
     /// </summary>
-    /// <exception cref="DamagedDataException">The snapshot does not verify.</exception>
+    /// <exception cref="DamagedDataException">The snapshot is corrupt.</exception>
     public RecoveredReplica Load(Func<SnapshotFileReader?, KeyValueState> load)
     {
         var state = _state;
@@ -128,7 +128,7 @@ public sealed class DurableStore : IDisposable
             state = load(reader);
         }
 
-        // As long as the store lives, these would be a second copy of everything.
+        // Drop the references. Otherwise the store would keep a second copy of all data alive.
         var entries = Entries;
         (_state, Entries) = (null, []);
         return new RecoveredReplica
@@ -145,10 +145,10 @@ public sealed class DurableStore : IDisposable
     }
 
     /// <summary>
-    /// Opens the snapshot in force, to send it to others; null before the first. Any thread may call it: a newer one may take its place
-    /// at any moment, and then that one is opened.
+    /// Opens the current snapshot for transfer, or returns null if there is none. Callable from any thread. If a newer snapshot replaces it
+    /// concurrently, the newer one is opened.
     /// </summary>
-    /// <exception cref="DamagedDataException">It is missing, or its header does not verify.</exception>
+    /// <exception cref="DamagedDataException">The snapshot is missing or its header is corrupt.</exception>
     public SnapshotFileReader? OpenSnapshot()
     {
         while (true)
@@ -161,29 +161,30 @@ public sealed class DurableStore : IDisposable
             }
             catch (DamagedDataException) when (Log.Base != position)
             {
-                // It was deleted since.
+                // A newer snapshot replaced it. Retry with that one.
             }
         }
     }
 
     /// <summary>
-    /// The log has grown so much that <see cref="CleanUp"/> must keep more room for the next snapshot. Any thread may ask.
+    /// True if the log has grown enough that <see cref="CleanUp"/> must enlarge the disk reserve. Readable from any thread.
     /// </summary>
     public bool IsCleanupDue => Volatile.Read(ref _cleanupDueAt) <= Log.Written;
 
     /// <summary>
-    /// To be called once at first, when records that change the cluster or the snapshot in force became durable, when much was logged, and
-    /// every now and then while there is not enough room: repeats the cluster id in the identity file, deletes older snapshots and the log
-    /// that only they needed, and keeps room for the next snapshot. Any thread may call it, one at a time.
+    /// Copies the cluster id to the identity file, deletes old snapshots and the segments that only they needed, and reserves disk space
+    /// for the next snapshot. Call it at startup, after the cluster or the current snapshot has changed durably, when
+    /// <see cref="IsCleanupDue"/> is set, and periodically while disk space is low. Callable from any thread, but not concurrently.
     /// </summary>
-    /// <param name="pause">How it leaves the disk to others; null for no rests. See <see cref="IFileSystem.DeleteDurably"/>.</param>
-    /// <returns>What there is room for.</returns>
+    /// <param name="pause">Throttles deletion; null for no throttling. See <see cref="IFileSystem.DeleteDurably"/>.</param>
+    /// <returns>The disk space status.</returns>
     public DiskRoom CleanUp(Action<TimeSpan>? pause = null)
     {
         Identity = UpdateIdentity(Identity, Log.Content);
         Snapshots.DropBefore(Log.Base.Index);
 
-        // Who is sent an older snapshot goes on with the log behind it, or would need the next one after it, and so on for ever.
+        // Retain the log after any snapshot that is being transferred. Otherwise the follower would need a new snapshot each time it
+        // finishes one.
         Log.DropThrough(LogIndex.Min(Log.Base.Index, Snapshots.OldestOpen()), pause, _retainedSegments);
         _diskSpace = UpdateReserve();
         if (_diskSpace == DiskRoom.Enough) return _diskSpace;
@@ -192,11 +193,11 @@ public sealed class DurableStore : IDisposable
     }
 
     /// <summary>
-    /// Remembers that these files are in order but must not be used again, as they are older than what this server acknowledged (rule R12):
-    /// every later start refuses them like damaged ones, or sets them aside. Any thread may call it.
+    /// Marks the store as unusable because it is intact but older than what this server acknowledged (rule R12). Every later startup treats
+    /// it as damaged. Callable from any thread.
     /// </summary>
-    /// <param name="reason">Why, for the operator.</param>
-    /// <returns>What a start will say.</returns>
+    /// <param name="reason">The explanation for the operator.</param>
+    /// <returns>The exception that the next startup will throw.</returns>
     public DamagedDataException MarkDistrusted(string reason)
     {
         try
@@ -208,7 +209,7 @@ public sealed class DurableStore : IDisposable
         }
         catch (StorageFailureException)
         {
-            // No room even for this: the next start is told by the leader again.
+            // The marker could not be written. The leader will detect the stale store again after the next startup.
         }
 
         return new DamagedDataException(_files.PathOf(FileNames.Distrusted), 0, reason);
@@ -235,8 +236,8 @@ public sealed class DurableStore : IDisposable
         if (identity.Server != options.Server)
         {
             throw new StoreRefusedException(
-                $"the data in {files.Root} belongs to another server: in the order of their ids to number {identity.Server.Slot + 1}, "
-                + $"and this is number {options.Server.Slot + 1}");
+                $"the data in {files.Root} belongs to another server: it has position {identity.Server.Slot + 1} in id order, "
+                + $"but this server has position {options.Server.Slot + 1}");
         }
 
         return new DurableStore(directoryLock, files, options, identity, preload);
@@ -262,7 +263,10 @@ public sealed class DurableStore : IDisposable
             if (FileNames.IsTemporary(name)) files.Delete(name);
     }
 
-    /// <summary>The identity goes first: without it nothing that is left can be taken for a store in order.</summary>
+    /// <summary>
+    /// Moves the data files into <paramref name="folder"/>. The identity file goes first, so that a partly moved store is never mistaken
+    /// for an intact one.
+    /// </summary>
     private static void Quarantine(IFileSystem files, string folder)
     {
         var names = files.List().Where(name => name is not (FileNames.Lock or FileNames.Reserve)).ToList();
@@ -270,17 +274,19 @@ public sealed class DurableStore : IDisposable
         foreach (var name in names) files.Quarantine(name, folder);
     }
 
-    /// <summary>A nomination is no membership yet, and may change: the file names the cluster of a voter only.</summary>
+    /// <summary>
+    /// Copies the cluster id from the log to the identity file. Only a voter's cluster is recorded, because a nomination can still change.
+    /// </summary>
     private StoreIdentity UpdateIdentity(StoreIdentity identity, LogState content)
     {
         var cluster = content.Mode == StoreMode.Voter ? content.ClusterId : ClusterId.None;
         if (identity.ClusterId == cluster) return identity;
 
-        // A crash between the log's record and this file leaves the file behind the log, never before it.
+        // The log is written first, so after a crash the identity file can lag behind the log but never be ahead of it.
         if (identity.ClusterId != ClusterId.None)
         {
             throw new DamagedDataException(
-                _files.PathOf(FileNames.Identity), 0, $"it names cluster {identity.ClusterId}, the log says {cluster}");
+                _files.PathOf(FileNames.Identity), 0, $"the cluster id is {identity.ClusterId}, but the log has {cluster}");
         }
 
         var updated = identity with { ClusterId = cluster };
@@ -289,8 +295,9 @@ public sealed class DurableStore : IDisposable
     }
 
     /// <summary>
-    /// The next snapshot is hardly larger than the one before it and all that was logged since. An eighth more is kept, so that it is time
-    /// for a snapshot before room is short, and a state as large as half of the disk is not written anew for every few bytes.
+    /// Resizes the disk reserve for the next snapshot, estimated as the current snapshot plus the log after it. An extra eighth is reserved
+    /// so that a snapshot is triggered before space runs out, and so that a state that fills half the disk is not rewritten after every few
+    /// bytes.
     /// </summary>
     private DiskRoom UpdateReserve()
     {
@@ -302,7 +309,7 @@ public sealed class DurableStore : IDisposable
         Volatile.Write(ref _cleanupDueAt, written + (headroom / 2));
         if (_reserve.TryResize(needed + headroom, _segmentBytes)) return DiskRoom.Enough;
 
-        // Once it is short there must be a little more, or it would be short again at once.
+        // Hysteresis: leaving the Short state takes some extra space. Otherwise the status would flap.
         if (_diskSpace == DiskRoom.Short) needed += headroom / 2;
         return _reserve.Has(needed + _segmentBytes) || _reserve.TryResize(needed, _segmentBytes) ? DiskRoom.Low : DiskRoom.Short;
     }

@@ -2,18 +2,18 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Entries that follow each other on disk.</summary>
-/// <param name="First">Index of the first.</param>
-/// <param name="Last">Index of the last.</param>
-/// <param name="Segment">Number of their segment.</param>
-/// <param name="BatchOffset">Where the batch of the first begins.</param>
-/// <param name="RecordOffset">Where the record of the first begins.</param>
+/// <summary>A run of entries that are consecutive on disk.</summary>
+/// <param name="First">The index of the first entry.</param>
+/// <param name="Last">The index of the last entry.</param>
+/// <param name="Segment">The segment's number.</param>
+/// <param name="BatchOffset">The offset of the batch that contains the first entry.</param>
+/// <param name="RecordOffset">The offset of the first entry's record.</param>
 internal readonly record struct EntryRun(LogIndex First, LogIndex Last, long Segment, long BatchOffset, long RecordOffset);
 
 /// <summary>
-/// Where each entry of the log is on disk, one item for about <see cref="RunBytes"/>. Nothing on disk is overwritten, so a
-/// truncation only shortens this list, and a reader that took its runs before the truncation still reads whole entries:
-/// those that the log held at that moment. The writer changes it; any thread may read.
+/// A sparse index from log indexes to disk locations, with one run per <see cref="RunBytes"/> or so. Records are never overwritten, so a
+/// truncation only shortens the index, and a reader that fetched its runs earlier still reads the complete entries that the log held then.
+/// Only the writer modifies the index; any thread may read it.
 /// </summary>
 internal sealed class EntryIndex
 {
@@ -39,7 +39,7 @@ internal sealed class EntryIndex
         }
     }
 
-    /// <summary>Forgets everything from <paramref name="from"/> on.</summary>
+    /// <summary>Removes the entries from <paramref name="from"/> on.</summary>
     public void Truncate(LogIndex from)
     {
         lock (_lock)
@@ -59,7 +59,7 @@ internal sealed class EntryIndex
         }
     }
 
-    /// <summary>Forgets what is in segments before <paramref name="segment"/>.</summary>
+    /// <summary>Removes the entries in segments before <paramref name="segment"/>.</summary>
     public void DropBefore(long segment)
     {
         lock (_lock)
@@ -70,7 +70,7 @@ internal sealed class EntryIndex
         }
     }
 
-    /// <summary>The oldest entry that can be read; null when there is none.</summary>
+    /// <summary>The index of the oldest readable entry, or null if there is none.</summary>
     public LogIndex? First
     {
         get
@@ -79,7 +79,10 @@ internal sealed class EntryIndex
         }
     }
 
-    /// <summary>The run that holds <paramref name="index"/> and those after it, as of now; none when no run holds it.</summary>
+    /// <summary>
+    /// Returns up to <paramref name="countMax"/> runs, starting with the one that contains <paramref name="index"/>. Empty if no run
+    /// contains it.
+    /// </summary>
     public EntryRun[] Find(LogIndex index, int countMax)
     {
         lock (_lock)

@@ -3,7 +3,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>The names in a data directory. Numbers are padded so that a listing shows them in their order.</summary>
+/// <summary>The file names in a data directory. Numbers are zero-padded so that names sort in numeric order.</summary>
 internal static class FileNames
 {
     public const string Identity = "identity";
@@ -13,11 +13,11 @@ internal static class FileNames
     /// <summary>See <see cref="InsecureClusterExemption"/>.</summary>
     public const string InsecureCluster = "insecure-cluster";
 
-    /// <summary>See <see cref="Storage.DiskReserve"/>.</summary>
+    /// <summary>See <see cref="DiskReserve"/>.</summary>
     public const string Reserve = "reserve";
 
     /// <summary>
-    /// The segment that was made ahead, all zeroes. It keeps this name until its head is durable and says which entry comes first.
+    /// The preallocated, zero-filled next segment. It keeps this name until its header, which fixes its first index, is durable.
     /// </summary>
     public const string NextSegment = "log-next.wal";
 
@@ -27,12 +27,14 @@ internal static class FileNames
     private const string SnapshotPrefix = "snapshot-";
     private const string SnapshotSuffix = ".kv";
 
-    /// <summary>A segment is named after the first entry that it may hold. Those in use at one time have different ones.</summary>
+    /// <summary>
+    /// Returns a segment's name, which contains the first index it may hold. That index is unique among the segments in use.
+    /// </summary>
     public static string Segment(LogIndex first) => $"{LogPrefix}{Padded(first.Value)}{LogSuffix}";
 
     public static string Snapshot(long index) => $"{SnapshotPrefix}{Padded(index)}{SnapshotSuffix}";
 
-    /// <summary>The name a file has until it is complete; whatever has such a name at a start is a leftover.</summary>
+    /// <summary>Returns the name that a file has until it is complete. Files with such names are deleted at startup.</summary>
     public static string TemporaryFor(string name) => name + Temporary;
 
     public static bool IsTemporary(string name) => name.EndsWith(Temporary, StringComparison.Ordinal);

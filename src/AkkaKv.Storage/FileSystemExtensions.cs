@@ -2,10 +2,10 @@ namespace AkkaKv.Storage;
 
 internal static class FileSystemExtensions
 {
-    /// <summary>The path of a file, for messages.</summary>
+    /// <summary>Returns a file's full path, for error messages.</summary>
     public static string PathOf(this IFileSystem files, string name) => Path.Combine(files.Root, name);
 
-    /// <summary>Replaces a small file in one step: after a crash either the old or the new content is there, whole.</summary>
+    /// <summary>Replaces a small file atomically. After a crash the file has either its old or its new content.</summary>
     public static void Replace(this IFileSystem files, string name, ReadOnlySpan<byte> content)
     {
         var temporary = FileNames.TemporaryFor(name);

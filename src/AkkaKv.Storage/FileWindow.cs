@@ -1,8 +1,8 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Reads a file from front to back in large pieces and hands out small ones.</summary>
-/// <param name="file">The file.</param>
-/// <param name="chunkBytes">How much is read at a time, where no more is asked for.</param>
+/// <summary>A read buffer that serves small sequential reads from large chunks of a file.</summary>
+/// <param name="file">The file to read.</param>
+/// <param name="chunkBytes">The minimum size of each read from the file.</param>
 internal sealed class FileWindow(IFile file, int chunkBytes = FileWindow.ChunkBytes)
 {
     public const int ChunkBytes = 1024 * 1024;
@@ -16,11 +16,11 @@ internal sealed class FileWindow(IFile file, int chunkBytes = FileWindow.ChunkBy
     public long Length { get; } = file.Length;
 
     /// <summary>
-    /// The bytes at <paramref name="offset"/>: fewer than asked for only at the end of the file. Valid until the next call.
+    /// Returns <paramref name="bytes"/> bytes at <paramref name="offset"/>, or fewer at the end of the file. Valid until the next call.
     /// </summary>
     public ReadOnlySpan<byte> GetSpan(long offset, int bytes) => GetMemory(offset, bytes).Span;
 
-    /// <summary>As <see cref="GetSpan"/>, for whoever goes through the bytes piece by piece.</summary>
+    /// <summary>Like <see cref="GetSpan"/>, for callers that need to store the result in a field.</summary>
     public ReadOnlyMemory<byte> GetMemory(long offset, int bytes)
     {
         if (offset < _start || offset + bytes > _start + _count) Fill(offset, bytes);
@@ -28,7 +28,9 @@ internal sealed class FileWindow(IFile file, int chunkBytes = FileWindow.ChunkBy
         return _buffer.AsMemory(from, Math.Min(bytes, _count - from));
     }
 
-    /// <summary>The first offset from <paramref name="offset"/> on that does not hold zero; the length when there is none.</summary>
+    /// <summary>
+    /// Returns the offset of the first non-zero byte at or after <paramref name="offset"/>, or the file's length if there is none.
+    /// </summary>
     public long FirstNonZero(long offset)
     {
         while (offset < Length)
@@ -53,7 +55,7 @@ internal sealed class FileWindow(IFile file, int chunkBytes = FileWindow.ChunkBy
         }
         catch (StorageFailureException exception) when (exception.IsUnreadable)
         {
-            throw new DamagedDataException(exception.File, offset, "the disk cannot read it back");
+            throw new DamagedDataException(exception.File, offset, "the read failed with an I/O error");
         }
     }
 }

@@ -1,39 +1,39 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The only door to the disk: one server's data directory. Names are plain file names inside it. Everything is synchronous
-/// and as durable as the disk says: content counts after <see cref="IFile.Sync"/>, names after <see cref="SyncDirectory"/>.
-/// Every failure is a <see cref="StorageFailureException"/>; nothing is retried but interrupted calls.
+/// All access to one server's data directory. Names are plain file names within it. Calls are synchronous. File content is durable after
+/// <see cref="IFile.Sync"/>, and names are durable after <see cref="SyncDirectory"/>. Every failure throws
+/// <see cref="StorageFailureException"/>; only interrupted calls are retried.
 /// </summary>
 public interface IFileSystem
 {
-    /// <summary>Where the directory is, for messages to operators.</summary>
+    /// <summary>The directory's path, for error messages.</summary>
     string Root { get; }
 
-    /// <summary>Takes the directory for this process until the result is disposed; creates the lock file when needed.</summary>
-    /// <exception cref="StoreRefusedException">Another process holds it, or it cannot be used.</exception>
+    /// <summary>Locks the directory until the result is disposed, creating the lock file if needed.</summary>
+    /// <exception cref="StoreRefusedException">Another process holds the lock, or the directory is inaccessible.</exception>
     IDisposable Lock(string name);
 
-    /// <summary>Names of the files directly in the directory, in ordinal order.</summary>
+    /// <summary>Returns the names of the files directly in the directory, in ordinal order.</summary>
     IReadOnlyList<string> List();
 
-    /// <summary>Opens an existing file to read and write.</summary>
+    /// <summary>Opens an existing file for reading and writing.</summary>
     IFile Open(string name);
 
-    /// <summary>Creates an empty file; one of that name is emptied first.</summary>
+    /// <summary>Creates an empty file, truncating any existing file of that name.</summary>
     IFile Create(string name);
 
-    /// <summary>Gives a file another name, replacing a file that has it, in one step.</summary>
+    /// <summary>Renames a file atomically, replacing any existing file with the new name.</summary>
     void Rename(string name, string newName);
 
     void Delete(string name);
 
     /// <summary>
-    /// Deletes a file that nobody reads any more, durably before anything else happens to it. A large one may then be given back to the
-    /// disk in pieces, with a rest after each.
+    /// Deletes a file that has no more readers, and syncs the directory. The blocks of a large file may then be freed in chunks, with a
+    /// pause after each.
     /// </summary>
-    /// <param name="name">The file.</param>
-    /// <param name="pause">Waits so long, or shorter when there is no time; null for no rests.</param>
+    /// <param name="name">The file's name.</param>
+    /// <param name="pause">Sleeps for at most the given time; null for no throttling.</param>
     void DeleteDurably(string name, Action<TimeSpan>? pause)
     {
         Delete(name);
@@ -41,34 +41,35 @@ public interface IFileSystem
     }
 
     /// <summary>
-    /// Makes a file take so many bytes of the disk, and gives back what it had beyond; what is new is zero. It is created when needed.
-    /// Where the disk does not fit it all, it stays as it is. A file system that keeps no room for anybody may keep none: then it may be
-    /// shorter.
+    /// Grows or shrinks a file's disk allocation to <paramref name="bytes"/>, creating the file if needed. New bytes are zero. If the disk
+    /// is too full, the call throws and the length is unchanged. An implementation without preallocation may do nothing.
     /// </summary>
     void Preallocate(string name, long bytes);
 
-    /// <summary>Moves a file into a folder of the directory, which is created when needed; both are synced.</summary>
+    /// <summary>Moves a file into a subdirectory, which is created if needed, and syncs both directories.</summary>
     void Quarantine(string name, string folder);
 
-    /// <summary>Makes created, renamed and deleted names durable.</summary>
+    /// <summary>Makes file creations, renames and deletions durable.</summary>
     void SyncDirectory();
 }
 
-/// <summary>An open file. Reads may run beside each other and beside writes; writes come from one thread at a time.</summary>
+/// <summary>An open file. Reads may run concurrently with each other and with writes. Writes must not run concurrently.</summary>
 public interface IFile : IDisposable
 {
     string Name { get; }
 
-    /// <summary>Bytes that the file holds now.</summary>
+    /// <summary>The file's current length in bytes.</summary>
     long Length { get; }
 
-    /// <summary>Fills <paramref name="destination"/> from <paramref name="offset"/>.</summary>
-    /// <returns>Bytes read: fewer than asked for only at the end of the file.</returns>
+    /// <summary>Reads into <paramref name="destination"/>, starting at <paramref name="offset"/>.</summary>
+    /// <returns>The number of bytes read, which is less than requested only at the end of the file.</returns>
     int Read(long offset, Span<byte> destination);
 
-    /// <summary>Writes all of <paramref name="source"/> at <paramref name="offset"/>, or throws; part of it may then be there.</summary>
+    /// <summary>
+    /// Writes all of <paramref name="source"/> at <paramref name="offset"/>. If the call throws, part of the data may have been written.
+    /// </summary>
     void Write(long offset, ReadOnlySpan<byte> source);
 
-    /// <summary>Returns when everything written before is on disk. After a failure nothing can be said about what is.</summary>
+    /// <summary>Blocks until all previous writes are durable. After a failure, the content on disk is unknown.</summary>
     void Sync();
 }

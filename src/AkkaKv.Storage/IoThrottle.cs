@@ -3,32 +3,30 @@ using System.Diagnostics;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Work that nobody waits for leaves processor and disk to those who are waited for: it is done in pieces, and after each it rests three
-/// times as long as the piece took, so that it takes a quarter of its time from others however slow the machine is.
+/// Throttles background I/O so that it leaves CPU and disk time for client requests. The work is done in chunks, and each is followed by a
+/// pause three times as long, so it uses about a quarter of the time on a machine of any speed.
 /// </summary>
 /// <remarks>
-/// Measured with three servers on two cores and one disk, at half their highest throughput: where three snapshots of 13 MB were written
-/// at once and without rests, requests took 70 to 150 ms, and no fdatasync of a log took 50. Alone, three logs beside three such files had
-/// theirs in 16 ms at worst with slices of 4 MiB, in 7 to 17 with smaller ones, preallocated or with O_DIRECT or neither, and in 9 with no
-/// snapshot at all: how the bytes get to the disk hardly matters.
+/// Unthrottled snapshots raise request latency mainly by competing for CPU. The write method (chunk size, preallocation, O_DIRECT) makes
+/// little difference.
 /// </remarks>
 internal sealed class IoThrottle
 {
-    /// <summary>Written between two syncs, at most, and so between two rests.</summary>
+    /// <summary>The maximum number of bytes written between two syncs, and thus between two pauses.</summary>
     public const int ChunkBytes = 512 * 1024;
 
     private const int PauseFactor = 3;
 
-    /// <summary>A piece that took long because the whole process stood still is no reason to rest.</summary>
+    /// <summary>The longest pause. A chunk may have been slow only because the whole process was stalled.</summary>
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(250);
 
     private readonly Action<TimeSpan>? _pause;
     private long _chunkStart = Stopwatch.GetTimestamp();
 
-    /// <param name="pause">Waits so long, or shorter when somebody waits for the work by now. Null for work without rests.</param>
+    /// <param name="pause">Sleeps for the given time, or less if the work becomes urgent. Null disables throttling.</param>
     public IoThrottle(Action<TimeSpan>? pause) => _pause = pause;
 
-    /// <summary>A piece is done.</summary>
+    /// <summary>Pauses after a completed chunk.</summary>
     public void Pause()
     {
         if (_pause is null) return;

@@ -1,12 +1,12 @@
 namespace AkkaKv.Storage;
 
-/// <summary>The disks of this machine.</summary>
+/// <summary>Selects the <see cref="IFileSystem"/> implementation for this operating system.</summary>
 public static class LocalFiles
 {
-    /// <summary>Opens a directory, which is created when needed.</summary>
-    /// <param name="directory">Its path.</param>
-    /// <param name="isPortable">In the way of other operating systems, also on Linux.</param>
-    /// <exception cref="StoreRefusedException">It cannot be used.</exception>
+    /// <summary>Opens a directory, creating it if needed.</summary>
+    /// <param name="directory">The directory's path.</param>
+    /// <param name="isPortable">Uses the portable implementation even on Linux.</param>
+    /// <exception cref="StoreRefusedException">The directory is inaccessible.</exception>
     public static IFileSystem In(string directory, bool isPortable = false) =>
         OperatingSystem.IsLinux() && !isPortable ? new OsFileSystem(directory) : new PortableFileSystem(directory);
 }

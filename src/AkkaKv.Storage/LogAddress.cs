@@ -1,6 +1,6 @@
 namespace AkkaKv.Storage;
 
-/// <summary>A byte of the log: the number of its segment, and the offset in that file.</summary>
+/// <summary>The address of a byte in the log: a segment number and an offset in that segment's file.</summary>
 internal readonly record struct LogAddress(long Segment, long Offset)
 {
     public static bool operator <(LogAddress left, LogAddress right) =>

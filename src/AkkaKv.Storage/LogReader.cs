@@ -3,10 +3,12 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Reads entries back from the segments, beside the writer. Every header and every record on the way is verified.</summary>
+/// <summary>
+/// Reads entries from the segments, concurrently with the writer. Every batch header and record that it reads is verified.
+/// </summary>
 internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, LogSegment?> findSegment)
 {
-    /// <summary>Whoever wants little gets it without an array of a megabyte, which is new memory each time.</summary>
+    /// <summary>The smallest read buffer. Small reads avoid allocating the full megabyte.</summary>
     private const int WindowBytesMin = 64 * 1024;
 
     private readonly List<Entry> _entries = [];
@@ -17,7 +19,7 @@ internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, 
     {
         try
         {
-            // Taken at once, before any byte is read: what the writer adds from now on is not in the window.
+            // Fetch all runs before reading, because the window would not contain what the writer appends afterwards.
             foreach (var run in index.Find(from, 2 + (bytesMax / EntryIndex.RunBytes)))
             {
                 if (findSegment(run.Segment) is not { } segment || !ReadRun(run, segment, from, bytesMax)) break;
@@ -25,13 +27,13 @@ internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, 
         }
         catch (ObjectDisposedException)
         {
-            // The segment was dropped in the meantime: what was read before is good.
+            // The segment was deleted concurrently. The entries read so far are valid.
         }
 
         return _entries;
     }
 
-    /// <returns>False when enough was read.</returns>
+    /// <returns>False once the byte limit is reached.</returns>
     private bool ReadRun(EntryRun run, LogSegment segment, LogIndex from, int bytesMax)
     {
         if (_window?.File != segment.File)
@@ -77,5 +79,5 @@ internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, 
     }
 
     private DamagedDataException Damage(LogSegment segment, long offset) =>
-        new(files.PathOf(FileNames.Segment(segment.First)), offset, "an entry that was durable does not verify");
+        new(files.PathOf(FileNames.Segment(segment.First)), offset, "a durable entry is corrupt");
 }

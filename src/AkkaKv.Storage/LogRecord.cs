@@ -4,46 +4,46 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Storage;
 
-/// <summary>What a record on disk says. The numbers are part of the format.</summary>
+/// <summary>The kind of a record on disk. The numeric values are part of the format.</summary>
 internal enum LogRecordKind : byte
 {
-    /// <summary>First in a segment: <see cref="SegmentHeader"/>.</summary>
+    /// <summary>The first record of a segment. Content: a <see cref="SegmentHeader"/>.</summary>
     Header = 1,
 
-    /// <summary>Content: the entry, in the form of EntryCodec.</summary>
+    /// <summary>Appends an entry. Content: the entry as encoded by <c>EntryCodec</c>.</summary>
     Append = 2,
 
-    /// <summary>Content: the first index that goes, i64.</summary>
+    /// <summary>Truncates the log. Content: the first index to remove, i64.</summary>
     Truncate = 3,
 
-    /// <summary>Content: the epoch, 17 bytes.</summary>
+    /// <summary>Records a promise. Content: the epoch, 17 bytes.</summary>
     Promise = 4,
 
-    /// <summary>Content: the cluster id, 16 bytes, and the mode, one byte.</summary>
+    /// <summary>Records the cluster. Content: the cluster id, 16 bytes, and the mode, 1 byte.</summary>
     Identity = 5,
 
-    /// <summary>Content: epoch and index, 25 bytes. An installed snapshot ends there; the log is empty after it.</summary>
+    /// <summary>Replaces the log with an installed snapshot. Content: the snapshot's last epoch and index, 25 bytes.</summary>
     Restart = 6,
 
     /// <summary>
-    /// Content: epoch and index, 25 bytes. A snapshot of this log ends there; entries before it are not needed to recover.
+    /// Makes a local snapshot current, so recovery no longer needs the entries it covers. Content: its last epoch and index, 25 bytes.
     /// </summary>
     Checkpoint = 7,
 
-    /// <summary>Content: the incarnation, i64: the store was opened.</summary>
+    /// <summary>Records that the store was opened. Content: the incarnation, i64.</summary>
     Start = 8,
 }
 
-/// <summary>One record that was read and verified.</summary>
-/// <param name="Kind">What it says.</param>
-/// <param name="Offset">Where it begins in its segment.</param>
-/// <param name="Content">Its bytes, as long as the payload is valid that it was read from.</param>
+/// <summary>A record that has been read and verified.</summary>
+/// <param name="Kind">The record's kind.</param>
+/// <param name="Offset">The record's offset in its segment.</param>
+/// <param name="Content">The content, valid only as long as the batch payload it was read from.</param>
 internal readonly record struct LogRecord(LogRecordKind Kind, long Offset, ReadOnlyMemory<byte> Content)
 {
     public const int IdentityBytes = 17;
     public const int PositionBytes = SegmentHeader.EpochBytes + 8;
 
-    /// <summary>Bytes of a record's content on disk.</summary>
+    /// <summary>Returns the length of a record's content on disk.</summary>
     public static int ContentBytes(in DurableRecord record) => record.Kind switch
     {
         DurableRecordKind.Append => record.Entry!.EncodedLength,
@@ -55,7 +55,7 @@ internal readonly record struct LogRecord(LogRecordKind Kind, long Offset, ReadO
     };
 
     /// <summary>Writes a record's content.</summary>
-    /// <returns>Its kind on disk.</returns>
+    /// <returns>The record's kind on disk.</returns>
     public static LogRecordKind WriteContent(in DurableRecord record, Span<byte> content)
     {
         switch (record.Kind)

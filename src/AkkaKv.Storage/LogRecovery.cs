@@ -2,8 +2,8 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>What the log says after a start, and where to go on.</summary>
-/// <param name="HasSpare">The next segment is there, unused.</param>
+/// <summary>The result of recovery: the log's state and the point at which writing continues.</summary>
+/// <param name="HasSpare">An unused preallocated segment exists.</param>
 internal sealed record RecoveredLog(
     LogState Content,
     IReadOnlyList<Entry> Entries,
@@ -12,8 +12,8 @@ internal sealed record RecoveredLog(
     bool HasSpare);
 
 /// <summary>
-/// Reads the log at a start (rule R11). What is returned is durable: the last batches, which may be in the page cache only
-/// because the process died between write and fdatasync, are written again and synced, and a torn tail is zeroed.
+/// Recovers the log at startup (rule R11). Everything it returns is durable. The last batches are rewritten and synced, because a crash
+/// between write and fdatasync may have left them only in the page cache. A torn tail is zeroed.
 /// </summary>
 internal sealed class LogRecovery
 {
@@ -29,19 +29,20 @@ internal sealed class LogRecovery
     private LogRecovery(IFileSystem files, StoreId store, LogIndex skipThrough, bool isReadOnly) =>
         (_files, _store, _skipThrough, _isReadOnly) = (files, store, skipThrough, isReadOnly);
 
-    /// <summary>Recovers the log of a store.</summary>
-    /// <param name="files">The directory.</param>
-    /// <param name="store">The store.</param>
+    /// <summary>Recovers a store's log.</summary>
+    /// <param name="files">The data directory.</param>
+    /// <param name="store">The store's id.</param>
     /// <param name="newestSnapshot">
-    /// The log is first read as if this were in force, which it nearly always is: then the entries before it need no memory. Zero without.
+    /// The newest snapshot file's index, or zero. The first pass assumes that this snapshot is current, as it nearly always is, and does
+    /// not load the entries it covers.
     /// </param>
-    /// <param name="isReadOnly">Nothing is written again, nor renamed: for who only looks at it.</param>
-    /// <exception cref="DamagedDataException">Something durable is missing or does not verify.</exception>
+    /// <param name="isReadOnly">Inspects the log without rewriting or renaming anything.</param>
+    /// <exception cref="DamagedDataException">Durable data is missing or corrupt.</exception>
     public static RecoveredLog Run(IFileSystem files, StoreId store, LogIndex newestSnapshot, bool isReadOnly = false) =>
         (newestSnapshot > LogIndex.Zero ? new LogRecovery(files, store, newestSnapshot, isReadOnly).TryRun() : null)
         ?? new LogRecovery(files, store, LogIndex.Zero, isReadOnly).Run();
 
-    /// <summary>Null if the log has to be read with all entries.</summary>
+    /// <summary>Returns null if the log has to be read again without skipping entries.</summary>
     private RecoveredLog? TryRun()
     {
         try
@@ -75,13 +76,13 @@ internal sealed class LogRecovery
 
         scanner!.ThrowIfDurableAfterEnd();
 
-        // The next segment is begun only after everything in this one was synced.
+        // The next segment is started only after this one is fully synced, so this one cannot have a torn tail.
         if (found.Next == NextSegmentState.Torn && !scanner.EndsCleanly)
-            throw scanner.Damage(scanner.Offset, "a batch that was durable does not verify");
+            throw scanner.Damage(scanner.Offset, "a durable batch is corrupt");
         if (!_replay!.IsComplete)
             throw Damage(found.InUse[0].Name, "entries between the snapshot and this segment are missing");
 
-        // Nothing was changed until here.
+        // Nothing on disk has been modified up to this point.
         if (!_isReadOnly)
         {
             MakeTailDurable(scanner, _segments[^1].File);
@@ -95,7 +96,7 @@ internal sealed class LogRecovery
     private SegmentScanner ReadSegment(FoundSegment found, SegmentScanner? previous)
     {
         if (previous is not null && found.Header.Previous.Offset != previous.Offset)
-            throw previous.Damage(previous.Offset, "a batch that was durable does not verify");
+            throw previous.Damage(previous.Offset, "a durable batch is corrupt");
 
         var file = _files.Open(found.Name);
         var segment = new LogSegment(found.Number, file, file.Length, found.Header.Last, LogFormat.Seed(_store, found.Number));
@@ -121,26 +122,26 @@ internal sealed class LogRecovery
     {
         cursor.TryNext(out _);
         var header = found.Header;
-        if (header.SegmentBytes != scanner.Length) throw scanner.Damage(scanner.Length, "the file was cut or has grown");
+        if (header.SegmentBytes != scanner.Length) throw scanner.Damage(scanner.Length, "the file's length does not match its header");
 
         _replay ??= new LogReplay(header, _skipThrough);
         if (header.StoreId != _store || !_replay.TryContinue(header, isNext: found.Number == header.Previous.Segment + 1))
-            throw scanner.Damage(0, "the segment does not continue the one before it");
+            throw scanner.Damage(0, "the segment does not follow the previous one");
     }
 
     private void ReadRecords(ref RecordCursor cursor, SegmentScanner scanner, LogAddress batch)
     {
         while (cursor.TryNext(out var record))
         {
-            if (!_replay!.TryApply(record, batch)) throw scanner.Damage(record.Offset, "this record contradicts those before it");
+            if (!_replay!.TryApply(record, batch)) throw scanner.Damage(record.Offset, "the record contradicts earlier records");
         }
 
-        if (!cursor.IsAtEnd) throw scanner.Damage(cursor.Offset, "this record does not verify");
+        if (!cursor.IsAtEnd) throw scanner.Damage(cursor.Offset, "the record is corrupt");
     }
 
     /// <summary>
-    /// Writes the batches again that nothing says were synced. Reading them back proves nothing: they may be in the page
-    /// cache only, and after a failed fsync the kernel calls such pages clean, so syncing alone would not write them either.
+    /// Rewrites the batches that are not known to be synced, and zeroes the torn tail. Being readable does not prove that they are durable:
+    /// they may exist only in the page cache. After a failed fsync the kernel marks such pages clean, so a sync alone would not write them.
     /// </summary>
     private static void MakeTailDurable(SegmentScanner scanner, IFile file)
     {
@@ -164,7 +165,9 @@ internal sealed class LogRecovery
         file.Sync();
     }
 
-    /// <summary>The head of the last segment is durable now: it gets its name, and what it gave up goes.</summary>
+    /// <summary>
+    /// Completes an interrupted rotation: renames the last segment, whose header is now durable, and deletes obsolete segments.
+    /// </summary>
     private void FinishRotation(FoundLog found)
     {
         var last = found.InUse[^1];

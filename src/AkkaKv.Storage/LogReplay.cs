@@ -4,10 +4,10 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Adds up the records of a log that is being recovered, and keeps the entries that are still wanted.</summary>
-/// <param name="header">Of the first segment.</param>
+/// <summary>Replays records during recovery and collects the entries after the snapshot.</summary>
+/// <param name="header">The first segment's header.</param>
 /// <param name="skipThrough">
-/// Entries up to here are not kept. What comes out holds only if the base is there at the end, see <see cref="IsComplete"/>.
+/// Entries up to this index are not loaded. The result is valid only if a snapshot turns out to cover them; see <see cref="IsComplete"/>.
 /// </param>
 internal sealed class LogReplay(SegmentHeader header, LogIndex skipThrough)
 {
@@ -16,16 +16,16 @@ internal sealed class LogReplay(SegmentHeader header, LogIndex skipThrough)
 
     public LogState Content { get; } = new(header);
 
-    /// <summary>Entries that follow each other and end with the last one.</summary>
+    /// <summary>The loaded entries, which are consecutive and end with the log's last entry.</summary>
     public List<Entry> Entries { get; } = [];
 
-    /// <summary>All entries after the base are here.</summary>
+    /// <summary>True if <see cref="Entries"/> contains every entry after the snapshot.</summary>
     public bool IsComplete => Entries.Count == Content.Last - Content.Base.Index && !_isUncertain;
 
-    /// <summary>Goes on with the next segment.</summary>
-    /// <param name="header">Its head.</param>
-    /// <param name="isNext">No segment was given up between the one before and this one.</param>
-    /// <returns>False when the head contradicts what came before.</returns>
+    /// <summary>Continues the replay with the next segment.</summary>
+    /// <param name="header">The segment's header.</param>
+    /// <param name="isNext">True if no segment was superseded between the previous one and this one.</param>
+    /// <returns>False if the header contradicts the state so far.</returns>
     public bool TryContinue(in SegmentHeader header, bool isNext)
     {
         if (header == Content.CreateHeader(header.SegmentBytes, header.Previous)) return true;
@@ -41,7 +41,7 @@ internal sealed class LogReplay(SegmentHeader header, LogIndex skipThrough)
         }
     }
 
-    /// <returns>False for a record that no version of this format writes there.</returns>
+    /// <returns>False if the record is malformed or not valid at this point in the log.</returns>
     public bool TryApply(in LogRecord record, LogAddress batch)
     {
         try
@@ -50,14 +50,14 @@ internal sealed class LogReplay(SegmentHeader header, LogIndex skipThrough)
         }
         catch (InvariantException)
         {
-            return false; // Its checksum holds, yet it contradicts the records before it.
+            return false; // The checksum is valid, but the record contradicts earlier ones.
         }
     }
 
-    /// <summary>The segments that were given up had undone entries, or had put a snapshot in force.</summary>
+    /// <summary>Applies the truncations and snapshot changes that were recorded in superseded segments.</summary>
     private void Adopt(in SegmentHeader header)
     {
-        _isUncertain |= skipThrough > LogIndex.Zero; // Whether the base is of this history is known by its entry.
+        _isUncertain |= skipThrough > LogIndex.Zero; // A skipped entry may be needed to match the snapshot to this log.
         if (header.Last < Content.Last) Truncate(header.Last.Next);
         if (header.Base != Content.Base && !(header.Base.Index <= Content.Last && Checkpoint(header.Base))) Restart(header.Base);
         Content.Adopt(header);

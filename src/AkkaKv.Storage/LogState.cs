@@ -3,7 +3,9 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Storage;
 
-/// <summary>What the records of a log add up to. The writer and recovery keep it by the same rules.</summary>
+/// <summary>
+/// The state that results from applying the log's records in order. The writer and recovery share it, so both follow the same rules.
+/// </summary>
 internal sealed class LogState(SegmentHeader header)
 {
     public StoreId StoreId { get; } = header.StoreId;
@@ -20,12 +22,12 @@ internal sealed class LogState(SegmentHeader header)
     /// <summary>Index of the last entry.</summary>
     public LogIndex Last { get; private set; } = header.Last;
 
-    /// <summary>How often the store was opened.</summary>
+    /// <summary>The number of times the store has been opened.</summary>
     public long Incarnation { get; private set; } = header.Incarnation;
 
     public EntryIndex Index { get; } = new();
 
-    /// <summary>What the next segment has to repeat.</summary>
+    /// <summary>Creates the header for the next segment from the current state.</summary>
     public SegmentHeader CreateHeader(long segmentBytes, LogAddress previous) =>
         new(StoreId, ClusterId, Mode, Incarnation, Promised, Base, Last, segmentBytes, previous);
 
@@ -51,7 +53,9 @@ internal sealed class LogState(SegmentHeader header)
         Promised = epoch;
     }
 
-    /// <summary>A blank store may be nominated for one cluster after another; a voter stays with its own.</summary>
+    /// <summary>
+    /// Sets the cluster and the mode. An uninitialized store can be nominated for successive clusters; a voter never changes its cluster.
+    /// </summary>
     public void Join(ClusterId cluster, StoreMode mode)
     {
         Invariant.Holds(mode is StoreMode.Blank or StoreMode.Voter);
@@ -73,7 +77,9 @@ internal sealed class LogState(SegmentHeader header)
         Index.Clear();
     }
 
-    /// <summary>Takes over what a head repeats of segments that are gone. Entries and base are the caller's.</summary>
+    /// <summary>
+    /// Adopts the state that a header preserves from deleted segments. The caller handles the entries and <see cref="Base"/>.
+    /// </summary>
     public void Adopt(in SegmentHeader header)
     {
         Invariant.Holds(header.Incarnation >= Incarnation);
@@ -89,7 +95,7 @@ internal sealed class LogState(SegmentHeader header)
         Base = position;
     }
 
-    /// <summary>Takes in a record that is durable now.</summary>
+    /// <summary>Applies a record that has become durable.</summary>
     public void Apply(in DurableRecord record, LogAddress batch, long recordOffset)
     {
         switch (record.Kind)

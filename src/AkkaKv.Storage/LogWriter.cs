@@ -6,53 +6,56 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// What the log's writer says, on its own thread: quickly, without throwing. An actor turns each into a message to itself.
+/// Callbacks from the <see cref="LogWriter"/>'s threads. They must return quickly and must not throw. An actor turns each into a message to
+/// itself.
 /// </summary>
 public interface ILogWriterListener
 {
-    /// <summary>All records up to this ticket are durable, or were undone by a durable record up to it.</summary>
+    /// <summary>
+    /// Reports that every record up to <paramref name="ticket"/> is durable, or was cancelled by a durable record up to that ticket.
+    /// </summary>
     void OnPersisted(long ticket);
 
-    /// <summary>A snapshot that was handed to <see cref="LogWriter.Checkpoint"/> is in force.</summary>
+    /// <summary>Reports that a snapshot passed to <see cref="LogWriter.Checkpoint"/> has become current.</summary>
     void OnCheckpoint(LogPosition position);
 
     /// <summary>
-    /// There is less room now, or more. With none, entries wait. Promises and truncations go on: a truncation from the first entry that
-    /// waits cancels those that wait, and what comes after it can be durable at once.
+    /// Reports a change in free disk space. While the disk is full, entries wait, but promises and truncations are still written. A
+    /// truncation from the first waiting entry cancels all waiting entries, so the records after it can become durable at once.
     /// </summary>
     void OnDiskSpaceChanged(DiskRoom space);
 
-    /// <summary>The disk failed, or an invariant did: the process must stop (rule R13). Nothing is written any more.</summary>
+    /// <summary>Reports a disk failure or a broken invariant. Nothing more is written, and the process must stop (rule R13).</summary>
     void OnFailed(Exception failure);
 }
 
-/// <summary>Counters of the writer since it started.</summary>
-/// <param name="Syncs">Batches, each one write and one fdatasync.</param>
-/// <param name="Records">Records in them.</param>
-/// <param name="SyncTime">Time spent in writes and syncs together.</param>
-/// <param name="SlowSyncs">Batches that took longer than <see cref="LogWriter.SlowSync"/>.</param>
-/// <param name="Waiting">Records handed in and not durable yet.</param>
-/// <param name="Times">How long each batch took; null while there is no writer.</param>
+/// <summary>The log writer's counters since startup.</summary>
+/// <param name="Syncs">The number of batches, each with one fdatasync.</param>
+/// <param name="Records">The number of records written.</param>
+/// <param name="SyncTime">The total time spent writing and syncing.</param>
+/// <param name="SlowSyncs">The number of batches that took longer than <see cref="LogWriter.SlowSync"/>.</param>
+/// <param name="Waiting">The number of queued records that are not durable yet.</param>
+/// <param name="Times">The distribution of batch durations; null if there is no writer.</param>
 public readonly record struct LogWriterCounters(
     long Syncs, long Records, TimeSpan SyncTime, long SlowSyncs, int Waiting, Histogram? Times);
 
 /// <summary>
-/// Group commit: one thread writes everything that was handed in while the last fdatasync ran, as one batch with one
-/// fdatasync. A lone record is written at once; batches grow by themselves with the load. Steady traffic allocates nothing.
+/// Group commit: one thread writes all records that were queued during the previous fdatasync as one batch. A single record is written
+/// immediately, and batches grow with the load. Steady traffic does not allocate.
 /// </summary>
 /// <remarks>
-/// The queue is bounded by its user, the replica, which holds the bounds on entries in flight (<c>Limits</c>); refusing a
-/// record here would tear a hole into the log.
+/// The queue has no limit of its own, because rejecting a record would leave a gap in the log. The replica bounds it by limiting the
+/// entries in flight (<c>Limits</c>).
 /// </remarks>
 public sealed class LogWriter : IDisposable
 {
-    /// <summary>A batch that took longer than this counts as slow: ten times what a healthy disk needs at worst.</summary>
+    /// <summary>The threshold for a slow batch: ten times the worst case of a healthy disk.</summary>
     public static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>How often it is tried again when there is too little room.</summary>
+    /// <summary>The interval between retries while disk space is insufficient.</summary>
     private static readonly TimeSpan DiskFullRetryInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Under a steady stream the next batch says that the one before it was synced, so a mark would only cost a write.</summary>
+    /// <summary>The idle time before a durability marker is written. Under steady traffic the next batch serves the same purpose.</summary>
     private static readonly TimeSpan MarkerDelay = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _lock = new();
@@ -87,7 +90,6 @@ public sealed class LogWriter : IDisposable
         _cleanupThread.Start();
     }
 
-    /// <summary>What it has done so far.</summary>
     public LogWriterCounters Counters
     {
         get
@@ -96,7 +98,7 @@ public sealed class LogWriter : IDisposable
         }
     }
 
-    /// <summary>Hands records in, in the order of their tickets. Never waits for the disk.</summary>
+    /// <summary>Queues records, which must be in ticket order. Never waits for the disk.</summary>
     public void Enqueue(ReadOnlySpan<DurableRecord> records)
     {
         if (records.IsEmpty) return;
@@ -110,8 +112,8 @@ public sealed class LogWriter : IDisposable
     }
 
     /// <summary>
-    /// Puts a snapshot of this log, which is complete, in force after the records handed in so far; then older snapshots
-    /// and the log before it are deleted. A later call replaces one that was not carried out yet.
+    /// Makes a completed local snapshot current once the entries it covers are written. Older snapshots and covered segments are then
+    /// deleted. A later call replaces a checkpoint that is still pending.
     /// </summary>
     public void Checkpoint(LogPosition position)
     {
@@ -119,7 +121,7 @@ public sealed class LogWriter : IDisposable
         _work.Set();
     }
 
-    /// <summary>Writes what was handed in, unless the disk is full or failed, and ends.</summary>
+    /// <summary>Writes the queued records, unless the disk is full or has failed, and stops the threads.</summary>
     public void Dispose()
     {
         lock (_lock)
@@ -176,8 +178,8 @@ public sealed class LogWriter : IDisposable
     }
 
     /// <summary>
-    /// Not while the log still waits to get as far as the snapshot, nor while it holds other entries there, which a record that waits
-    /// takes away: recovery would believe them to follow the snapshot.
+    /// True once the log reaches the snapshot's index and no queued record will replace entries up to it. Checkpointing earlier would make
+    /// recovery treat stale entries as the snapshot's successors.
     /// </summary>
     private bool IsCheckpointReady => _checkpoint is { } position && position.Index <= _store.Log.Last
         && !Replaces(_pending, position) && !Replaces(_incoming, position);
@@ -248,12 +250,12 @@ public sealed class LogWriter : IDisposable
             _checkpoint = null;
         }
 
-        // A restart behind a newer snapshot may have overtaken it.
+        // A newer snapshot may have been installed in the meantime.
         if (position.Index <= _store.Log.Base.Index) return;
         _isCheckpointStuck = !_store.Log.TryCheckpoint(position);
         if (_isCheckpointStuck)
         {
-            // Not even this has room: it is tried again.
+            // The disk is too full even for the checkpoint record. Retry later.
             lock (_lock) KeepNewest(position);
             return;
         }
@@ -278,7 +280,9 @@ public sealed class LogWriter : IDisposable
         }
     }
 
-    /// <summary>The two threads notice different things.</summary>
+    /// <summary>
+    /// Combines the observations of the writer thread and the cleanup thread, and reports any change. Null leaves a value unchanged.
+    /// </summary>
     private void ReportDiskSpace(bool? isFull, DiskRoom? reserveSpace)
     {
         lock (_spaceLock)
@@ -309,7 +313,7 @@ public sealed class LogWriter : IDisposable
         }
     }
 
-    /// <summary>Deleting large files takes the file system a while, which must not be the writer's.</summary>
+    /// <summary>Runs cleanup on its own thread, because deleting large files is slow and must not delay the writer.</summary>
     private void RunCleanup()
     {
         try
@@ -323,7 +327,9 @@ public sealed class LogWriter : IDisposable
         }
     }
 
-    /// <summary>Waits on a lock of its own: the writer's is pulsed for every batch.</summary>
+    /// <summary>
+    /// Waits until cleanup is requested or due, and returns false on shutdown. Uses its own lock, so batches do not wake this thread.
+    /// </summary>
     private bool WaitForCleanupRequest()
     {
         TimedWait.While(_cleanupLock, _reserveSpace == DiskRoom.Enough ? TimeSpan.FromHours(1) : DiskFullRetryInterval, () =>
@@ -355,7 +361,7 @@ public sealed class LogWriter : IDisposable
     {
         Write,
 
-        /// <summary>Idle, and the disk does not say yet what is durable.</summary>
+        /// <summary>The log is idle and needs a durability marker.</summary>
         Mark,
         Stop,
     }

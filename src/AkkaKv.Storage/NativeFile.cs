@@ -4,8 +4,7 @@ using Microsoft.Win32.SafeHandles;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The system calls that decide about durability. .NET's own flush swallows the error of fsync on Linux, and its file API
-/// cannot open a directory to sync it, so the calls are made here and every result is looked at.
+/// Direct system calls for durable I/O. .NET's flush ignores fsync errors on Linux, and its file API cannot open a directory to sync it.
 /// </summary>
 internal static partial class NativeFile
 {
@@ -16,7 +15,7 @@ internal static partial class NativeFile
     public const int NotSupported = 95;
     public const int NoTerminal = 25;
 
-    /// <summary>Numbers of macOS, where <see cref="Invalid"/> and <see cref="NoTerminal"/> are the same as here.</summary>
+    /// <summary>ENOTSUP on macOS. <see cref="Invalid"/> and <see cref="NoTerminal"/> have the same values there as on Linux.</summary>
     public const int MacNotSupported = 45;
     public const int MacFullSync = 51;
 
@@ -45,11 +44,11 @@ internal static partial class NativeFile
     [LibraryImport("libc", EntryPoint = "ftruncate", SetLastError = true)]
     public static partial int SetLength(SafeFileHandle file, long length);
 
-    /// <summary>A hint, which changes no byte; returns the error number itself.</summary>
+    /// <summary>Gives the kernel a caching hint. Returns the error number instead of setting errno.</summary>
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     public static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
 
-    /// <summary>Returns the error number itself.</summary>
+    /// <summary>Allocates disk blocks. Returns the error number instead of setting errno.</summary>
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     public static partial int Allocate(SafeFileHandle file, long offset, long length);
 
@@ -59,7 +58,9 @@ internal static partial class NativeFile
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     public static partial int SyncAll(SafeFileHandle file);
 
-    /// <summary>For what takes no argument: where there is one, it is passed differently on some processors.</summary>
+    /// <summary>
+    /// Calls fcntl for operations without an argument. The function is variadic, and some CPUs pass variadic arguments differently.
+    /// </summary>
     [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     public static partial int Control(SafeFileHandle file, int operation);
 
@@ -84,7 +85,7 @@ internal static partial class NativeFile
     [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
     public static unsafe partial int Poll(PollEntry* entries, nuint count, int milliseconds);
 
-    /// <summary>Opens a path; interrupted calls are repeated.</summary>
+    /// <summary>Opens a path, retrying if a signal interrupts the call.</summary>
     public static SafeFileHandle OpenHandle(string path, int flags)
     {
         const int ownerReadsAndWrites = 0x180; // 0600
@@ -98,14 +99,14 @@ internal static partial class NativeFile
         }
     }
 
-    /// <summary>Throws for the error of the last call, unless it was only interrupted.</summary>
+    /// <summary>Throws for the last call's errno, unless it is EINTR.</summary>
     public static void ThrowUnlessInterrupted(string operation, string path)
     {
         var error = Marshal.GetLastPInvokeError();
         if (error != Interrupted) throw new StorageFailureException(operation, path, error);
     }
 
-    /// <summary>What <see cref="Poll"/> waits for.</summary>
+    /// <summary>The <c>pollfd</c> struct for <see cref="Poll"/>.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct PollEntry
     {

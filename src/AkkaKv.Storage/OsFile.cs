@@ -3,14 +3,17 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage;
 
-/// <summary>A file on a real disk. The handle counts its users, so closing it beside a read ends no other file's read.</summary>
+/// <summary>
+/// A file accessed through Linux system calls. The handle is reference-counted, so disposing during a read cannot redirect it to another
+/// file.
+/// </summary>
 internal sealed class OsFile(string path, string name, SafeFileHandle handle) : IFile
 {
     private const int LargeWriteBytesMin = 1024 * 1024;
 
     /// <summary>
-    /// What long writes have covered since the last sync, after which it leaves the kernel's cache: the next one then gets these pages, and
-    /// neither new ones nor those of other files. With three logs that took 8 MiB after 8 MiB, other writes waited a third less.
+    /// The range covered by large writes since the last sync. It is evicted from the page cache after the sync, so that the next large
+    /// write reuses these pages instead of taking fresh ones or evicting other files.
     /// </summary>
     private (long From, long To)? _largeWrites;
 
@@ -28,7 +31,7 @@ internal sealed class OsFile(string path, string name, SafeFileHandle handle) : 
                 var count = NativeFile.Read(handle, buffer + total, destination.Length - total, offset + total);
                 if (count == 0)
                 {
-                    // Closed beside this read, a file may be given back to the disk from its end: that is no end of what it held.
+                    // A file that was closed during this read may be being truncated for deletion. That is not its real end.
                     ObjectDisposedException.ThrowIf(handle.IsClosed, this);
                     break;
                 }
@@ -56,13 +59,13 @@ internal sealed class OsFile(string path, string name, SafeFileHandle handle) : 
         }
     }
 
-    /// <summary>Gives the bytes from <paramref name="length"/> on back to the disk.</summary>
+    /// <summary>Truncates the file to <paramref name="length"/> bytes.</summary>
     public void Truncate(long length)
     {
         while (NativeFile.SetLength(handle, length) != 0) NativeFile.ThrowUnlessInterrupted("ftruncate", path);
     }
 
-    /// <summary>Makes the file this long, with a place on the disk for each of its bytes where the file system can do that.</summary>
+    /// <summary>Extends the file to <paramref name="length"/> bytes of allocated blocks, if the file system supports that.</summary>
     public void Allocate(long length)
     {
         while (NativeFile.Allocate(handle, 0, length) is not (0 or NativeFile.NotSupported or NativeFile.Invalid) and var error)
@@ -71,7 +74,7 @@ internal sealed class OsFile(string path, string name, SafeFileHandle handle) : 
 
     public void Sync()
     {
-        // Not repeated when interrupted: a second fsync after a failed first one reports success for pages it gave up on.
+        // Never retried, even on EINTR: after a failed fsync, a second one reports success for pages that were not written.
         if (NativeFile.SyncData(handle) != 0) throw new StorageFailureException("fdatasync", path, Marshal.GetLastPInvokeError());
         if (_largeWrites is var (from, to)) _ = NativeFile.Advise(handle, from, to - from, NativeFile.DontNeed);
         _largeWrites = null;

@@ -4,15 +4,15 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage;
 
-/// <summary>The data directory on a real disk, through system calls of Linux.</summary>
+/// <summary>The data directory on Linux, accessed through system calls.</summary>
 public sealed class OsFileSystem : IFileSystem
 {
     private const int TruncateStepBytes = 4 * 1024 * 1024;
 
     private readonly string _root;
 
-    /// <summary>Uses <paramref name="directory"/>, which is created when it does not exist.</summary>
-    /// <exception cref="StoreRefusedException">It cannot be created, is no directory, or may not be used by this user.</exception>
+    /// <summary>Opens <paramref name="directory"/>, creating it if needed.</summary>
+    /// <exception cref="StoreRefusedException">The path cannot be created, is not a directory, or is inaccessible.</exception>
     public OsFileSystem(string directory)
     {
         _root = Path.GetFullPath(directory);
@@ -85,8 +85,8 @@ public sealed class OsFileSystem : IFileSystem
     }
 
     /// <remarks>
-    /// Measured on ext4 with three files that are written and synced like a log: while another of 64 MiB was deleted, their fdatasync took
-    /// up to 23 ms instead of 5, as the file system gives up 16,384 pages and as many blocks at once. In pieces of 4 MiB it took 7.
+    /// Freeing all blocks of a 64 MiB file at once delays concurrent fdatasync calls on ext4 severalfold. Truncating it in steps of 4 MiB
+    /// avoids that.
     /// </remarks>
     public void DeleteDurably(string name, Action<TimeSpan>? pause)
     {
@@ -95,7 +95,7 @@ public sealed class OsFileSystem : IFileSystem
         SyncDirectory();
         if (file is null) return;
 
-        // Without a name it is nobody's: whatever happens from here on, the kernel gives the rest back.
+        // The file is already unlinked, so the kernel frees the remaining blocks even if this process dies.
         var throttle = new IoThrottle(pause);
         for (var left = file.Length - TruncateStepBytes; left > 0; left -= TruncateStepBytes)
         {
@@ -153,7 +153,9 @@ public sealed class OsFileSystem : IFileSystem
 
     private OsFile OpenFile(string name) => new(PathOf(name), name, NativeFile.OpenHandle(PathOf(name), NativeFile.ReadWrite));
 
-    /// <summary>The number of the process, for people who look for it; a full disk holds up nobody who starts.</summary>
+    /// <summary>
+    /// Writes the process id to the lock file, for operators. A full disk must not prevent startup, so errors are ignored.
+    /// </summary>
     private static void WriteProcessId(SafeFileHandle handle)
     {
         try
@@ -163,15 +165,14 @@ public sealed class OsFileSystem : IFileSystem
         }
         catch (IOException)
         {
-            // It holds all the same.
+            // The lock works without the process id.
         }
     }
 
     private string PathOf(string name) => Path.Combine(_root, name);
 
     /// <summary>
-    /// While this process starts another one, that has a copy of each handle for a moment. A lock that was merely closed would last as
-    /// long.
+    /// Releases the lock explicitly. Closing the handle is not enough, because a child process holds a copy between fork and exec.
     /// </summary>
     private sealed class HeldLock(SafeFileHandle handle) : IDisposable
     {

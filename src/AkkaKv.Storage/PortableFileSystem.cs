@@ -5,8 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The data directory by .NET's own means, for development on macOS and Windows. What was synced is on the disk (by F_FULLFSYNC and
-/// FlushFileBuffers), but names are not: after a power cut a file may be gone, or have its former name.
+/// The data directory accessed through .NET's file API, for development on macOS and Windows. Synced content is durable (F_FULLFSYNC or
+/// FlushFileBuffers), but names are not: after a power loss a file may be missing or have its previous name.
 /// </summary>
 public sealed class PortableFileSystem : IFileSystem
 {
@@ -14,8 +14,8 @@ public sealed class PortableFileSystem : IFileSystem
     private const int IoError = 5;
     private const int WindowsDiskFull = 0x70;
 
-    /// <summary>Uses <paramref name="directory"/>, which is created when it does not exist.</summary>
-    /// <exception cref="StoreRefusedException">It cannot be created, is no directory, or may not be used by this user.</exception>
+    /// <summary>Opens <paramref name="directory"/>, creating it if needed.</summary>
+    /// <exception cref="StoreRefusedException">The path cannot be created, is not a directory, or is inaccessible.</exception>
     public PortableFileSystem(string directory)
     {
         Root = Path.GetFullPath(directory);
@@ -28,7 +28,7 @@ public sealed class PortableFileSystem : IFileSystem
     {
         try
         {
-            // On Windows others may read whose it is; elsewhere they always may, and this would let them have it, too.
+            // On Windows, FileShare.Read lets others read the process id. On Unix they always can, and it would make the lock shared.
             var share = OperatingSystem.IsWindows() ? FileShare.Read : FileShare.None;
             var file = new FileStream(PathOf(name), FileMode.Create, FileAccess.ReadWrite, share);
             file.Write(Encoding.ASCII.GetBytes($"{Environment.ProcessId}\n"));
@@ -56,7 +56,7 @@ public sealed class PortableFileSystem : IFileSystem
         RunOrFail("unlink", name, File.Delete);
     }
 
-    /// <summary>Keeps no room.</summary>
+    /// <summary>Does nothing: this implementation does not preallocate.</summary>
     public void Preallocate(string name, long bytes)
     {
     }
@@ -67,7 +67,7 @@ public sealed class PortableFileSystem : IFileSystem
         Rename(name, Path.Combine(folder, name));
     }
 
-    /// <summary>There is no way to ask for it.</summary>
+    /// <summary>Does nothing: .NET has no API for syncing a directory.</summary>
     public void SyncDirectory()
     {
     }
@@ -164,7 +164,9 @@ public sealed class PortableFileSystem : IFileSystem
             }
         }
 
-        /// <summary>There .NET says nothing when it fails. Only macOS needs more than fsync, and not all of its disks know that.</summary>
+        /// <summary>
+        /// Syncs through libc, because .NET ignores fsync errors on Unix. macOS needs F_FULLFSYNC, which some of its file systems lack.
+        /// </summary>
         private void SyncWithLibC()
         {
             if (OperatingSystem.IsMacOS())

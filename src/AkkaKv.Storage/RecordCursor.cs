@@ -3,21 +3,21 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Walks the records of one batch's payload, verifying each. No bytes make it throw.</summary>
+/// <summary>Iterates over the records in a batch's payload and verifies each. Invalid input never throws.</summary>
 /// <param name="payload">The records, back to back.</param>
 /// <param name="segmentSeed">See <see cref="LogFormat.Seed(StoreId, long)"/>.</param>
-/// <param name="offset">Where the payload begins in its segment.</param>
+/// <param name="offset">The payload's offset in its segment.</param>
 internal struct RecordCursor(ReadOnlyMemory<byte> payload, uint segmentSeed, long offset)
 {
     private int _position;
 
-    /// <summary>Where the next record begins in its segment.</summary>
+    /// <summary>The next record's offset in the segment.</summary>
     public readonly long Offset => offset + _position;
 
-    /// <summary>Everything was read and verified.</summary>
+    /// <summary>True if all records have been read and verified.</summary>
     public readonly bool IsAtEnd => _position == payload.Length;
 
-    /// <summary>False at the end, and before bytes that are no record.</summary>
+    /// <summary>Reads the next record. Returns false at the end of the payload or at an invalid record.</summary>
     public bool TryNext(out LogRecord record)
     {
         record = default;
@@ -36,7 +36,7 @@ internal struct RecordCursor(ReadOnlyMemory<byte> payload, uint segmentSeed, lon
         return true;
     }
 
-    /// <summary>The checksum of a record over its place, length, kind and content.</summary>
+    /// <summary>Computes a record's checksum over its address, length, kind and content.</summary>
     public static uint Checksum(uint segmentSeed, long recordOffset, ReadOnlySpan<byte> record)
     {
         var checksum = Crc32C.Append(LogFormat.Seed(segmentSeed, recordOffset), record[..4]);

@@ -1,29 +1,29 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Where the log gets its next segment from.</summary>
+/// <summary>Supplies the log with new segments.</summary>
 internal interface ISegmentSource : IDisposable
 {
-    /// <summary>Announces that a segment will be wanted. The one that was taken before has got its name.</summary>
+    /// <summary>Requests the next segment. The previous one must already have been renamed.</summary>
     void Prepare();
 
-    /// <summary>The file <see cref="FileNames.NextSegment"/>, complete and durable; null while the disk has no room for it.</summary>
+    /// <summary>
+    /// Returns the complete, durable file <see cref="FileNames.NextSegment"/>, or null while the disk is too full for it.
+    /// </summary>
     IFile? Take();
 }
 
 /// <summary>
-/// Makes segments on the caller's thread. A segment is filled with zeroes, synced, and only then given its name, so every
-/// file with the name of a segment has its full length, and writing to it later cannot run out of room.
+/// Creates segments on the caller's thread. A segment is zero-filled and synced before it gets its name, so every segment file has its full
+/// length and later writes to it cannot run out of space.
 /// </summary>
 /// <remarks>
-/// Measured on ext4 with batches of 512 bytes, a write and an fdatasync each, in two rounds: a growing file 2,400 and 1,800
-/// a second, fallocate alone 3,700 and 4,400, zeroes 5,400 and 3,700 with the shortest tail. fallocate leaves blocks
-/// marked as unwritten, so that each first write still changes the file's own records, and it does not count as a
-/// reservation everywhere. But it takes no time: whoever writes 8 MiB after 8 MiB may fill segments faster than they are made at their
-/// pace, and then all who write would wait for the rest of the zeroes.
+/// Zero-filling gives lower fdatasync latency than fallocate, which leaves blocks marked as unwritten (so each first write still updates
+/// metadata) and does not guarantee space on every file system. But fallocate is instant, so it is used when large writes fill segments
+/// faster than throttled zero-filling can supply them.
 /// </remarks>
 internal sealed class SegmentFactory(IFileSystem files, DiskReserve reserve, int segmentBytes, bool hasSpare = false) : ISegmentSource
 {
-    /// <summary>The shortest segment: a head, a reserve and a few records.</summary>
+    /// <summary>The smallest segment size, which fits the header, the reserved tail and a few records.</summary>
     public const int SegmentBytesMin = 16 * 1024;
 
     private static readonly byte[] Zeroes = new byte[IoThrottle.ChunkBytes];
@@ -36,9 +36,11 @@ internal sealed class SegmentFactory(IFileSystem files, DiskReserve reserve, int
 
     public IFile? Take() => CreateOrReuse(new IoThrottle(pause: null), isWriterWaiting: static () => false);
 
-    /// <summary>The same at a pace.</summary>
-    /// <param name="throttle">How it is filled with zeroes.</param>
-    /// <param name="isWriterWaiting">The log cannot go on without it: then it is not filled any more, only its room is reserved.</param>
+    /// <summary>Returns the spare segment from the previous run, or creates one. Returns null if the disk is full.</summary>
+    /// <param name="throttle">Throttles the zero-filling.</param>
+    /// <param name="isWriterWaiting">
+    /// Returns whether the log is blocked on this segment. The rest is then preallocated instead of zero-filled.
+    /// </param>
     public IFile? CreateOrReuse(IoThrottle throttle, Func<bool> isWriterWaiting)
     {
         if (!_hasSpare) return Create(throttle, isWriterWaiting);
@@ -47,7 +49,7 @@ internal sealed class SegmentFactory(IFileSystem files, DiskReserve reserve, int
         var spare = files.Open(FileNames.NextSegment);
         if (spare.Length == segmentBytes) return spare;
 
-        spare.Dispose(); // Made when the setting was another one.
+        spare.Dispose(); // The segment size setting has changed.
         return Create(throttle, isWriterWaiting);
     }
 
@@ -60,11 +62,11 @@ internal sealed class SegmentFactory(IFileSystem files, DiskReserve reserve, int
         var temporary = FileNames.TemporaryFor(FileNames.NextSegment);
         try
         {
-            // The segment taken before must have its name for good before another file takes its place as the next one.
+            // The previous segment's rename must be durable before another file takes over its old name.
             files.SyncDirectory();
             using (var file = files.Create(temporary))
             {
-                // Piece by piece, so that the log's own fdatasync never waits behind the whole file.
+                // Sync each chunk, so that the log's fdatasync never has to wait for the whole file.
                 for (var offset = 0; offset < segmentBytes; offset += IoThrottle.ChunkBytes)
                 {
                     if (isWriterWaiting() && TryReserve(file)) break;
@@ -80,14 +82,16 @@ internal sealed class SegmentFactory(IFileSystem files, DiskReserve reserve, int
         }
         catch (StorageFailureException exception) when (exception.IsDiskFull)
         {
-            // Whatever was made is only zeroes: without it there is more room for what matters.
+            // The partial file contains only zeros. Delete it to free the space.
             foreach (var leftover in files.List())
                 if (leftover == temporary || leftover == FileNames.NextSegment) files.Delete(leftover);
             return null;
         }
     }
 
-    /// <summary>Gives the file its full length at once. False where the disk is full: the log may still have what is kept for it.</summary>
+    /// <summary>
+    /// Preallocates the file's full length. Returns false if the disk is full, in which case zero-filling can still use the disk reserve.
+    /// </summary>
     private bool TryReserve(IFile file)
     {
         try

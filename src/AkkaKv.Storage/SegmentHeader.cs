@@ -4,17 +4,17 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The first record of every segment: what the segments before it said, as far as it must survive them. Layout of the
-/// content, little-endian: format version u32, store id 16, cluster id 16, mode u8, incarnation i64,
-/// promised epoch 17, base epoch 17, base index i64, last index i64, segment bytes i64, previous segment i64, its end i64.
+/// The first record of every segment. It preserves the state that must survive the deletion of earlier segments. Layout, little-endian:
+/// format version u32, store id 16, cluster id 16, mode u8, incarnation i64, promised epoch 17, base epoch 17, base index i64, last index
+/// i64, segment bytes i64, previous segment i64, its end i64.
 /// </summary>
-/// <param name="Incarnation">How often the store was opened before.</param>
+/// <param name="Incarnation">The number of times the store had been opened.</param>
 /// <param name="Base">The last position that the current snapshot covers.</param>
-/// <param name="Last">Index of the last entry before this segment.</param>
-/// <param name="SegmentBytes">Length of the file: a shorter one was cut.</param>
+/// <param name="Last">The index of the last entry before this segment.</param>
+/// <param name="SegmentBytes">The file's length, used to detect truncation.</param>
 /// <param name="Previous">
-/// The segment that this one continues, and where its last batch ends; nothing in the first. Segments between the two were
-/// given up (see <see cref="LogFormat"/>).
+/// The end of the last batch in the preceding segment; default in the first segment. Any segments between the two were superseded (see
+/// <see cref="LogFormat"/>).
 /// </param>
 internal readonly record struct SegmentHeader(
     StoreId StoreId,
@@ -30,7 +30,7 @@ internal readonly record struct SegmentHeader(
     public const int Bytes = 4 + 16 + 16 + 1 + EpochBytes + EpochBytes + (6 * 8);
     public const int EpochBytes = 17;
 
-    /// <summary>The first entry that the segment may hold: it has its name from it.</summary>
+    /// <summary>The first index that the segment may hold, which determines its file name.</summary>
     public LogIndex First => Last.Next;
 
     public void Write(Span<byte> destination)

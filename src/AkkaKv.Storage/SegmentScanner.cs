@@ -2,7 +2,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Reads the batches of one segment in their order, and tells a torn tail from damage.</summary>
+/// <summary>Reads a segment's batches in order, and distinguishes a torn tail from damage.</summary>
 internal sealed class SegmentScanner
 {
     private readonly FileWindow _window;
@@ -10,7 +10,7 @@ internal sealed class SegmentScanner
     private readonly uint _seed;
     private readonly long _number;
 
-    /// <param name="number">The number that the file must have; null: the one that it gives itself.</param>
+    /// <param name="number">The expected segment number, or null to derive it from the first batch.</param>
     public SegmentScanner(IFile file, string path, StoreId store, long? number = null)
     {
         _window = new FileWindow(file);
@@ -21,10 +21,10 @@ internal sealed class SegmentScanner
 
     public long Number => _number;
 
-    /// <summary>Where the next batch begins: after the last one that was read.</summary>
+    /// <summary>The offset of the next batch to read.</summary>
     public long Offset { get; private set; }
 
-    /// <summary>The newest statement seen of what was durable; never after <see cref="Offset"/>.</summary>
+    /// <summary>The highest durable address in the headers read so far. Never after <see cref="Offset"/>.</summary>
     public LogAddress Durable { get; private set; }
 
     public long Length => _window.Length;
@@ -34,39 +34,44 @@ internal sealed class SegmentScanner
     /// <summary>The batches of this segment before this offset are known to have been synced.</summary>
     public long DurableOffset => Durable.Segment == _number ? Durable.Offset : 0;
 
-    /// <summary>Reads the batch at the front; false when none stands there whole.</summary>
+    /// <summary>Reads the first batch. Returns false if it is missing or incomplete.</summary>
     public bool TryReadFirst(out ReadOnlyMemory<byte> payload) => TryReadBatch(0, out payload, out _, out _);
 
-    /// <summary>The rest of the file from <see cref="Offset"/> on was never written.</summary>
+    /// <summary>True if the file contains only zeros from <see cref="Offset"/> on.</summary>
     public bool IsZeroFromHere => _window.FirstNonZero(Offset) == Length;
 
-    /// <summary>Where a written byte stands at or after <paramref name="offset"/>; the length when there is none.</summary>
+    /// <summary>
+    /// Returns the offset of the first non-zero byte at or after <paramref name="offset"/>, or the file's length if there is none.
+    /// </summary>
     public long FirstNonZero(long offset) => _window.FirstNonZero(offset);
 
     /// <summary>
-    /// Reads the next batch, whose sequence and chain must continue those given. Its payload is valid until the next call.
+    /// Reads the next batch, which must have the given sequence number and chain value. The payload is valid until the next call.
     /// </summary>
-    /// <param name="checksum">Of its header: the chain of the batch after it.</param>
-    /// <returns>False where no whole batch begins.</returns>
-    /// <exception cref="DamagedDataException">A batch stands here, but it does not belong after the one before it.</exception>
+    /// <param name="checksum">The header's checksum, which is the next batch's chain value.</param>
+    /// <returns>False if no complete batch starts at <see cref="Offset"/>.</returns>
+    /// <exception cref="DamagedDataException">The batch is not the successor of the previous one.</exception>
     public bool TryNext(long sequence, uint chain, out ReadOnlyMemory<byte> payload, out BatchHeader header, out uint checksum)
     {
         var isComplete = TryReadBatch(Offset, out payload, out header, out checksum);
         if (header == default) return false;
         if (header.Durable > Durable) Durable = header.Durable;
         if (header.Sequence != sequence || header.Chain != chain)
-            throw Damage(Offset, "this batch does not follow the one before it");
+            throw Damage(Offset, "the batch does not follow the previous one");
         if (!isComplete) return false;
 
         Offset += header.Bytes;
         return true;
     }
 
-    /// <summary>Skips the checks of order: for the first batch of the first segment, whose predecessors are gone.</summary>
+    /// <summary>
+    /// Reads the next header without checking its order. Used for the oldest segment, whose predecessors have been deleted.
+    /// </summary>
     public bool TryPeek(out BatchHeader header) => TryReadHeader(Offset, out header, out _);
 
     /// <summary>
-    /// Called where <see cref="TryNext"/> ended: throws when anything behind says that the batch here was durable once.
+    /// Throws if a later header shows that the batch at <see cref="Offset"/> was once durable. Call it after <see cref="TryNext"/> has
+    /// returned false.
     /// </summary>
     public void ThrowIfDurableAfterEnd()
     {
@@ -75,24 +80,24 @@ internal sealed class SegmentScanner
         while (offset < Length)
         {
             if (TryReadHeader(offset, out var header, out _) && header.Durable > end)
-                throw Damage(Offset, "a batch that was durable does not verify");
+                throw Damage(Offset, "a durable batch is corrupt");
             offset = _window.FirstNonZero(offset + LogFormat.BlockBytes) / LogFormat.BlockBytes * LogFormat.BlockBytes;
         }
     }
 
-    /// <summary>At the end stands nothing, or a statement that the log ends here.</summary>
+    /// <summary>True if the block at <see cref="Offset"/> is all zeros or holds a durability marker.</summary>
     public bool EndsCleanly =>
         _window.GetSpan(Offset, LogFormat.BlockBytes).IndexOfAnyExcept((byte)0) < 0
         || (TryReadHeader(Offset, out var header, out _) && header.Records == 0);
 
     public DamagedDataException Damage(long offset, string reason) => new(_path, offset, reason);
 
-    /// <summary>False without a header, for a statement without records, and when the payload does not verify.</summary>
+    /// <summary>Reads a batch. Returns false for an invalid header, a durability marker or a payload checksum mismatch.</summary>
     private bool TryReadBatch(long offset, out ReadOnlyMemory<byte> payload, out BatchHeader header, out uint checksum)
     {
         payload = default;
         if (!TryReadHeader(offset, out header, out checksum) || header.Records == 0) return false;
-        if (header.Bytes > Length - offset) throw Damage(Length, "the file was cut");
+        if (header.Bytes > Length - offset) throw Damage(Length, "the file is truncated");
 
         var bytes = _window.GetMemory(offset + LogFormat.BatchHeaderBytes, header.PayloadLength);
         if (Crc32C.Compute(bytes.Span) != header.PayloadChecksum) return false;

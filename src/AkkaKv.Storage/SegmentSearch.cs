@@ -2,37 +2,37 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>A file that is a segment by its own account: its first batch verifies, and is a head.</summary>
+/// <summary>A segment file whose first batch is valid and contains a segment header.</summary>
 internal sealed record FoundSegment(string Name, long Number, SegmentHeader Header);
 
-/// <summary>What the file <see cref="FileNames.NextSegment"/> is.</summary>
+/// <summary>The state of the file <see cref="FileNames.NextSegment"/>.</summary>
 internal enum NextSegmentState
 {
     Missing,
 
-    /// <summary>Zeroes throughout.</summary>
+    /// <summary>The file contains only zeros.</summary>
     Unused,
 
-    /// <summary>Its first batch was being written when the power went.</summary>
+    /// <summary>A crash interrupted the write of the first batch.</summary>
     Torn,
 
-    /// <summary>The last segment in use: it had not got its name, or lost it with the power.</summary>
+    /// <summary>The file is the last segment in use. Its rename did not happen or was lost in a crash.</summary>
     InUse,
 }
 
-/// <param name="InUse">In the order in which they were written; at least one.</param>
-/// <param name="Obsolete">Given up, or being dropped when the power went.</param>
+/// <param name="InUse">The segments in use, oldest first. Never empty.</param>
+/// <param name="Obsolete">Segments that were superseded, or were being deleted at the time of a crash.</param>
 internal sealed record FoundLog(List<FoundSegment> InUse, List<FoundSegment> Obsolete, NextSegmentState Next);
 
 /// <summary>
-/// Finds the segments of a log. The newest is the last one in use, and each names the one that it continues, so names, and the
-/// order in which a crash kept their changes, decide nothing.
+/// Finds the log's segments by starting at the highest segment number and following each header's link to its predecessor. The result does
+/// not depend on which renames and deletions survived a crash.
 /// </summary>
 internal sealed class SegmentSearch(IFileSystem files, StoreId store)
 {
     private readonly Dictionary<long, FoundSegment> _found = [];
 
-    /// <exception cref="DamagedDataException">A segment does not begin as it must, or there is none.</exception>
+    /// <exception cref="DamagedDataException">A segment header is invalid, or there are no segments.</exception>
     public FoundLog Run()
     {
         var names = files.List();
@@ -59,15 +59,15 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId store)
     private void Add(FoundSegment segment)
     {
         if (!_found.TryAdd(segment.Number, segment))
-            throw Damage(segment.Name, $"the segment stands in {_found[segment.Number].Name} too");
+            throw Damage(segment.Name, $"the same segment also exists as {_found[segment.Number].Name}");
     }
 
     private FoundSegment ReadNamed(string name, LogIndex first)
     {
         using var file = files.Open(name);
         var scanner = new SegmentScanner(file, files.PathOf(name), store);
-        var segment = ReadHeader(name, scanner) ?? throw Damage(name, "the first batch of the segment does not verify");
-        return segment.Header.First == first ? segment : throw Damage(name, $"this is the segment of entry {segment.Header.First}");
+        var segment = ReadHeader(name, scanner) ?? throw Damage(name, "the segment's first batch is corrupt");
+        return segment.Header.First == first ? segment : throw Damage(name, $"the segment's header starts at entry {segment.Header.First}");
     }
 
     private static FoundSegment? ReadHeader(string name, SegmentScanner scanner)
@@ -78,12 +78,12 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId store)
         if (!cursor.TryNext(out var record) || record.Kind != LogRecordKind.Header
             || !SegmentHeader.TryRead(record.Content.Span, out var header))
         {
-            throw scanner.Damage(0, "the segment does not begin with its head");
+            throw scanner.Damage(0, "the segment has no valid header");
         }
 
         return header.Previous.Segment < scanner.Number
             ? new FoundSegment(name, scanner.Number, header)
-            : throw scanner.Damage(0, "the segment does not continue the one before it");
+            : throw scanner.Damage(0, "the segment does not follow the previous one");
     }
 
     private NextSegmentState InspectNext(long newest)
@@ -94,14 +94,14 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId store)
         var header = ReadHeader(name, new SegmentScanner(file, path, store));
         if (header is not null)
         {
-            if (header.Number != newest + 1) throw Damage(name, "the segment does not continue the one before it");
+            if (header.Number != newest + 1) throw Damage(name, "the segment does not follow the previous one");
             Add(header);
             return NextSegmentState.InUse;
         }
 
-        // A segment gets this name when it is complete, so one that is too short to hold a batch was cut.
+        // The file gets this name only at its full length, so a shorter one has been truncated.
         var scanner = new SegmentScanner(file, path, store, newest + 1);
-        if (scanner.Length < SegmentFactory.SegmentBytesMin) throw scanner.Damage(scanner.Length, "the file was cut");
+        if (scanner.Length < SegmentFactory.SegmentBytesMin) throw scanner.Damage(scanner.Length, "the file is truncated");
         scanner.ThrowIfDurableAfterEnd();
         return scanner.IsZeroFromHere ? NextSegmentState.Unused : NextSegmentState.Torn;
     }

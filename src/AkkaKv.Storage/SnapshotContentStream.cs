@@ -1,6 +1,6 @@
 namespace AkkaKv.Storage;
 
-/// <summary>The content of a snapshot as a stream, read only and verified on the way.</summary>
+/// <summary>A read-only stream over a snapshot's content. Checksums are verified as it is read.</summary>
 internal sealed class SnapshotContentStream(SnapshotFileReader reader) : Stream
 {
     public override bool CanRead => true;

@@ -4,11 +4,11 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// A snapshot file <c>snapshot-&lt;index&gt;.kv</c>: a header, then the content in frames of <see cref="FrameBytes"/>, the last
-/// one shorter. What the content means is the business of the state's own codec. Little-endian:
+/// The format of <c>snapshot-&lt;index&gt;.kv</c>: a header, then the content in frames of <see cref="FrameBytes"/> bytes, of which the
+/// last may be shorter. The content itself is encoded by the state machine. All numbers are little-endian:
 /// <code>
 /// header                                     frame
-///      0     4 magic                              0     4 CRC32C of place (header's CRC, number of the frame) and the rest
+///      0     4 magic                              0     4 CRC32C of the header's CRC, the frame number and the rest of the frame
 ///      4     4 CRC32C of 8..64                    4     4 content length; the highest bit marks the last frame
 ///      8     4 format version                     8       content
 ///     12    16 cluster id
@@ -16,14 +16,16 @@ namespace AkkaKv.Storage;
 ///     45     8 index
 ///     53    11 zero
 /// </code>
-/// Every byte of the file is under a checksum, and so is its end.
+/// Checksums cover all content and the last-frame flag, so a truncated file is detected too.
 /// </summary>
 internal static class SnapshotFileFormat
 {
     public const int HeaderBytes = 64;
     public const int FrameHeaderBytes = 8;
 
-    /// <summary>Content of a full frame: a piece of a snapshot on its way to another replica is read with one check.</summary>
+    /// <summary>
+    /// The content length of a full frame. It equals the transfer chunk size, so sending a chunk verifies exactly one frame.
+    /// </summary>
     public const int FrameBytes = Limits.SnapshotChunkBytes;
 
     private const int Version = 1;
@@ -31,7 +33,7 @@ internal static class SnapshotFileFormat
     private const uint LastFrame = 0x8000_0000;
 
     /// <summary>Writes the header.</summary>
-    /// <returns>Its checksum, which all frames build on.</returns>
+    /// <returns>The header's checksum, which seeds the checksums of all frames.</returns>
     public static uint WriteHeader(ClusterId cluster, LogPosition position, Span<byte> header)
     {
         header[..HeaderBytes].Clear();
@@ -56,14 +58,14 @@ internal static class SnapshotFileFormat
         return checksum == Crc32C.Compute(header[8..HeaderBytes]) && BinaryPrimitives.ReadInt32LittleEndian(header[8..]) == Version;
     }
 
-    /// <summary>Seals a frame whose content stands behind its header already.</summary>
+    /// <summary>Writes the length and checksum of a frame whose content is already filled in.</summary>
     public static void SealFrame(uint seed, long number, bool isLast, Span<byte> frame)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(frame[4..], (uint)(frame.Length - FrameHeaderBytes) | (isLast ? LastFrame : 0));
         BinaryPrimitives.WriteUInt32LittleEndian(frame, Crc32C.Append(LogFormat.Seed(seed, number), frame[4..]));
     }
 
-    /// <summary>True for exactly the frame that was written as this one.</summary>
+    /// <summary>Returns whether a frame is intact and belongs at this position of this snapshot.</summary>
     public static bool IsValidFrame(uint seed, long number, bool isLast, ReadOnlySpan<byte> frame) =>
         frame.Length >= FrameHeaderBytes
         && BinaryPrimitives.ReadUInt32LittleEndian(frame[4..]) == ((uint)(frame.Length - FrameHeaderBytes) | (isLast ? LastFrame : 0))

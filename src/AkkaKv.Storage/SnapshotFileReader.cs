@@ -3,7 +3,7 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Reads a snapshot, each byte verified. It stays readable when the file is deleted meanwhile. One thread at a time.
+/// Reads a snapshot file and verifies its checksums. The file stays readable if it is deleted meanwhile. Not thread-safe.
 /// </summary>
 public sealed class SnapshotFileReader : IDisposable
 {
@@ -15,7 +15,7 @@ public sealed class SnapshotFileReader : IDisposable
     private readonly long _frames;
     private long _loaded = -1;
 
-    /// <exception cref="DamagedDataException">The header or the length is wrong.</exception>
+    /// <exception cref="DamagedDataException">The header or the file's length is invalid.</exception>
     internal SnapshotFileReader(IFile file, string path, Action? onClosed = null)
     {
         _file = file;
@@ -23,13 +23,13 @@ public sealed class SnapshotFileReader : IDisposable
         _path = path;
         Span<byte> header = stackalloc byte[SnapshotFileFormat.HeaderBytes];
         if (ReadFile(0, header) < header.Length || !SnapshotFileFormat.TryReadHeader(header, out var cluster, out var position, out _seed))
-            throw new DamagedDataException(path, 0, "the header of the snapshot does not verify");
+            throw new DamagedDataException(path, 0, "the snapshot's header is corrupt");
 
         var body = file.Length - SnapshotFileFormat.HeaderBytes;
         _frames = (body + _frame.Length - 1) / _frame.Length;
         Length = body - (_frames * SnapshotFileFormat.FrameHeaderBytes);
         if (_frames == 0 || body - ((_frames - 1) * _frame.Length) < SnapshotFileFormat.FrameHeaderBytes)
-            throw new DamagedDataException(path, file.Length, "the snapshot was cut");
+            throw new DamagedDataException(path, file.Length, "the snapshot is truncated");
         ClusterId = cluster;
         Position = position;
     }
@@ -39,12 +39,12 @@ public sealed class SnapshotFileReader : IDisposable
 
     public ClusterId ClusterId { get; }
 
-    /// <summary>Bytes of content.</summary>
+    /// <summary>The content's length in bytes.</summary>
     public long Length { get; }
 
-    /// <summary>Reads content from <paramref name="offset"/>.</summary>
-    /// <returns>Bytes read: fewer than asked for only at the end.</returns>
-    /// <exception cref="DamagedDataException">The part does not verify (rule R13: the process stops).</exception>
+    /// <summary>Reads content starting at <paramref name="offset"/>.</summary>
+    /// <returns>The number of bytes read, which is less than requested only at the end.</returns>
+    /// <exception cref="DamagedDataException">A frame is corrupt (rule R13: the process stops).</exception>
     public int Read(long offset, Span<byte> destination)
     {
         var total = 0;
@@ -61,8 +61,8 @@ public sealed class SnapshotFileReader : IDisposable
         return total;
     }
 
-    /// <summary>Reads the whole file once.</summary>
-    /// <exception cref="DamagedDataException">Something does not verify.</exception>
+    /// <summary>Reads the whole file to verify its checksums.</summary>
+    /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
     public void Verify() => Verify(new IoThrottle(pause: null));
 
     internal void Verify(IoThrottle throttle)
@@ -75,7 +75,7 @@ public sealed class SnapshotFileReader : IDisposable
         }
     }
 
-    /// <summary>The content from its beginning, for codecs that read streams. The reader must stay open meanwhile.</summary>
+    /// <summary>Returns the content as a stream. The reader must stay open while the stream is used.</summary>
     public Stream OpenContent() => new SnapshotContentStream(this);
 
     public void Dispose()
@@ -92,7 +92,7 @@ public sealed class SnapshotFileReader : IDisposable
         {
             _loaded = -1;
             if (ReadFile(offset, frame) < frame.Length || !SnapshotFileFormat.IsValidFrame(_seed, number, number == _frames - 1, frame))
-                throw new DamagedDataException(_path, offset, "this part of the snapshot does not verify");
+                throw new DamagedDataException(_path, offset, "a snapshot frame is corrupt");
             _loaded = number;
         }
 
@@ -107,7 +107,7 @@ public sealed class SnapshotFileReader : IDisposable
         }
         catch (StorageFailureException exception) when (exception.IsUnreadable)
         {
-            throw new DamagedDataException(_path, offset, "the disk cannot read it back");
+            throw new DamagedDataException(_path, offset, "the read failed with an I/O error");
         }
     }
 }

@@ -4,8 +4,8 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Writes one snapshot beside the running server, under a temporary name until it is complete and durable. Used by one
-/// thread at a time, any thread. Disposing it before <see cref="Complete"/> removes what was written.
+/// Writes a snapshot file, under a temporary name until it is complete and durable. Not thread-safe. Disposing the writer before
+/// <see cref="Complete"/> deletes the file.
 /// </summary>
 public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 {
@@ -42,13 +42,15 @@ public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     /// <summary>The last position that the snapshot covers.</summary>
     public LogPosition Position { get; }
 
-    /// <summary>Bytes of content so far.</summary>
+    /// <summary>The number of content bytes written so far.</summary>
     public long Length => (Volatile.Read(ref _frames) * SnapshotFileFormat.FrameBytes) + _fill;
 
     internal string TemporaryName => _file.Name;
 
-    /// <summary>Adds content.</summary>
-    /// <exception cref="StorageFailureException">The disk is full, or failed: dispose this writer and try again later, or stop.</exception>
+    /// <summary>Appends content.</summary>
+    /// <exception cref="StorageFailureException">
+    /// The disk is full (dispose the writer and retry later) or has failed (stop the process).
+    /// </exception>
     public void Append(ReadOnlySpan<byte> content)
     {
         while (!content.IsEmpty)
@@ -61,7 +63,9 @@ public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         }
     }
 
-    /// <summary>Makes the snapshot durable under its name. It counts once the log says so: checkpoint or restart.</summary>
+    /// <summary>
+    /// Makes the snapshot durable under its final name. It becomes current only when a checkpoint or restart record refers to it.
+    /// </summary>
     public void Complete()
     {
         Invariant.Holds(!_isClosed);
@@ -103,7 +107,7 @@ public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         _unsynced += frame.Length;
         if (_unsynced < IoThrottle.ChunkBytes) return;
 
-        // Piece by piece, so that the log's own fdatasync never waits behind the whole file.
+        // Sync each chunk, so that the log's fdatasync never has to wait for the whole file.
         _file.Sync();
         _unsynced = 0;
         _throttle.Pause();

@@ -4,21 +4,23 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Loads the newest snapshot while the log is still being read, which says only at its end which one is in force: nearly always that
-/// one. What is wrong with the file is not said here: where the log names it, it is read once more, and then it is.
+/// Loads the newest snapshot in parallel with log recovery. Only the end of the log shows which snapshot is current, but it is nearly
+/// always the newest. Errors are ignored here: if the snapshot is needed, it is read again and they are reported then.
 /// </summary>
 internal sealed class SnapshotPreloader
 {
     private readonly Task<LoadedSnapshot?> _task;
 
-    /// <param name="snapshots">Where they are.</param>
+    /// <param name="snapshots">The snapshot files.</param>
     /// <param name="index">See <see cref="SnapshotStore.Newest"/>.</param>
-    /// <param name="load">Reads the state, each byte verified; runs on a thread of its own.</param>
+    /// <param name="load">Reads and verifies the whole state. Runs on a dedicated thread.</param>
     public SnapshotPreloader(SnapshotStore snapshots, LogIndex index, Func<SnapshotFileReader, KeyValueState> load) =>
         _task = Task.Factory.StartNew(
             () => Load(snapshots, index, load), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <summary>Waits for the state, and returns it if its snapshot is the one in force.</summary>
+    /// <summary>
+    /// Waits for the load to finish. Returns the result if it is the snapshot at <paramref name="current"/>, otherwise null.
+    /// </summary>
     public LoadedSnapshot? Take(LogPosition current)
     {
         var loaded = _task.GetAwaiter().GetResult();
@@ -38,6 +40,6 @@ internal sealed class SnapshotPreloader
         }
     }
 
-    /// <summary>A snapshot that was read and verified from its first byte to its last.</summary>
+    /// <summary>A snapshot that has been fully read and verified.</summary>
     internal sealed record LoadedSnapshot(LogPosition Position, long Length, KeyValueState State);
 }

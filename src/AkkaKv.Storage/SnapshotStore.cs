@@ -3,51 +3,50 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The snapshot files of a store. A complete file counts only when the log names it, as the end of a checkpoint or of a
-/// restart; until then the older one stays, so a crash at any point leaves one of the two in force, whole.
+/// Manages a store's snapshot files. A complete file becomes current only when a checkpoint or restart record refers to it. The previous
+/// file is retained until then, so a crash always leaves a complete current snapshot.
 /// </summary>
 public sealed class SnapshotStore
 {
     private readonly IFileSystem _files;
     private readonly Lock _lock = new();
     private readonly Dictionary<string, SnapshotFileWriter?> _temporaries = [];
-    private readonly Dictionary<long, long> _complete = []; // Bytes by index.
-    private readonly List<LogIndex> _openReaders = []; // By each that has one open.
+    private readonly Dictionary<long, long> _complete = []; // Length in bytes by snapshot index.
+    private readonly List<LogIndex> _openReaders = []; // The snapshot index of each open reader.
     private readonly Action<TimeSpan>? _pause;
 
-    /// <param name="files">Where they are.</param>
-    /// <param name="pause">How the writer of one that nobody waits for rests; null for one that does not.</param>
-    /// <param name="reserve">What they may use when the disk is full.</param>
+    /// <param name="files">The data directory.</param>
+    /// <param name="pause">Throttles the writing of local snapshots; null for no throttling.</param>
+    /// <param name="reserve">The space to use when the disk is full.</param>
     internal SnapshotStore(IFileSystem files, Action<TimeSpan>? pause, DiskReserve reserve) =>
         (_files, _pause, Reserve) = (files, pause, reserve);
 
     internal DiskReserve Reserve { get; }
 
     /// <summary>
-    /// Starts a snapshot of this replica's own state. Writing takes time on purpose (<see cref="IoThrottle"/>): it needs a thread of its
-    /// own.
+    /// Starts a snapshot of this replica's state. Writing is throttled by <see cref="IoThrottle"/>, so it needs a dedicated thread.
     /// </summary>
-    /// <param name="cluster">The cluster the state belongs to.</param>
-    /// <param name="position">The last position that it covers.</param>
-    /// <exception cref="StorageFailureException">The disk is full, or failed.</exception>
+    /// <param name="cluster">The cluster that the state belongs to.</param>
+    /// <param name="position">The last position that the snapshot covers.</param>
+    /// <exception cref="StorageFailureException">The disk is full or has failed.</exception>
     public SnapshotFileWriter Create(ClusterId cluster, LogPosition position) =>
         Start(cluster, position, "", new IoThrottle(_pause));
 
-    /// <summary>Starts a snapshot that another replica sends. It may run beside one of this replica's own.</summary>
+    /// <summary>Starts a snapshot that is received from another replica. It may be written concurrently with a local snapshot.</summary>
     public SnapshotFileWriter Receive(ClusterId cluster, LogPosition position) =>
         Start(cluster, position, ".received", new IoThrottle(pause: null));
 
-    /// <summary>Opens a complete snapshot to load it or to serve it to others.</summary>
-    /// <exception cref="DamagedDataException">It is missing, or its header does not verify.</exception>
+    /// <summary>Opens a complete snapshot for loading or transfer.</summary>
+    /// <exception cref="DamagedDataException">The snapshot is missing or its header is corrupt.</exception>
     public SnapshotFileReader Open(LogPosition position)
     {
         var reader = Open(position.Index);
         if (reader.Position == position) return reader;
         reader.Dispose();
-        throw new DamagedDataException(_files.PathOf(FileNames.Snapshot(position.Index.Value)), 0, "this is another snapshot");
+        throw new DamagedDataException(_files.PathOf(FileNames.Snapshot(position.Index.Value)), 0, "not the expected snapshot");
     }
 
-    /// <summary>Opens the file that has its name from this index, whatever the log says of it.</summary>
+    /// <summary>Opens the snapshot file for <paramref name="index"/>, whether or not the log refers to it.</summary>
     internal SnapshotFileReader Open(LogIndex index)
     {
         var name = FileNames.Snapshot(index.Value);
@@ -58,7 +57,7 @@ public sealed class SnapshotStore
         }
         catch (StorageFailureException exception) when (exception.ErrorNumber == NativeFile.NoEntry)
         {
-            throw new DamagedDataException(_files.PathOf(name), 0, "the log needs this snapshot, and it is missing");
+            throw new DamagedDataException(_files.PathOf(name), 0, "the snapshot that the log refers to is missing");
         }
 
         try
@@ -74,7 +73,7 @@ public sealed class SnapshotStore
         }
     }
 
-    /// <summary>The highest index that a file has its name from; zero without any.</summary>
+    /// <summary>Returns the highest index among the snapshot files, or zero if there are none.</summary>
     internal LogIndex Newest()
     {
         var newest = LogIndex.Zero;
@@ -86,19 +85,19 @@ public sealed class SnapshotStore
         return newest;
     }
 
-    /// <summary>The oldest that somebody reads; <see cref="LogIndex.End"/> when nobody does.</summary>
+    /// <summary>Returns the index of the oldest snapshot with an open reader, or <see cref="LogIndex.End"/> if there is none.</summary>
     internal LogIndex OldestOpen()
     {
         lock (_lock) return _openReaders.Count == 0 ? LogIndex.End : _openReaders.Min();
     }
 
-    /// <summary>A complete snapshot with this index is there.</summary>
+    /// <summary>Returns whether a complete snapshot with this index exists.</summary>
     internal bool Has(LogIndex index)
     {
         lock (_lock) return _complete.ContainsKey(index.Value);
     }
 
-    /// <summary>Bytes of the snapshot in force, and of those, complete or not, that are to take its place.</summary>
+    /// <summary>Returns the size of the current snapshot, and the total size of newer snapshots, including incomplete ones.</summary>
     internal (long Current, long Pending) Measure(LogIndex current)
     {
         lock (_lock)
@@ -109,10 +108,10 @@ public sealed class SnapshotStore
         }
     }
 
-    /// <summary>Deletes all snapshots before the one that the log names now. Readers of them may finish.</summary>
+    /// <summary>Deletes all snapshots before <paramref name="index"/>. Open readers are not affected.</summary>
     internal void DropBefore(LogIndex index) => Drop(found => found < index.Value);
 
-    /// <summary>At a start: only the snapshot that the log names is kept; what is newer was never installed.</summary>
+    /// <summary>Deletes all snapshots except the current one. Called at startup, when any newer file was never made current.</summary>
     internal void DropAllExcept(LogIndex index)
     {
         Drop(found => found != index.Value);

@@ -2,7 +2,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>What a server remembers that does not run: for who looks into it. Nothing in the directory is changed.</summary>
+/// <summary>Read-only access to the data directory of a stopped server.</summary>
 public sealed class StoppedStore : IDisposable
 {
     private readonly IFileSystem _files;
@@ -20,20 +20,20 @@ public sealed class StoppedStore : IDisposable
 
     public StoreIdentity Identity { get; }
 
-    /// <summary>The last position that the snapshot covers; <see cref="LogPosition.Start"/> without one.</summary>
+    /// <summary>The last position that the snapshot covers, or <see cref="LogPosition.Start"/> if there is no snapshot.</summary>
     public LogPosition Snapshot => _log.Content.Base;
 
-    /// <summary>The oldest entry that can be read; null when there is none.</summary>
+    /// <summary>The index of the oldest readable entry, or null if there is none.</summary>
     public LogIndex? First => _log.Content.Index.First;
 
-    /// <summary>Reads the directory, and keeps servers away from it until it is disposed of.</summary>
-    /// <exception cref="DamagedDataException">Something that was durable cannot be read.</exception>
-    /// <exception cref="StoreRefusedException">A server uses the directory, it holds no data, or may not be read.</exception>
-    /// <exception cref="StorageFailureException">The disk failed.</exception>
+    /// <summary>Opens the directory and locks it, so that no server can start on it until the result is disposed.</summary>
+    /// <exception cref="DamagedDataException">Durable data is damaged.</exception>
+    /// <exception cref="StoreRefusedException">The directory is in use, contains no store, or is inaccessible.</exception>
+    /// <exception cref="StorageFailureException">A disk operation failed.</exception>
     public static StoppedStore Open(IFileSystem files)
     {
         if (!files.List().Contains(FileNames.Identity))
-            throw new StoreRefusedException($"{files.Root} holds no data of a server");
+            throw new StoreRefusedException($"{files.Root} is not an AkkaKv data directory");
         var directoryLock = files.Lock(FileNames.Lock);
         try
         {
@@ -46,15 +46,15 @@ public sealed class StoppedStore : IDisposable
         }
     }
 
-    /// <summary>Opens the snapshot, if there is one.</summary>
-    /// <exception cref="DamagedDataException">It is missing, or its header does not verify.</exception>
+    /// <summary>Opens the snapshot, or returns null if there is none.</summary>
+    /// <exception cref="DamagedDataException">The snapshot is missing or its header is corrupt.</exception>
     public SnapshotFileReader? OpenSnapshot() => Snapshot == LogPosition.Start ? null : _snapshots.Open(Snapshot);
 
-    /// <summary>Reads entries, also those that the snapshot covers, as far as they are still there.</summary>
-    /// <param name="from">The first one.</param>
-    /// <param name="bytesMax">Where to stop; one entry is always read.</param>
-    /// <returns>Entries that follow each other; none when there is no such entry.</returns>
-    /// <exception cref="DamagedDataException">An entry does not verify.</exception>
+    /// <summary>Reads entries, including retained ones that the snapshot covers.</summary>
+    /// <param name="from">The first index to read.</param>
+    /// <param name="bytesMax">The size limit. The first entry is returned even if it is larger.</param>
+    /// <returns>Consecutive entries; empty if the log does not contain <paramref name="from"/>.</returns>
+    /// <exception cref="DamagedDataException">An entry is corrupt.</exception>
     public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax) =>
         new LogReader(_files, _log.Content.Index, number => _log.Segments.FirstOrDefault(segment => segment.Number == number))
             .Read(from, bytesMax);

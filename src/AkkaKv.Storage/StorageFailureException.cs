@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The operating system refused a call on a file. On the write path this is the end of the process (rule R13): after a failed
-/// write or fsync nobody knows what is on disk, and asking again would be answered with a comfortable lie.
+/// A file system call failed. On the write path this stops the process (rule R13): after a failed write or fsync the content on disk is
+/// unknown, and a retry could falsely report success.
 /// </summary>
 public sealed class StorageFailureException : Exception
 {
@@ -31,10 +31,10 @@ public sealed class StorageFailureException : Exception
         File = "";
     }
 
-    /// <param name="operation">The call, as its manual page names it.</param>
-    /// <param name="file">Path of the file.</param>
-    /// <param name="errorNumber">errno.</param>
-    /// <param name="reason">What that means; null to ask the system, where these numbers are its own.</param>
+    /// <param name="operation">The system call's name.</param>
+    /// <param name="file">The file's path.</param>
+    /// <param name="errorNumber">The errno value.</param>
+    /// <param name="reason">The error's description, or null to look it up from <paramref name="errorNumber"/>.</param>
     public StorageFailureException(string operation, string file, int errorNumber, string? reason = null)
         : base($"{operation} failed on {file}: {reason ?? Describe(errorNumber)}")
     {
@@ -47,16 +47,18 @@ public sealed class StorageFailureException : Exception
 
     public string File { get; }
 
-    /// <summary>errno, or 0 when there was none.</summary>
+    /// <summary>The errno value, or 0 if there is none.</summary>
     public int ErrorNumber { get; }
 
-    /// <summary>No room on the device, or the quota is used up. While a new file is being filled this can be recovered from.</summary>
+    /// <summary>True if the device is full or the quota is exceeded. This is recoverable while a new file is being written.</summary>
     public bool IsDiskFull => ErrorNumber is NoSpace or QuotaExceeded;
 
-    /// <summary>The medium could not give the bytes back.</summary>
+    /// <summary>True if a read failed with an I/O error.</summary>
     internal bool IsUnreadable => ErrorNumber == IoErrorNumber && Operation == "pread";
 
-    /// <summary>Windows has other numbers, and would speak of a printer without paper.</summary>
+    /// <summary>
+    /// Describes an errno value. ENOSPC is spelled out, because on Windows its number means "the printer is out of paper".
+    /// </summary>
     private static string Describe(int errorNumber) => errorNumber == NoSpace
         ? "No space left on device"
         : $"{Marshal.GetPInvokeErrorMessage(errorNumber)} (errno {errorNumber})";

@@ -3,8 +3,8 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Makes a blank store in a directory without an identity: first segment, its head, its name, then the identity. A crash on the
-/// way leaves no identity, and the next start begins again.
+/// Creates an uninitialized store in a directory that has no identity file. The first segment is written and renamed before the identity
+/// file, so after a crash there is no identity and the next startup begins again.
 /// </summary>
 internal static class StoreCreation
 {
@@ -37,7 +37,9 @@ internal static class StoreCreation
         file.Sync();
     }
 
-    /// <summary>Deletes what an interrupted creation left, and refuses everything else that has lost its identity.</summary>
+    /// <summary>
+    /// Deletes the files of an interrupted creation. Throws if the directory contains real data, whose identity file must have been lost.
+    /// </summary>
     private static void RemoveUnfinished(IFileSystem files, IReadOnlyList<string> names)
     {
         var unused = new List<string>();
@@ -46,7 +48,7 @@ internal static class StoreCreation
             var isLog = name == FileNames.NextSegment || FileNames.IsSegment(name, out _);
             var isUnused = (name == FileNames.NextSegment || name == First) && IsUnused(files, name);
             if (FileNames.IsSnapshot(name, out _) || (isLog && !isUnused))
-                throw new DamagedDataException(files.PathOf(FileNames.Identity), 0, $"it is missing, but {name} is there");
+                throw new DamagedDataException(files.PathOf(FileNames.Identity), 0, $"the file is missing, but {name} exists");
             if (isUnused) unused.Add(name);
         }
 
@@ -54,7 +56,9 @@ internal static class StoreCreation
         if (unused.Count > 0) files.SyncDirectory();
     }
 
-    /// <summary>Nothing but a head was ever written: anything after the first block belongs to a store that was in use.</summary>
+    /// <summary>
+    /// Returns whether a segment contains at most its header. Data after the first block means that the store was in use.
+    /// </summary>
     private static bool IsUnused(IFileSystem files, string name)
     {
         using var file = files.Open(name);

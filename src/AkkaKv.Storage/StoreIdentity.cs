@@ -5,23 +5,23 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The file <c>identity</c>: whose store a directory holds, in words that an operator can read. It is written last when a
-/// store is created, so its presence says that the log must be there too. The log is what decides about the cluster.
+/// The human-readable file <c>identity</c>, which records the store's owner. It is written last when a store is created, so if it exists,
+/// the log must exist too. The log is authoritative for the cluster id.
 /// </summary>
-/// <param name="Server">The server whose data this is.</param>
-/// <param name="StoreId">The name of the store.</param>
-/// <param name="ClusterId">The cluster it joined; none while it is blank.</param>
+/// <param name="Server">The server that owns the data.</param>
+/// <param name="StoreId">The store's unique id.</param>
+/// <param name="ClusterId">The cluster that the store has joined; none while it is uninitialized.</param>
 public sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterId ClusterId)
 {
-    /// <summary>The version of everything in the directory. Another one is refused, never guessed at.</summary>
+    /// <summary>The format version of the whole directory. Any other version is rejected.</summary>
     private const string FormatLine = "akkakv-store 2";
 
     private const int FileBytesMax = 1024;
 
     internal void Write(IFileSystem files) => files.Replace(FileNames.Identity, Encoding.ASCII.GetBytes(Format()));
 
-    /// <exception cref="DamagedDataException">The file does not verify.</exception>
-    /// <exception cref="StoreRefusedException">Another version wrote it.</exception>
+    /// <exception cref="DamagedDataException">The file is corrupt.</exception>
+    /// <exception cref="StoreRefusedException">The format version is unsupported.</exception>
     internal static StoreIdentity Read(IFileSystem files)
     {
         var buffer = new byte[FileBytesMax];
@@ -34,7 +34,7 @@ public sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterId 
 
         var lines = text.Split('\n');
         if (lines[0] != FormatLine)
-            throw new StoreRefusedException($"the data in {files.Root} is of another version: '{lines[0]}', not '{FormatLine}'");
+            throw new StoreRefusedException($"the data in {files.Root} has unsupported format '{lines[0]}' (expected '{FormatLine}')");
         return Parse(lines) ?? throw Damage(files);
     }
 
@@ -46,7 +46,7 @@ public sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterId 
         }
         catch (StorageFailureException exception) when (exception.IsUnreadable)
         {
-            throw new DamagedDataException(files.PathOf(FileNames.Identity), 0, "the disk cannot read it back");
+            throw new DamagedDataException(files.PathOf(FileNames.Identity), 0, "the read failed with an I/O error");
         }
     }
 
@@ -56,7 +56,7 @@ public sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterId 
     private static string WithChecksum(string text) => $"{text}checksum {Crc32C.Compute(Encoding.ASCII.GetBytes(text)):x8}\n";
 
     private static DamagedDataException Damage(IFileSystem files) =>
-        new(files.PathOf(FileNames.Identity), 0, "the identity does not verify");
+        new(files.PathOf(FileNames.Identity), 0, "the identity file is corrupt");
 
     private static StoreIdentity? Parse(string[] lines) =>
         lines is [_, var server, var store, var cluster, ..]

@@ -2,39 +2,42 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage;
 
-/// <summary>How a store is laid out, and whose it is.</summary>
+/// <summary>A store's owner and on-disk layout.</summary>
 public sealed record StoreOptions
 {
     /// <summary>The server that the directory must belong to.</summary>
     public required ReplicaId Server { get; init; }
 
-    /// <summary>The name of the store if it has to be created: random, and never used before.</summary>
+    /// <summary>The id to use if the store has to be created. It must be random and never used before.</summary>
     public required StoreId NewStoreId { get; init; }
 
     /// <summary>
-    /// Null: damaged data is refused. Otherwise damaged files are moved into the folder of this name, never deleted, and the
-    /// store starts blank (rule R12).
+    /// The folder into which damaged files are moved, after which the store starts uninitialized (rule R12). If null, opening a damaged
+    /// store fails. Damaged files are never deleted.
     /// </summary>
     public string? DiscardDamagedInto { get; init; }
 
-    /// <summary>Length of a segment of the log. It must hold the largest entry, its head and the reserve.</summary>
+    /// <summary>The length of a log segment. It must fit the segment header, the largest entry and <see cref="ReserveBytes"/>.</summary>
     public int SegmentBytes { get; init; } = 64 * 1024 * 1024;
 
-    /// <summary>Room at the end of each segment that only small records use: two thousand promises on a full disk.</summary>
+    /// <summary>
+    /// The space at the end of each segment that only control records may use. The default fits two thousand promises on a full disk.
+    /// </summary>
     public int ReserveBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// Segments that stay although a snapshot covers them, as long as there is room: for who follows the changes and was away for a while.
+    /// The number of segments to retain after a snapshot covers them, so that change feed consumers can catch up. Ignored when disk space
+    /// is low.
     /// </summary>
     public int RetainedSegments { get; init; }
 
     /// <summary>
-    /// Makes segments ahead on a thread of its own, and these as well as snapshots at a pace. Off where everything must happen on the
-    /// caller's thread and at once.
+    /// Creates segments on a background thread, and throttles the writing of segments and snapshots. If false, all work runs unthrottled on
+    /// the caller's thread.
     /// </summary>
     public bool PrepareInBackground { get; init; } = true;
 
-    /// <summary>The largest entry, in its encoded form, that a segment can hold.</summary>
+    /// <summary>The maximum encoded length of an entry that fits in a segment.</summary>
     public int EntryBytesMax =>
         SegmentBytes - ReserveBytes - (2 * LogFormat.BlockBytes) - LogFormat.BatchHeaderBytes - LogFormat.RecordHeaderBytes - SegmentHeader.Bytes;
 }

@@ -2,13 +2,13 @@ using System.Diagnostics;
 
 namespace AkkaKv.Storage;
 
-/// <summary>How threads of their own wait for a time that others may cut short.</summary>
+/// <summary>An interruptible sleep for dedicated threads.</summary>
 internal static class TimedWait
 {
-    /// <summary>Waits so long, or until <paramref name="condition"/> says no: asked at first and whenever the gate is pulsed.</summary>
-    /// <param name="gate">Held while it is asked, and by whoever changes what it answers.</param>
-    /// <param name="timeout">At most.</param>
-    /// <param name="condition">Whether there is still a reason to wait.</param>
+    /// <summary>Blocks while <paramref name="condition"/> is true, for at most <paramref name="timeout"/>.</summary>
+    /// <param name="gate">The monitor that guards the condition. Pulse it after changing the condition.</param>
+    /// <param name="timeout">The maximum time to wait.</param>
+    /// <param name="condition">Evaluated under the lock, initially and after each pulse.</param>
     public static void While(object gate, TimeSpan timeout, Func<bool> condition)
     {
         var start = Stopwatch.GetTimestamp();

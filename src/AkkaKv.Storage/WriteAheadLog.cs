@@ -3,23 +3,23 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Storage;
 
-/// <summary>What the log can say about itself, for metrics.</summary>
-/// <param name="Segments">Files in use.</param>
-/// <param name="Bytes">Their length together.</param>
-/// <param name="First">The oldest entry that can still be read; null when there is none.</param>
-/// <param name="Last">Index of the last durable entry.</param>
+/// <summary>Log statistics for metrics.</summary>
+/// <param name="Segments">The number of segments in use.</param>
+/// <param name="Bytes">The total length of the segments.</param>
+/// <param name="First">The index of the oldest readable entry, or null if there is none.</param>
+/// <param name="Last">The index of the last durable entry.</param>
 /// <param name="Base">The last position that the current snapshot covers.</param>
 public readonly record struct LogSummary(int Segments, long Bytes, LogIndex? First, LogIndex Last, LogPosition Base);
 
 /// <summary>
-/// The durable log of one replica: entries, truncations, promises and the store's mode in one stream (hole H16), layout in
-/// <see cref="LogFormat"/>. Everything here happens on the caller's thread, which is one thread at a time, except
-/// <see cref="Read"/>, which any thread may call.
+/// A replica's durable log. Entries, truncations, promises and the store's mode share one ordered stream (hazard H16);
+/// <see cref="LogFormat"/> describes the layout. All work runs on the caller's thread. Calls must not be concurrent unless a member is
+/// documented as callable from any thread.
 /// </summary>
 /// <remarks>
-/// The disk fills up only when a segment is wanted, never in the middle of a write. Requests leave the last
-/// <see cref="StoreOptions.ReserveBytes"/> of a segment to the small records, so promises, truncations and barriers work whatever was
-/// asked for on a full disk, and there is a leader, who can be read from.
+/// A full disk can only prevent the creation of a segment, never interrupt a write. The last <see cref="StoreOptions.ReserveBytes"/> of
+/// each segment are reserved for promises, truncations and barriers, so the cluster can still elect a leader and serve reads on a full
+/// disk.
 /// </remarks>
 public sealed class WriteAheadLog : IDisposable, ILogView
 {
@@ -55,7 +55,9 @@ public sealed class WriteAheadLog : IDisposable, ILogView
         _source.Prepare();
     }
 
-    /// <summary>Bytes that the records of one batch may fill, unless a single record is larger; a quarter of a small segment.</summary>
+    /// <summary>
+    /// The maximum payload of a batch, unless a single record is larger. Small segments lower it to a quarter of their size.
+    /// </summary>
     public const int BatchBytesTarget = 4 * 1024 * 1024;
 
     public StoreMode Mode => _content.Mode;
@@ -64,7 +66,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
 
     public Epoch Promised => _content.Promised;
 
-    /// <summary>How often the store was opened, this time included; durable.</summary>
+    /// <summary>The durable count of how often the store has been opened, including this time.</summary>
     public long Incarnation => _content.Incarnation;
 
     /// <summary>Index of the last durable entry.</summary>
@@ -85,10 +87,10 @@ public sealed class WriteAheadLog : IDisposable, ILogView
         }
     }
 
-    /// <summary>Bytes that this process has written; any thread may look.</summary>
+    /// <summary>The number of bytes that this process has written. Readable from any thread.</summary>
     internal long Written => Volatile.Read(ref _written);
 
-    /// <summary>Bytes from the first entry after the snapshot on, or a little more. Any thread may call it.</summary>
+    /// <summary>The size of the log after the snapshot, possibly slightly overestimated. Readable from any thread.</summary>
     internal long BytesAfterSnapshot
     {
         get
@@ -107,12 +109,11 @@ public sealed class WriteAheadLog : IDisposable, ILogView
     private LogSegment Current => _segments[^1];
 
     /// <summary>
-    /// Makes as many of the records durable, from the first on, as go into one write and one fdatasync: at least one, or
-    /// none when the disk is full. Records after a truncation or a restart that cancels them need no room: on a full disk
-    /// the entries before it are left out.
+    /// Makes a prefix of <paramref name="records"/> durable as one batch. On a full disk, entries that a later truncation or restart record
+    /// cancels are skipped, so that the control records can still be written.
     /// </summary>
-    /// <returns>How many are durable now; 0 means that the disk is full and nothing was changed.</returns>
-    /// <exception cref="StorageFailureException">The disk failed: nothing more can be written by this process.</exception>
+    /// <returns>The number of records handled; 0 if the disk is full and nothing changed.</returns>
+    /// <exception cref="StorageFailureException">The disk failed. This process cannot write to the log again.</exception>
     public int Write(ReadOnlySpan<DurableRecord> records)
     {
         Invariant.Holds(!_failed);
@@ -131,16 +132,16 @@ public sealed class WriteAheadLog : IDisposable, ILogView
             }
         }
 
-        // A batch that no segment can hold is a mistake in the settings, which the store checks when it is opened.
+        // DurableStore.Open validates the segment size, so every batch must fit in a new segment.
         Invariant.Holds(Fits(plan));
-        _failed = true; // Until the end is reached.
+        _failed = true; // Stays set if the write throws.
         WriteBatch(records, plan);
         _failed = false;
         return plan.Count;
     }
 
-    /// <summary>Counts this start, durably. With it the last batch of the run before is known to have been synced.</summary>
-    /// <exception cref="StorageFailureException">There is no room, not even in the reserve.</exception>
+    /// <summary>Durably increments the incarnation. The new batch also records that the previous run's last batch was synced.</summary>
+    /// <exception cref="StorageFailureException">The disk is full, including the reserved space.</exception>
     internal void Start()
     {
         if (!TryEnsureSpace(BatchPlan.ForControlRecord(sizeof(long))))
@@ -154,10 +155,8 @@ public sealed class WriteAheadLog : IDisposable, ILogView
         _failed = false;
     }
 
-    /// <summary>
-    /// Remembers that a durable snapshot of this log ends at <paramref name="position"/>: from now on recovery starts there.
-    /// </summary>
-    /// <returns>False when the disk is full; the older snapshot stays in force.</returns>
+    /// <summary>Records that a durable local snapshot ends at <paramref name="position"/>, so that recovery starts from it.</summary>
+    /// <returns>False if the disk is full. The previous snapshot then stays current.</returns>
     public bool TryCheckpoint(LogPosition position)
     {
         Invariant.Holds(!_failed);
@@ -173,8 +172,8 @@ public sealed class WriteAheadLog : IDisposable, ILogView
     }
 
     /// <summary>
-    /// Writes, without syncing, that everything so far was synced: after a crash of the process the last batch cannot be
-    /// mistaken for a torn one. Called when there is nothing else to write; the next batch goes over it.
+    /// Writes a durability marker without syncing it, so that after a process crash damage in the last batch is not mistaken for a torn
+    /// write. Called when the log is idle. The next batch overwrites the marker.
     /// </summary>
     public void MarkDurable()
     {
@@ -188,12 +187,12 @@ public sealed class WriteAheadLog : IDisposable, ILogView
     }
 
     /// <summary>
-    /// Deletes the segments that hold nothing but entries up to <paramref name="index"/> and nothing that recovery needs.
-    /// Reads that are under way end as if the entries had been gone before. Any thread may call it, one at a time.
+    /// Deletes the segments that contain only entries up to <paramref name="index"/> and that recovery does not need. Concurrent reads end
+    /// as if those entries were already gone. Callable from any thread, but not concurrently.
     /// </summary>
-    /// <param name="index">Up to where they are not needed.</param>
+    /// <param name="index">The last index that may be deleted.</param>
     /// <param name="pause">See <see cref="IFileSystem.DeleteDurably"/>.</param>
-    /// <param name="retained">So many of them stay.</param>
+    /// <param name="retained">The number of deletable segments to retain.</param>
     public void DropThrough(LogIndex index, Action<TimeSpan>? pause, int retained = 0)
     {
         while (true)
@@ -208,19 +207,21 @@ public sealed class WriteAheadLog : IDisposable, ILogView
                 _segments.RemoveAt(0);
             }
 
-            // One by one, each made durable, so that a crash leaves no gap.
+            // Delete oldest first and sync each deletion, so that a crash leaves no gap.
             dropped.File.Dispose();
             _files.DeleteDurably(FileNames.Segment(dropped.First), pause);
         }
     }
 
     /// <summary>
-    /// Reads entries back, each verified, from <paramref name="from"/> on. Any thread may call it. Entries may have been
-    /// truncated since the call began; their epochs tell.
+    /// Reads and verifies entries starting at <paramref name="from"/>. Callable from any thread. Entries may be truncated concurrently, so
+    /// the caller must check their epochs.
     /// </summary>
-    /// <param name="bytesMax">Where to stop; one entry is always read.</param>
-    /// <returns>Entries that follow each other; none when the log has no such entry on disk (it is covered by the snapshot).</returns>
-    /// <exception cref="DamagedDataException">An entry does not verify (rule R13: the process stops).</exception>
+    /// <param name="bytesMax">The size limit. The first entry is returned even if it is larger.</param>
+    /// <returns>
+    /// Consecutive entries; empty if <paramref name="from"/> is not on disk, for example because the snapshot replaced it.
+    /// </returns>
+    /// <exception cref="DamagedDataException">An entry is corrupt (rule R13: the process stops).</exception>
     public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax) =>
         new LogReader(_files, _content.Index, FindSegment).Read(from, bytesMax);
 
@@ -261,7 +262,7 @@ public sealed class WriteAheadLog : IDisposable, ILogView
         return new BatchPlan(count, bytes, hasEntries, WithoutEntries: false, needsSegment);
     }
 
-    /// <summary>What can be done on a full disk: small records alone, if need be with the entries that they cancel left out.</summary>
+    /// <summary>Plans a batch for a full disk. It contains only control records, and skips any entries that they cancel.</summary>
     private BatchPlan PlanForFullDisk(ReadOnlySpan<DurableRecord> records)
     {
         var count = 0;
@@ -290,7 +291,10 @@ public sealed class WriteAheadLog : IDisposable, ILogView
         return !plan.NeedsSegment && _offset + LogFormat.BatchBytes(plan.Bytes) <= limit;
     }
 
-    /// <summary>The head becomes durable as a batch of its own: rotation is rare, and a batch then belongs to one segment.</summary>
+    /// <summary>
+    /// Rotates to a new segment. The header is synced as its own batch, which is cheap because rotation is rare, so no batch spans
+    /// segments.
+    /// </summary>
     private bool TryBeginSegment()
     {
         if (_source.Take() is not { } file) return false;
@@ -325,9 +329,8 @@ public sealed class WriteAheadLog : IDisposable, ILogView
     }
 
     /// <summary>
-    /// Its head is durable: the segment takes its place behind those that it continues, and those that it gives up go. Only names
-    /// change on disk, and nothing waits for them: whoever makes the next segment makes them durable first, and recovery finds a
-    /// segment in use by its old name too.
+    /// Renames a segment whose header is durable, adds it to the log, and deletes the segments it supersedes. The directory is not synced
+    /// here: that happens before the next segment is created, and recovery also finds the segment under its old name.
     /// </summary>
     private void ActivateSegment(LogSegment segment)
     {

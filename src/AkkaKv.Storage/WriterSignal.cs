@@ -4,18 +4,17 @@ using Microsoft.Win32.SafeHandles;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Wakes the thread that writes the log; set before that waits, it is not lost. It is an eventfd, because the runtime's monitors and
-/// events hold a mutex while they wake a thread: on a busy machine that thread runs at once, meets the mutex and goes to sleep again,
-/// and one wake-up costs three changes of threads.
+/// An auto-reset event that wakes the log writer. On Linux it is an eventfd, because .NET's monitors and events hold a mutex while waking a
+/// thread. On a busy machine the woken thread then blocks on that mutex, so one wake-up costs three context switches.
 /// </summary>
 internal sealed unsafe class WriterSignal : IDisposable
 {
     private readonly SafeFileHandle? _event = OperatingSystem.IsLinux() ? Create() : null;
 
-    /// <summary>Does the same elsewhere.</summary>
+    /// <summary>The fallback for other operating systems.</summary>
     private readonly AutoResetEvent? _portable = OperatingSystem.IsLinux() ? null : new AutoResetEvent(initialState: false);
 
-    /// <summary>Wakes the waiting thread, or lets its next wait return at once.</summary>
+    /// <summary>Wakes the waiting thread, or makes its next wait return immediately.</summary>
     public void Set()
     {
         if (_event is null)
@@ -28,8 +27,8 @@ internal sealed unsafe class WriterSignal : IDisposable
         Check(NativeFile.WriteEvent(_event, &one, sizeof(ulong)));
     }
 
-    /// <summary>Waits until the signal is set, and takes it back; false when that took too long.</summary>
-    /// <param name="timeout">How long, in whole milliseconds; null for any time.</param>
+    /// <summary>Waits for the signal and resets it. Returns false on timeout.</summary>
+    /// <param name="timeout">The maximum wait, rounded down to milliseconds; null to wait indefinitely.</param>
     public bool Wait(TimeSpan? timeout)
     {
         if (_event is null) return _portable!.WaitOne(timeout ?? Timeout.InfiniteTimeSpan);
@@ -53,7 +52,9 @@ internal sealed unsafe class WriterSignal : IDisposable
         return descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : throw Failure();
     }
 
-    /// <summary>An interrupted call counts as a wake-up for nothing, after which the thread looks and waits again.</summary>
+    /// <summary>
+    /// Throws if a call failed. EINTR and EAGAIN count as spurious wake-ups, after which the writer checks for work and waits again.
+    /// </summary>
     private static nint Check(nint result)
     {
         if (result >= 0) return result;
@@ -61,5 +62,5 @@ internal sealed unsafe class WriterSignal : IDisposable
         throw Failure();
     }
 
-    private static StorageFailureException Failure() => new("signal", "the log's writer", Marshal.GetLastPInvokeError());
+    private static StorageFailureException Failure() => new("signal", "the log writer", Marshal.GetLastPInvokeError());
 }

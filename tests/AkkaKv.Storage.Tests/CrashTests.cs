@@ -127,7 +127,7 @@ public sealed class CrashTests
         catch (StoreRefusedException refused) when (refused.Message.Contains("is full", StringComparison.Ordinal))
         {
         }
-        catch (DamagedDataException damaged) when (damaged.Message.Contains("cannot read it back", StringComparison.Ordinal))
+        catch (DamagedDataException damaged) when (damaged.Message.Contains("failed with an I/O error", StringComparison.Ordinal))
         {
         }
     }

@@ -120,7 +120,7 @@ public sealed class ExitCodeTests : IDisposable
 
         Assert.Equal(ExitCode.BadConfiguration, await program.ExitCodeAsync());
         Assert.Contains(
-            $"the data in {_folder.At("1")} belongs to another server: in the order of their ids to number 1, and this is number 2",
+            $"the data in {_folder.At("1")} belongs to another server: it has position 1 in id order, but this server has position 2",
             program.Output,
             StringComparison.Ordinal);
     }
