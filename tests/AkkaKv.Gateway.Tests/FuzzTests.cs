@@ -14,7 +14,7 @@ public sealed class FuzzTests
         using var certificates = isSecure ? new CertificateFolder() : null;
         using var fixture = new GatewayFixture(settings => settings with { ValueBytesMax = 64 * 1024 }, certificates);
         var other = fixture.Connect();
-        var client = new FuzzClient(fixture.Endpoint, certificates is null ? null : () => certificates.Client());
+        var client = new FuzzClient(fixture.Endpoint, certificates is null ? null : () => certificates.ClientOptions());
         var fuzzing = Task.WhenAll(Enumerable.Range(0, 4).Select(i => Task.Run(() => client.RunAsync((10 * seed) + i, 5000))));
         var began = Stopwatch.GetTimestamp();
         while (!fuzzing.IsCompleted)

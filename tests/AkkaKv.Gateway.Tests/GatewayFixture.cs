@@ -57,7 +57,7 @@ internal sealed class GatewayFixture : IDisposable
     public GatewayContext Context { get; }
 
     /// <summary>How a client speaks TLS with it; null for plain TCP.</summary>
-    public SslClientAuthenticationOptions? Tls() => _certificates?.Client();
+    public SslClientAuthenticationOptions? Tls() => _certificates?.ClientOptions();
 
     public RawClient Connect()
     {

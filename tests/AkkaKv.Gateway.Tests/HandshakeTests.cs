@@ -32,13 +32,13 @@ public sealed class HandshakeTests : IDisposable
         _certificates.Write("friend");
         _certificates.Write("late", isExpired: true);
         strangers.Write("stranger");
-        var stranger = _certificates.Client();
-        stranger.ClientCertificates = strangers.Client("stranger").ClientCertificates;
+        var stranger = _certificates.ClientOptions();
+        stranger.ClientCertificates = strangers.ClientOptions("stranger").ClientCertificates;
 
-        Assert.False(IsServed(fixture, _certificates.Client()));
-        Assert.False(IsServed(fixture, _certificates.Client("late")));
+        Assert.False(IsServed(fixture, _certificates.ClientOptions()));
+        Assert.False(IsServed(fixture, _certificates.ClientOptions("late")));
         Assert.False(IsServed(fixture, stranger));
-        Assert.True(IsServed(fixture, _certificates.Client("friend")));
+        Assert.True(IsServed(fixture, _certificates.ClientOptions("friend")));
     }
 
     /// <summary>Some say nothing, some begin, and some speak something else.</summary>
@@ -109,7 +109,7 @@ public sealed class HandshakeTests : IDisposable
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         socket.Connect(fixture.Endpoint);
         using var stream = new SslStream(new NetworkStream(socket));
-        stream.AuthenticateAsClient(_certificates.Client());
+        stream.AuthenticateAsClient(_certificates.ClientOptions());
         return stream.RemoteCertificate!.Subject;
     }
 }

@@ -45,7 +45,7 @@ public sealed class OneKeyPatternTests : IDisposable
         var tried = 0;
         foreach (var words in OneOfEach.Operations.Select(static line => line.Split(' ')))
         {
-            var operation = CommandsInTests.FindFor(words);
+            var operation = TestCommands.FindFor(words);
             if (operation.Is(CommandFlags.Internal | CommandFlags.Composed) || (inScript && operation.Is(CommandFlags.NoScript)))
                 continue;
             var places = PlacesOf(operation, words);

@@ -4,12 +4,12 @@ namespace AkkaKv.Polling.Tests;
 
 public sealed class EventLoopTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Whatever_is_posted_is_seen_and_only_on_the_loops_thread(bool isPortable)
+    public void Every_post_is_delivered_on_one_thread(bool isPortable)
     {
         const int Posters = 4;
         const int Posts = 50_000;
@@ -27,11 +27,11 @@ public sealed class EventLoopTests
         posters.ForEach(poster => poster.Start());
         posters.ForEach(poster => poster.Join());
 
-        // Each one's last post is seen after it: then there is nothing posted that was not seen.
+        // Each member's last post is delivered afterwards, so the member must eventually observe the full count.
         foreach (var member in members)
         {
             var all = Posters * Posts / members.Length;
-            Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref member.SeenPosted) == all, Patience));
+            Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref member.SeenPosted) == all, TestTimeout));
             Assert.Equal((1 << Posters) - 1, member.Seen);
             Assert.True(member.IsSingleThreaded);
         }
@@ -40,60 +40,60 @@ public sealed class EventLoopTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Readiness_is_told_until_it_is_used_up_and_never_to_a_successor(bool isPortable)
+    public void Readiness_is_level_triggered_and_stops_after_unregistering(bool isPortable)
     {
         using var loop = new EventLoop("test", isPortable);
         using var pair = new SocketPair();
-        var first = new Probe(loop, pair.Here);
-        first.Post(Probe.Join);
-        pair.There.Send([1]);
-        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref first.Ready) > 3, Patience));
+        var first = new Probe(loop, pair.Local);
+        first.Post(Probe.Register);
+        pair.Remote.Send([1]);
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref first.Ready) > 3, TestTimeout));
 
-        first.Post(Probe.Forget);
-        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref first.HasLeft), Patience));
-        var heard = Volatile.Read(ref first.Ready);
+        first.Post(Probe.Unregister);
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref first.IsUnregistered), TestTimeout));
+        var readyCount = Volatile.Read(ref first.Ready);
         using var other = new SocketPair();
-        var second = new Probe(loop, other.Here);
-        second.Post(Probe.Join);
-        other.There.Send([1]);
-        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref second.Ready) > 3, Patience));
-        Assert.Equal(heard, Volatile.Read(ref first.Ready));
+        var second = new Probe(loop, other.Local);
+        second.Post(Probe.Register);
+        other.Remote.Send([1]);
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref second.Ready) > 3, TestTimeout));
+        Assert.Equal(readyCount, Volatile.Read(ref first.Ready));
         Assert.Equal((uint)first.Key, (uint)second.Key);
         Assert.NotEqual(first.Key, second.Key);
-        second.Post(Probe.Forget);
-        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref second.HasLeft), Patience));
+        second.Post(Probe.Unregister);
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref second.IsUnregistered), TestTimeout));
     }
 
     [Fact]
-    public void A_member_that_throws_hears_of_it_and_the_others_go_on()
+    public void Failing_member_is_notified_and_other_members_continue()
     {
         using var loop = new EventLoop("test");
         var thrower = new Probe(loop);
         var other = new Probe(loop);
         thrower.Post(Probe.Throw);
         other.Post(1);
-        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref thrower.Failure) is not null, Patience));
-        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref other.Seen) == 1, Patience));
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref thrower.Failure) is not null, TestTimeout));
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref other.Seen) == 1, TestTimeout));
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Times_come_in_their_order_and_turns_come_at_once(bool isPortable)
+    public void Due_timers_and_time_slices_run_and_a_distant_timer_does_not_block_posts(bool isPortable)
     {
         using var loop = new EventLoop("test", isPortable);
         var member = new Probe(loop);
-        member.Post(Probe.AskForTimes);
-        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref member.Times) == 2, Patience));
-        Assert.Equal(1, Volatile.Read(ref member.Turns));
+        member.Post(Probe.ScheduleCallbacks);
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref member.Timers) == 2, TestTimeout));
+        Assert.Equal(1, Volatile.Read(ref member.Slices));
 
-        // What is left is far away: the loop waits for it, and can be woken.
+        // Only the distant timer remains. The loop sleeps on it, but a post still wakes it.
         member.Post(1);
-        Assert.True(SpinWait.SpinUntil(() => (Volatile.Read(ref member.Seen) & 1) != 0, Patience));
+        Assert.True(SpinWait.SpinUntil(() => (Volatile.Read(ref member.Seen) & 1) != 0, TestTimeout));
     }
 
     [Fact]
-    public void A_post_to_a_loop_that_has_ended_harms_nobody()
+    public void Post_to_a_stopped_loop_does_not_throw()
     {
         var loop = new EventLoop("test");
         var member = new Probe(loop);
@@ -105,18 +105,18 @@ public sealed class EventLoopTests
 
     private sealed class Probe(EventLoop loop, Socket? socket = null) : LoopMember(loop)
     {
-        public const int Join = 1 << 20;
-        public const int Forget = 1 << 21;
+        public const int Register = 1 << 20;
+        public const int Unregister = 1 << 21;
         public const int Throw = 1 << 22;
-        public const int AskForTimes = 1 << 23;
+        public const int ScheduleCallbacks = 1 << 23;
 
         public int Posted;
         public int SeenPosted;
         public int Seen;
         public int Ready;
-        public int Times;
-        public int Turns;
-        public bool HasLeft;
+        public int Timers;
+        public int Slices;
+        public bool IsUnregistered;
         public Exception? Failure;
         private Thread? _thread;
 
@@ -128,11 +128,11 @@ public sealed class EventLoopTests
             IsSingleThreaded &= _thread == Thread.CurrentThread;
             Volatile.Write(ref Seen, Seen | signals);
             Volatile.Write(ref SeenPosted, Volatile.Read(ref Posted));
-            if (signals == Join)
+            if (signals == Register)
                 Loop.Register(this, socket!, NativeSocket.In);
             if (signals == Throw)
                 throw new InvalidOperationException("on purpose");
-            if (signals == AskForTimes)
+            if (signals == ScheduleCallbacks)
             {
                 Loop.ScheduleTimer(this, long.MaxValue);
                 Loop.ScheduleTimer(this, Loop.Now + 30);
@@ -140,22 +140,22 @@ public sealed class EventLoopTests
                 Loop.ScheduleSlice(this);
             }
 
-            if (signals != Forget)
+            if (signals != Unregister)
                 return;
             Loop.Unregister(this, socket!);
-            Volatile.Write(ref HasLeft, true);
+            Volatile.Write(ref IsUnregistered, true);
         }
 
         public override void OnReady(int ready) => Volatile.Write(ref Ready, Ready + 1);
 
-        public override void OnTimer() => Volatile.Write(ref Times, Times + 1);
+        public override void OnTimer() => Volatile.Write(ref Timers, Timers + 1);
 
-        public override void OnTimeSlice() => Volatile.Write(ref Turns, Turns + 1);
+        public override void OnTimeSlice() => Volatile.Write(ref Slices, Slices + 1);
 
         public override void OnFailure(Exception failure) => Volatile.Write(ref Failure, failure);
     }
 
-    /// <summary>Two ends of one connection.</summary>
+    /// <summary>The two ends of a loopback TCP connection.</summary>
     private sealed class SocketPair : IDisposable
     {
         public SocketPair()
@@ -163,18 +163,18 @@ public sealed class EventLoopTests
             using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             listener.Bind(new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 0));
             listener.Listen();
-            There.Connect(listener.LocalEndPoint!);
-            Here = listener.Accept();
+            Remote.Connect(listener.LocalEndPoint!);
+            Local = listener.Accept();
         }
 
-        public Socket There { get; } = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        public Socket Remote { get; } = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
-        public Socket Here { get; }
+        public Socket Local { get; }
 
         public void Dispose()
         {
-            There.Dispose();
-            Here.Dispose();
+            Remote.Dispose();
+            Local.Dispose();
         }
     }
 }

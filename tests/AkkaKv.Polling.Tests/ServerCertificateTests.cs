@@ -9,25 +9,25 @@ public sealed class ServerCertificateTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    /// <summary>Whoever renews them replaces one file after the other.</summary>
+    /// <summary>Renewal replaces the certificate and the key one after the other.</summary>
     [Fact]
-    public void New_files_are_used_as_soon_as_they_suit_each_other_and_the_former_ones_until_then()
+    public void Renewed_certificate_is_used_only_once_its_key_matches()
     {
         var (certificateFile, keyFile) = _folder.Write("server");
-        var problems = new List<string>();
-        var certificate = new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile) { OnReloadFailed = problems.Add };
+        var errors = new List<string>();
+        var certificate = new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile) { OnReloadFailed = errors.Add };
         var (newCertificate, newKey) = _folder.Write("other");
 
         File.Copy(newCertificate, certificateFile, overwrite: true);
-        Assert.True(SpinWait.SpinUntil(() => certificate.Certificate.Subject == "CN=server" && problems.Count == 1, Patience));
+        Assert.True(SpinWait.SpinUntil(() => certificate.Certificate.Subject == "CN=server" && errors.Count == 1, TestTimeout));
         File.Copy(newKey, keyFile, overwrite: true);
-        Assert.True(SpinWait.SpinUntil(() => certificate.Certificate.Subject == "CN=other", Patience));
+        Assert.True(SpinWait.SpinUntil(() => certificate.Certificate.Subject == "CN=other", TestTimeout));
         Assert.True(certificate.Certificate.HasPrivateKey);
-        Assert.Single(problems);
+        Assert.Single(errors);
     }
 
     [Fact]
-    public void Files_that_cannot_be_used_are_refused()
+    public void Missing_or_invalid_files_are_rejected()
     {
         var (certificateFile, keyFile) = _folder.Write("server");
         Assert.Throws<FileNotFoundException>(() => new ServerCertificate(_folder.At("none.pem"), keyFile, ""));
@@ -43,8 +43,8 @@ public sealed class ServerCertificateTests : IDisposable
     public void Authority_file_without_a_certificate_is_refused_at_start_and_on_renewal(string kind)
     {
         var (certificateFile, keyFile) = _folder.Write("server");
-        var problems = new List<string>();
-        var running = new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile) { OnReloadFailed = problems.Add };
+        var errors = new List<string>();
+        var running = new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile) { OnReloadFailed = errors.Add };
         var trusted = Assert.Single(running.Authority);
 
         File.WriteAllBytes(_folder.AuthorityFile, kind switch
@@ -57,12 +57,12 @@ public sealed class ServerCertificateTests : IDisposable
 
         var refusal = Assert.Throws<IOException>(() => new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile));
         Assert.StartsWith($"authority-file {_folder.AuthorityFile} contains", refusal.Message, StringComparison.Ordinal);
-        Assert.True(SpinWait.SpinUntil(() => running.Authority.Count == 0 || problems.Count > 0, Patience));
-        Assert.Equal([refusal.Message], problems);
+        Assert.True(SpinWait.SpinUntil(() => running.Authority.Count == 0 || errors.Count > 0, TestTimeout));
+        Assert.Equal([refusal.Message], errors);
         var policy = running.CreateServerOptions(requiresCertificate: true).CertificateChainPolicy!;
         Assert.Equal(X509ChainTrustMode.CustomRootTrust, policy.TrustMode);
         Assert.Equal(trusted, Assert.Single(policy.CustomTrustStore));
     }
 
-    private static TimeSpan Patience => TimeSpan.FromSeconds(30);
+    private static TimeSpan TestTimeout => TimeSpan.FromSeconds(30);
 }

@@ -5,7 +5,7 @@ namespace AkkaKv.Resp.Tests;
 
 public sealed class ReplyTests
 {
-    public static TheoryData<string, string> GoodReplies => new()
+    public static TheoryData<string, string> ValidReplies => new()
     {
         { "+OK\r\n", "OK" },
         { "-ERR no\r\n", "-ERR no" },
@@ -30,8 +30,8 @@ public sealed class ReplyTests
     };
 
     [Theory]
-    [MemberData(nameof(GoodReplies))]
-    public void A_reply_reads_the_same_whole_and_byte_by_byte(string wire, string expected)
+    [MemberData(nameof(ValidReplies))]
+    public void Reply_parses_the_same_at_once_and_byte_by_byte(string wire, string expected)
     {
         var input = Encoding.Latin1.GetBytes(wire + "+next\r\n");
         var length = wire.Length;
@@ -43,14 +43,14 @@ public sealed class ReplyTests
         Assert.Equal(OperationStatus.Done, whole.Read(input.AsSpan(consumed), out value, out _));
         Assert.Equal("next", value!.Text);
 
-        var drip = new ReplyReader();
+        var incremental = new ReplyReader();
         for (var i = 0; i < length; i++)
         {
-            Assert.Equal(OperationStatus.NeedMoreData, drip.Read(input.AsSpan(0, i), out _, out consumed));
+            Assert.Equal(OperationStatus.NeedMoreData, incremental.Read(input.AsSpan(0, i), out _, out consumed));
             Assert.Equal(0, consumed);
         }
 
-        Assert.Equal(OperationStatus.Done, drip.Read(input.AsSpan(0, length), out value, out _));
+        Assert.Equal(OperationStatus.Done, incremental.Read(input.AsSpan(0, length), out value, out _));
         Assert.Equal(expected, value!.ToString());
     }
 
@@ -64,11 +64,11 @@ public sealed class ReplyTests
     [InlineData("*99999999999\r\n")]
     [InlineData(":x\r\n")]
     [InlineData("=1\r\na\r\n")]
-    public void What_is_no_reply_is_refused(string wire) =>
+    public void Invalid_reply_is_rejected(string wire) =>
         Assert.Equal(OperationStatus.InvalidData, new ReplyReader().Read(Encoding.Latin1.GetBytes(wire), out _, out _));
 
     [Fact]
-    public void Endless_nesting_is_refused()
+    public void Excessive_nesting_is_rejected()
     {
         var input = Encoding.Latin1.GetBytes(string.Concat(Enumerable.Repeat("*1\r\n", 10_000)));
         Assert.Equal(OperationStatus.InvalidData, new ReplyReader().Read(input, out _, out _));
@@ -78,12 +78,12 @@ public sealed class ReplyTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void No_bytes_make_the_reader_throw(int seed)
+    public void Reader_never_throws_on_fuzzed_input(int seed)
     {
         var random = new Random(seed);
         for (var round = 0; round < 20_000; round++)
         {
-            var input = Fuzz.Reply(random);
+            var input = RespFuzzer.Reply(random);
             var status = new ReplyReader().Read(input, out var value, out var consumed);
             Assert.Equal(status == OperationStatus.Done, value is not null);
             Assert.InRange(consumed, 0, input.Length);
@@ -91,20 +91,20 @@ public sealed class ReplyTests
     }
 
     [Fact]
-    public void A_writer_says_everything_in_both_versions()
+    public void Writer_encodes_each_type_in_both_protocol_versions()
     {
         Assert.Equal(
             "+OK\r\n+hi\r\n-ERR a  b\r\n:-5\r\n:10\r\n$3\r\nabc\r\n$2\r\n\u00e4\r\n$-1\r\n*-1\r\n*1\r\n*4\r\n*2\r\n*1\r\n:1\r\n"
             + "$3\r\n1.5\r\n$3\r\ninf\r\n$3\r\ntxt\r\n",
-            Everything(resp3: false));
+            WriteAllTypes(resp3: false));
         Assert.Equal(
             "+OK\r\n+hi\r\n-ERR a  b\r\n:-5\r\n:10\r\n$3\r\nabc\r\n$2\r\n\u00e4\r\n_\r\n_\r\n*1\r\n%2\r\n~2\r\n"
             + ">1\r\n#t\r\n,1.5\r\n,inf\r\n=7\r\ntxt:txt\r\n",
-            Everything(resp3: true));
+            WriteAllTypes(resp3: true));
     }
 
     [Fact]
-    public void A_large_reply_grows_the_buffer_and_clearing_gives_it_back()
+    public void Writer_grows_for_a_large_reply_and_is_reusable_after_Clear()
     {
         using var writer = new ReplyWriter();
         var value = new byte[1_000_000];
@@ -118,7 +118,7 @@ public sealed class ReplyTests
     }
 
     [Fact]
-    public void A_truncated_reply_is_taken_back()
+    public void Truncate_discards_a_partial_reply()
     {
         using var writer = new ReplyWriter();
         writer.Ok();
@@ -150,7 +150,7 @@ public sealed class ReplyTests
     }
 
     [Fact]
-    public void A_written_request_is_what_the_parser_reads()
+    public void Written_request_round_trips_through_the_parser()
     {
         var output = new ArrayBufferWriter<byte>();
         RequestWriter.Write(output, "SET", "key", "\u00e4\r\n");
@@ -197,13 +197,13 @@ public sealed class ReplyTests
     [InlineData(5e-324, "5e-324")]
     [InlineData(double.MaxValue, "1.7976931348623157e+308")]
     [InlineData(double.NegativeInfinity, "-inf")]
-    public void Floating_point_numbers_are_written_as_by_Redis(double value, string expected)
+    public void Doubles_are_formatted_as_in_Redis(double value, string expected)
     {
         Span<byte> text = stackalloc byte[RespDouble.CharsMax];
         Assert.Equal(expected, Encoding.ASCII.GetString(text[..RespDouble.Format(value, text)]));
     }
 
-    private static string Everything(bool resp3)
+    private static string WriteAllTypes(bool resp3)
     {
         using var writer = new ReplyWriter(16) { IsResp3 = resp3 };
         writer.Ok();

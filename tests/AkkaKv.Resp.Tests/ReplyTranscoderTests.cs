@@ -24,22 +24,22 @@ public sealed class ReplyTranscoderTests
     [InlineData(">2|+a|#t|", "*2|+a|:1|")]
     [InlineData("|1|+ttl|*1|:3|$1|v|", "$1|v|")]
     [InlineData("*2|%1|$1|k|~1|,2|*1|_|", "*2|*2|$1|k|*1|$1|2|*1|$-1|")]
-    public void Each_reply_is_said_in_the_words_of_the_client(string resp3, string resp2)
+    public void Reply_is_converted_to_the_protocol_version_of_the_client(string resp3, string resp2)
     {
-        // A second reply behind it is left alone.
+        // A second reply that follows must not be consumed.
         Assert.Equal((resp2, ":7|"), Copy(resp3 + ":7|", isResp3: false));
         Assert.Equal((resp3, ":7|"), Copy(resp3 + ":7|", isResp3: true));
     }
 
     [Fact]
-    public void A_missing_array_is_not_a_missing_value_to_those_who_tell_them_apart()
+    public void Null_array_differs_from_null_value_only_in_RESP2()
     {
         Assert.Equal(("*2|*-1|$-1|", ""), Copy("*2|*-1|_|", isResp3: false));
         Assert.Equal(("*2|_|_|", ""), Copy("*2|*-1|_|", isResp3: true));
     }
 
     [Fact]
-    public void A_table_is_a_map_to_some_and_an_array_of_pairs_to_others()
+    public void Table_is_a_map_in_RESP3_and_an_array_of_pairs_in_RESP2()
     {
         Assert.Equal(("*2|*2|$1|a|:1|*2|$1|b|:2|", ""), Copy("@2|$1|a|:1|$1|b|:2|", isResp3: false));
         Assert.Equal(("%2|$1|a|:1|$1|b|:2|", ""), Copy("@2|$1|a|:1|$1|b|:2|", isResp3: true));
@@ -51,20 +51,23 @@ public sealed class ReplyTranscoderTests
     [InlineData("$x|")]
     [InlineData("?1|")]
     [InlineData("*2|:1|")]
-    public void Bytes_that_are_no_replies_are_not_passed_on(string bytes) =>
+    public void Malformed_input_throws(string bytes) =>
         Assert.Throws<FormatException>(() => Copy(bytes, isResp3: false));
 
-    /// <summary>A bar stands for a line end, unless it begins a reply.</summary>
-    private static (string Written, string Left) Copy(string text, bool isResp3)
+    /// <summary>
+    /// Transcodes one reply. In <paramref name="text"/>, <c>|</c> stands for CRLF, except at the start, where it is the attribute type.
+    /// </summary>
+    private static (string Written, string Remaining) Copy(string text, bool isResp3)
     {
-        ReadOnlySpan<byte> replies = Encoding.ASCII.GetBytes(Lines(text));
+        ReadOnlySpan<byte> replies = Encoding.ASCII.GetBytes(BarsToCrlf(text));
         using var writer = new ReplyWriter { IsResp3 = isResp3 };
         ReplyTranscoder.Copy(ref replies, writer);
-        return (Bars(writer.Written.Span), Bars(replies));
+        return (CrlfToBars(writer.Written.Span), CrlfToBars(replies));
     }
 
-    private static string Lines(string text) =>
-        text.StartsWith('|') ? "|" + Lines(text[1..]) : text.Replace("|", "\r\n", StringComparison.Ordinal);
+    private static string BarsToCrlf(string text) =>
+        text.StartsWith('|') ? "|" + BarsToCrlf(text[1..]) : text.Replace("|", "\r\n", StringComparison.Ordinal);
 
-    private static string Bars(ReadOnlySpan<byte> bytes) => Encoding.ASCII.GetString(bytes).Replace("\r\n", "|", StringComparison.Ordinal);
+    private static string CrlfToBars(ReadOnlySpan<byte> bytes) =>
+        Encoding.ASCII.GetString(bytes).Replace("\r\n", "|", StringComparison.Ordinal);
 }

@@ -4,7 +4,7 @@ namespace AkkaKv.Resp.Tests;
 
 public sealed class RequestParserTests
 {
-    public static TheoryData<string, string> GoodRequests => new()
+    public static TheoryData<string, string> ValidRequests => new()
     {
         { "*1\r\n$4\r\nPING\r\n", "PING" },
         { "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\na\r\nbc\r\n", "SET|k|a\r\nbc" },
@@ -24,14 +24,14 @@ public sealed class RequestParserTests
     };
 
     [Theory]
-    [MemberData(nameof(GoodRequests))]
-    public void A_parser_that_is_reset_knows_nothing_of_what_it_had_begun(string wire, string expected)
+    [MemberData(nameof(ValidRequests))]
+    public void Reset_discards_a_partial_request(string wire, string expected)
     {
         var input = Encoding.Latin1.GetBytes(wire);
         var parser = new RequestParser(new RespLimits());
-        foreach (var begun in new[] { "", "GET a-long-key", "*2\r\n$3\r\nGET\r\n$40\r\nk", "*2\r\n$3\r\nGET\r\n?" })
+        foreach (var partial in new[] { "", "GET a-long-key", "*2\r\n$3\r\nGET\r\n$40\r\nk", "*2\r\n$3\r\nGET\r\n?" })
         {
-            Assert.NotEqual(RequestStatus.Complete, parser.Read(Encoding.Latin1.GetBytes(begun), out _));
+            Assert.NotEqual(RequestStatus.Complete, parser.Read(Encoding.Latin1.GetBytes(partial), out _));
             parser.Reset();
 
             Assert.Equal(RequestStatus.Complete, parser.Read(input, out _));
@@ -40,8 +40,8 @@ public sealed class RequestParserTests
     }
 
     [Theory]
-    [MemberData(nameof(GoodRequests))]
-    public void A_request_reads_the_same_whole_at_every_split_and_byte_by_byte(string wire, string expected)
+    [MemberData(nameof(ValidRequests))]
+    public void Request_parses_the_same_at_every_split_and_byte_by_byte(string wire, string expected)
     {
         var input = Encoding.Latin1.GetBytes(wire);
 
@@ -60,15 +60,15 @@ public sealed class RequestParserTests
             Assert.Equal(expected, Join(parser.Arguments(input)));
         }
 
-        var drip = new RequestParser(new RespLimits());
+        var incremental = new RequestParser(new RespLimits());
         for (var length = 1; length < input.Length; length++)
-            Assert.Equal(RequestStatus.NeedMoreData, drip.Read(input.AsSpan(0, length), out _));
-        Assert.Equal(RequestStatus.Complete, drip.Read(input, out _));
-        Assert.Equal(expected, Join(drip.Arguments(input)));
+            Assert.Equal(RequestStatus.NeedMoreData, incremental.Read(input.AsSpan(0, length), out _));
+        Assert.Equal(RequestStatus.Complete, incremental.Read(input, out _));
+        Assert.Equal(expected, Join(incremental.Arguments(input)));
     }
 
     [Fact]
-    public void Requests_that_arrive_together_are_read_one_after_the_other()
+    public void Pipelined_requests_are_read_in_order()
     {
         var input = "*1\r\n$4\r\nPING\r\nGET a\r\n\r\n*2\r\n$3\r\nGET\r\n$1\r\nb\r\n*1"u8.ToArray();
         var parser = new RequestParser(new RespLimits());
@@ -108,7 +108,7 @@ public sealed class RequestParserTests
     [InlineData("GET \"a\r\n", "Protocol error: unbalanced quotes in request")]
     [InlineData("GET \"a\"b\r\n", "Protocol error: unbalanced quotes in request")]
     [InlineData("GET 'a\r\n", "Protocol error: unbalanced quotes in request")]
-    public void What_is_no_request_is_refused_in_the_words_of_Redis(string wire, string error)
+    public void Malformed_request_is_rejected_with_the_Redis_error(string wire, string error)
     {
         var limits = new RespLimits(ArgumentsMax: 10, BulkBytesMax: 100, RequestBytesMax: 300, InlineBytesMax: 64);
         var input = Encoding.Latin1.GetBytes(wire.Replace("{100}", new string('a', 100), StringComparison.Ordinal));
@@ -118,19 +118,19 @@ public sealed class RequestParserTests
         Assert.Equal(0, consumed);
         Assert.Equal(error, parser.Error);
 
-        var drip = new RequestParser(limits);
+        var incremental = new RequestParser(limits);
         var status = RequestStatus.NeedMoreData;
         for (var length = 1; length <= input.Length && status == RequestStatus.NeedMoreData; length++)
-            status = drip.Read(input.AsSpan(0, length), out _);
+            status = incremental.Read(input.AsSpan(0, length), out _);
         Assert.Equal(RequestStatus.Malformed, status);
-        Assert.Equal(error, drip.Error);
+        Assert.Equal(error, incremental.Error);
     }
 
     [Fact]
-    public void An_announced_length_allocates_nothing()
+    public void Declared_length_allocates_nothing()
     {
         var parser = new RequestParser(new RespLimits());
-        Assert.Equal(RequestStatus.NeedMoreData, parser.Read("*1\r\n$1\r\n"u8, out _)); // Warm.
+        Assert.Equal(RequestStatus.NeedMoreData, parser.Read("*1\r\n$1\r\n"u8, out _)); // Warm-up.
         parser = new RequestParser(new RespLimits());
 
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -156,13 +156,13 @@ public sealed class RequestParserTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void No_bytes_make_the_parser_throw_or_consume_more_than_there_is(int seed)
+    public void Parser_never_throws_or_overruns_on_fuzzed_input(int seed)
     {
         var random = new Random(seed);
         var limits = new RespLimits(ArgumentsMax: 50, BulkBytesMax: 1000, RequestBytesMax: 4000, InlineBytesMax: 500);
         for (var round = 0; round < 20_000; round++)
         {
-            var input = Fuzz.Request(random);
+            var input = RespFuzzer.Request(random);
             var parser = new RequestParser(limits);
             var split = random.Next(input.Length + 1);
             var status = parser.Read(input.AsSpan(0, split), out var consumed);

@@ -3,16 +3,16 @@ using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Rot and cuts: what was acknowledged is found again whole, or the store is refused as damaged; never anything else.</summary>
+/// <summary>After corruption or truncation, the store must either recover all acknowledged data or be rejected as damaged.</summary>
 public sealed class DamageTests
 {
     private const string FirstSegment = "log-0000000000000001.wal";
     private const string SecondSegment = "log-0000000000000022.wal";
 
-    /// <summary>The second segment, in use, after the power went before its name was durable.</summary>
+    /// <summary>The name of the second segment when power was lost before its rename was durable.</summary>
     private const string Unnamed = "log-next.wal";
-    /// <summary>Two or three bits of each octet are flipped: all would take a minute, and a checksum knows no favourites.</summary>
-    private const int StepOfBits = 3;
+    /// <summary>Only every third bit is flipped. Flipping all would take a minute, and the checksum treats all bits alike.</summary>
+    private const int BitStep = 3;
 
     private const string SnapshotName = "snapshot-0000000000000006.kv";
 
@@ -24,15 +24,15 @@ public sealed class DamageTests
     {
         var (disk, expected) = Prepare(isNamed: name != Unnamed);
         var content = disk.Content(name);
-        var written = Array.FindLastIndex(content, octet => octet != 0) + 1;
+        var written = Array.FindLastIndex(content, b => b != 0) + 1;
         var refused = 0;
-        Parallel.For(0, (written + 600) * 8L / StepOfBits, step =>
+        Parallel.For(0, (written + 600) * 8L / BitStep, step =>
         {
-            if (IsRefused(disk, name, step * StepOfBits, expected)) Interlocked.Increment(ref refused);
+            if (IsRefused(disk, name, step * BitStep, expected)) Interlocked.Increment(ref refused);
         });
         for (var bit = (written + 600) * 8L; bit < content.Length * 8L; bit += 997) IsRefused(disk, name, bit, expected);
 
-        Assert.True(refused > written * 2 / StepOfBits, "nearly all bits of a record matter");
+        Assert.True(refused > written * 2 / BitStep, "Most bit flips within records must be detected.");
     }
 
     [Fact]
@@ -57,16 +57,16 @@ public sealed class DamageTests
     [InlineData(Unnamed)]
     [InlineData(SnapshotName)]
     [InlineData("identity")]
-    public void A_file_cut_at_any_byte_is_refused(string name)
+    public void File_truncated_at_any_byte_is_refused(string name)
     {
         var (disk, expected) = Prepare(isNamed: name != Unnamed);
         var content = disk.Content(name);
-        var written = Array.FindLastIndex(content, octet => octet != 0) + 1;
+        var written = Array.FindLastIndex(content, b => b != 0) + 1;
         for (var length = 0; length < content.Length; length += length < written ? 1 : 101)
         {
             var cut = disk.Copy();
             cut.Put(name, content[..length]);
-            Assert.True(IsRefused(cut, expected), $"{name} cut to {length}");
+            Assert.True(IsRefused(cut, expected), $"{name} truncated to {length}");
         }
     }
 
@@ -79,14 +79,14 @@ public sealed class DamageTests
     {
         var (disk, expected) = Prepare();
         var without = new SimulatedFileSystem();
-        foreach (var kept in disk.Names.Where(other => other != name)) without.Put(kept, disk.Content(kept));
+        foreach (var remaining in disk.Names.Where(other => other != name)) without.Put(remaining, disk.Content(remaining));
 
-        // The last segment gone altogether cannot be told from a store that never had it: that is the leader's to notice (H33).
+        // Without its last segment, the store looks like an older valid one. Only the leader can detect that (hazard H33).
         if (name != SecondSegment) Assert.True(IsRefused(without, expected));
     }
 
     [Fact]
-    public void A_segment_under_another_name_or_under_two_is_refused()
+    public void Duplicated_segment_is_refused()
     {
         var (disk, expected) = Prepare();
         var content = disk.Content(SecondSegment);
@@ -99,7 +99,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void A_last_write_that_reached_the_disk_up_to_any_byte_is_cut_off()
+    public void Last_write_torn_at_any_byte_is_discarded()
     {
         var (disk, before, after, start, written) = PrepareTornWrite();
         for (var length = 0; length < written.Length; length++)
@@ -115,7 +115,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Bytes_of_a_torn_write_never_come_back()
+    public void Bytes_of_a_torn_write_never_reappear()
     {
         var (disk, before, _, start, written) = PrepareTornWrite();
         var content = disk.Content(FirstSegment);
@@ -135,7 +135,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Damaged_files_are_set_aside_and_the_store_starts_blank()
+    public void Damaged_files_are_quarantined_and_the_store_starts_uninitialized()
     {
         var (disk, _) = Prepare();
         var original = disk.Content(FirstSegment);
@@ -154,7 +154,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void A_store_in_order_is_not_discarded()
+    public void Intact_store_is_not_discarded()
     {
         var (disk, expected) = Prepare();
         using var store = DurableStore.Open(disk, Records.Options with { DiscardDamagedInto = "damaged-1" });
@@ -173,7 +173,7 @@ public sealed class DamageTests
         Assert.True(IsRefused(disk, expected));
     }
 
-    /// <summary>Two segments and a snapshot, everything in them acknowledged, and stopped as an idle server is.</summary>
+    /// <summary>Creates a cleanly stopped store with two segments and a snapshot, all of it acknowledged.</summary>
     private static (SimulatedFileSystem Disk, string Expected) Prepare(bool isNamed = true)
     {
         var disk = new SimulatedFileSystem();
@@ -233,7 +233,7 @@ public sealed class DamageTests
         disk.Put(FirstSegment, content);
         var start = 0;
         while (content.AsSpan(start, 512).SequenceEqual(longer.AsSpan(start, 512))) start += 512;
-        var end = (Array.FindLastIndex(longer, octet => octet != 0) / 512 * 512) + 512;
+        var end = (Array.FindLastIndex(longer, b => b != 0) / 512 * 512) + 512;
         return (disk.Copy(), model.ToString(), model.With(Records.Appends(1, 4, 7, 333)).ToString(), start, longer[start..end]);
     }
 

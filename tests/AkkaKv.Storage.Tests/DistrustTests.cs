@@ -2,33 +2,33 @@ using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>A store that went backwards has no damage to find: what the leader said of it has to be remembered (hole H33).</summary>
+/// <summary>A store that was rolled back has no detectable damage, so the leader's verdict must be persisted (hazard H33).</summary>
 public sealed class DistrustTests
 {
     private readonly SimulatedFileSystem _disk = new();
 
     [Fact]
-    public void A_distrusted_store_is_refused_with_its_reason_until_it_is_set_aside()
+    public void Distrusted_store_is_refused_with_its_reason_until_it_is_quarantined()
     {
-        using (var store = Records.Open(_disk)) store.MarkDistrusted("it went back");
+        using (var store = Records.Open(_disk)) store.MarkDistrusted("rolled back");
         _disk.LosePower(PowerLoss.LosesAll);
         for (var start = 1; start <= 2; start++)
         {
             var refusal = Assert.Throws<DamagedDataException>(() => Records.Open(_disk));
-            Assert.Contains("it went back", refusal.Message, StringComparison.Ordinal);
+            Assert.Contains("rolled back", refusal.Message, StringComparison.Ordinal);
         }
 
-        using (var blank = DurableStore.Open(_disk, Records.Options with { DiscardDamagedInto = "damaged-1" }))
-            Assert.Equal("damaged-1", blank.DiscardedInto);
+        using (var uninitialized = DurableStore.Open(_disk, Records.Options with { DiscardDamagedInto = "damaged-1" }))
+            Assert.Equal("damaged-1", uninitialized.DiscardedInto);
         using var again = Records.Open(_disk);
         Assert.Null(again.DiscardedInto);
     }
 
     [Fact]
-    public void A_store_that_cannot_be_marked_for_want_of_room_still_says_why()
+    public void Reason_is_returned_even_when_the_disk_is_too_full_for_the_marker()
     {
         using var store = Records.Open(_disk);
         _disk.CapacityBytes = 0;
-        Assert.Contains("it went back", store.MarkDistrusted("it went back").Message, StringComparison.Ordinal);
+        Assert.Contains("rolled back", store.MarkDistrusted("rolled back").Message, StringComparison.Ordinal);
     }
 }

@@ -7,14 +7,14 @@ namespace AkkaKv.Storage.Tests;
 
 public sealed class LogWriterTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
 
     private readonly SimulatedFileSystem _disk = new();
     private readonly Listener _listener = new();
     private long _ticket;
 
     [Fact]
-    public void Everything_handed_in_becomes_durable_in_order_with_fewer_syncs_than_records()
+    public void Queued_records_become_durable_in_order()
     {
         using (var store = Records.Open(_disk))
         using (var writer = new LogWriter(store, _listener))
@@ -42,12 +42,12 @@ public sealed class LogWriterTests
         {
             if (operation.Call != FileCall.Sync) return default;
             reached.Set();
-            hold.Wait(Patience);
+            hold.Wait(TestTimeout);
             return default;
         };
         using var writer = new LogWriter(store, _listener);
         writer.Enqueue([Ticketed(Records.Promise(3))]);
-        Assert.True(reached.Wait(Patience));
+        Assert.True(reached.Wait(TestTimeout));
         Assert.Empty(_listener.Tickets);
         hold.Set();
         _listener.WaitForTicket(1);
@@ -68,26 +68,26 @@ public sealed class LogWriterTests
     }
 
     [Fact]
-    public void Entries_wait_while_the_disk_is_full_and_go_on_when_there_is_room()
+    public void Entries_wait_while_the_disk_is_full_and_resume_when_space_is_freed()
     {
         using var store = Records.Open(_disk);
         _disk.CapacityBytes = 20 * 1024;
         using var writer = new LogWriter(store, _listener);
         for (var index = 1; index <= 200; index++) writer.Enqueue([Ticketed(Records.Append(1, index))]);
-        _listener.WaitForRoom(DiskRoom.None);
+        _listener.WaitForDiskSpace(DiskRoom.None);
         _disk.CapacityBytes = long.MaxValue;
-        _listener.WaitForRoom(DiskRoom.Enough);
+        _listener.WaitForDiskSpace(DiskRoom.Enough);
         _listener.WaitForTicket(200);
     }
 
     [Fact]
-    public void On_a_full_disk_a_truncation_of_what_waits_lets_a_promise_through()
+    public void Truncating_waiting_entries_unblocks_a_promise_on_a_full_disk()
     {
         using var store = Records.Open(_disk);
         _disk.CapacityBytes = 20 * 1024;
         using var writer = new LogWriter(store, _listener);
         for (var index = 1; index <= 200; index++) writer.Enqueue([Ticketed(Records.Append(1, index))]);
-        _listener.WaitForRoom(DiskRoom.None);
+        _listener.WaitForDiskSpace(DiskRoom.None);
         writer.Enqueue([Ticketed(Records.Truncate(store.Log.Last.Value + 1)), Ticketed(Records.Promise(9))]);
         _listener.WaitForTicket(202);
         Assert.Equal(Records.Epoch(9), store.Log.Promised);
@@ -110,7 +110,7 @@ public sealed class LogWriterTests
     }
 
     [Fact]
-    public void A_checkpoint_for_which_there_is_no_room_at_all_comes_into_force_later()
+    public void Checkpoint_on_a_full_disk_is_retried()
     {
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Appends(1, 1, 20));
@@ -122,13 +122,13 @@ public sealed class LogWriterTests
 
         using var writer = new LogWriter(store, _listener);
         writer.Checkpoint(Records.At(1, 20));
-        _listener.WaitForRoom(DiskRoom.Short);
+        _listener.WaitForDiskSpace(DiskRoom.Short);
         _disk.CapacityBytes = long.MaxValue;
         Assert.Equal(Records.At(1, 20), _listener.WaitForCheckpoint());
     }
 
     [Fact]
-    public void A_checkpoint_waits_until_other_entries_in_its_place_are_gone()
+    public void Checkpoint_waits_until_conflicting_entries_are_replaced()
     {
         using var hold = new ManualResetEventSlim();
         using var reached = new ManualResetEventSlim();
@@ -142,13 +142,13 @@ public sealed class LogWriterTests
             {
                 if (operation.Call != FileCall.Sync) return default;
                 reached.Set();
-                hold.Wait(Patience);
+                hold.Wait(TestTimeout);
                 return default;
             };
             writer.Enqueue([Ticketed(Records.Promise(3))]);
-            Assert.True(reached.Wait(Patience));
+            Assert.True(reached.Wait(TestTimeout));
 
-            // While the disk is busy, memory is ahead: entry 19 is another one there, and a snapshot ends with it.
+            // While the writer is blocked, the replica replaces entry 19 and takes a snapshot that ends with the new entry.
             writer.Enqueue([Ticketed(Records.Truncate(19)), Ticketed(Records.Append(3, 19))]);
             writer.Checkpoint(Records.At(3, 19));
             hold.Set();
@@ -164,7 +164,7 @@ public sealed class LogWriterTests
     }
 
     [Fact]
-    public void Entries_are_read_back_while_others_are_written_in_their_place()
+    public void Entries_can_be_read_while_they_are_truncated_and_replaced()
     {
         using var store = DurableStore.Open(_disk, Records.Options with { PrepareInBackground = true });
         using var writer = new LogWriter(store, _listener);
@@ -177,9 +177,9 @@ public sealed class LogWriterTests
                 while (!stop.IsCancellationRequested)
                     foreach (var entry in store.Log.Read(new LogIndex(1), 1 << 20)) Assert.NotEmpty(entry.Payload.ToArray());
             }
-            catch (Exception problem)
+            catch (Exception exception)
             {
-                failure.Enqueue(problem);
+                failure.Enqueue(exception);
             }
         });
         reader.Start();
@@ -200,7 +200,7 @@ public sealed class LogWriterTests
 
     private sealed class Listener : ILogWriterListener
     {
-        private readonly BlockingCollection<DiskRoom> _room = [];
+        private readonly BlockingCollection<DiskRoom> _diskSpace = [];
         private readonly BlockingCollection<LogPosition> _checkpoints = [];
         private readonly BlockingCollection<Exception> _failures = [];
         private readonly List<long> _tickets = [];
@@ -224,19 +224,19 @@ public sealed class LogWriterTests
 
         public void OnCheckpoint(LogPosition position) => _checkpoints.Add(position);
 
-        public void OnDiskSpaceChanged(DiskRoom space) => _room.Add(space);
+        public void OnDiskSpaceChanged(DiskRoom space) => _diskSpace.Add(space);
 
         public void OnFailed(Exception failure) => _failures.Add(failure);
 
         public void WaitForTicket(long ticket)
         {
             lock (_tickets)
-                while (_tickets is not [.., var last] || last < ticket) Assert.True(Monitor.Wait(_tickets, Patience));
+                while (_tickets is not [.., var last] || last < ticket) Assert.True(Monitor.Wait(_tickets, TestTimeout));
         }
 
-        public void WaitForRoom(DiskRoom room)
+        public void WaitForDiskSpace(DiskRoom space)
         {
-            while (Wait(_room) != room)
+            while (Wait(_diskSpace) != space)
             {
             }
         }
@@ -247,7 +247,7 @@ public sealed class LogWriterTests
 
         private static T Wait<T>(BlockingCollection<T> reports)
         {
-            Assert.True(reports.TryTake(out var report, Patience));
+            Assert.True(reports.TryTake(out var report, TestTimeout));
             return report;
         }
     }

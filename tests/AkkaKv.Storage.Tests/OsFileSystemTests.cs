@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>The same store on a real disk.</summary>
+/// <summary>Runs the store on a real file system.</summary>
 public sealed class OsFileSystemTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-storage-").FullName;
@@ -14,9 +14,9 @@ public sealed class OsFileSystemTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_store_on_a_real_disk_is_found_again(bool isPortable)
+    public void Store_on_a_real_disk_is_recovered(bool isPortable)
     {
-        var files = Use(Path.Combine(_directory, "1"), isPortable);
+        var files = OpenFileSystem(Path.Combine(_directory, "1"), isPortable);
         using (var store = DurableStore.Open(files, Records.Options with { PrepareInBackground = true }))
         {
             store.WriteAll([Records.Join(), Records.Promise(2), .. Records.Appends(1, 1, 100)]);
@@ -32,16 +32,16 @@ public sealed class OsFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void A_segment_that_the_log_waits_for_has_its_length_at_once_and_serves_like_others()
+    public void Urgent_segment_is_preallocated_without_pauses_and_is_usable()
     {
         var files = new OsFileSystem(_directory);
-        var rests = 0;
+        var pauses = 0;
         using (var store = DurableStore.Open(files, Records.Options)) store.WriteAll([Records.Join(), Records.Promise(2)]);
         using (var factory = new SegmentFactory(files, new DiskReserve(files), Records.Options.SegmentBytes))
-        using (var segment = factory.CreateOrReuse(new IoThrottle(_ => rests++), isWriterWaiting: static () => true))
+        using (var segment = factory.CreateOrReuse(new IoThrottle(_ => pauses++), isWriterWaiting: static () => true))
         {
             Assert.Equal(Records.Options.SegmentBytes, segment!.Length);
-            Assert.Equal(0, rests);
+            Assert.Equal(0, pauses);
         }
 
         using (var store = DurableStore.Open(files, Records.Options)) store.WriteAll(Records.Appends(1, 1, 100));
@@ -50,29 +50,29 @@ public sealed class OsFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void A_large_file_is_gone_before_the_disk_has_all_of_it_back()
+    public void Large_file_is_unlinked_before_its_blocks_are_freed()
     {
         var files = new OsFileSystem(_directory);
         using (var file = files.Create("large")) file.Write(0, new byte[10_000_000]);
-        var rests = 0;
+        var pauses = 0;
 
         files.DeleteDurably("large", _ =>
         {
-            rests++;
+            pauses++;
             Assert.Empty(files.List());
         });
 
-        Assert.Equal(2, rests);
+        Assert.Equal(2, pauses);
     }
 
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void A_file_that_is_not_there_cannot_be_deleted(bool rests, bool isPortable)
+    public void Deleting_a_missing_file_fails(bool isThrottled, bool isPortable)
     {
-        var files = Use(_directory, isPortable);
-        var failure = Assert.Throws<StorageFailureException>(() => files.DeleteDurably("none", rests ? _ => { } : null));
+        var files = OpenFileSystem(_directory, isPortable);
+        var failure = Assert.Throws<StorageFailureException>(() => files.DeleteDurably("none", isThrottled ? _ => { } : null));
         Assert.Equal(NativeFile.NoEntry, failure.ErrorNumber);
     }
 
@@ -81,23 +81,24 @@ public sealed class OsFileSystemTests : IDisposable
     [InlineData(true)]
     public void A_directory_in_use_is_refused(bool isPortable)
     {
-        using var store = DurableStore.Open(Use(_directory, isPortable), Records.Options);
-        var refused = Assert.Throws<StoreRefusedException>(() => DurableStore.Open(Use(_directory, isPortable), Records.Options));
+        using var store = DurableStore.Open(OpenFileSystem(_directory, isPortable), Records.Options);
+        var refused = Assert.Throws<StoreRefusedException>(
+            () => DurableStore.Open(OpenFileSystem(_directory, isPortable), Records.Options));
         Assert.Contains("in use by another process", refused.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Between fork and exec, a process that is being started has copies of all handles.</summary>
+    /// <summary>Between fork and exec, a child process holds copies of all file handles.</summary>
     [Fact]
-    public void A_directory_is_free_once_it_was_given_back_even_while_another_process_is_started()
+    public void Lock_is_released_even_while_a_duplicate_handle_is_open()
     {
         var files = new OsFileSystem(_directory);
-        var held = files.Lock("lock");
+        var directoryLock = files.Lock("lock");
         var path = Path.Combine(_directory, "lock");
         var handle = Directory.GetFiles("/proc/self/fd").Single(link => new FileInfo(link).LinkTarget == path);
         using var copy = new SafeFileHandle(Duplicate(int.Parse(Path.GetFileName(handle))), ownsHandle: true);
         Assert.False(copy.IsInvalid);
 
-        held.Dispose();
+        directoryLock.Dispose();
 
         files.Lock("lock").Dispose();
     }
@@ -105,19 +106,19 @@ public sealed class OsFileSystemTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_path_that_is_no_directory_is_refused(bool isPortable)
+    public void Path_that_is_not_a_directory_is_refused(bool isPortable)
     {
         var file = Path.Combine(_directory, "file");
         File.WriteAllText(file, "");
-        Assert.Throws<StoreRefusedException>(() => Use(file, isPortable));
+        Assert.Throws<StoreRefusedException>(() => OpenFileSystem(file, isPortable));
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Damaged_files_are_moved_and_named(bool isPortable)
+    public void Damaged_files_are_reported_and_quarantined(bool isPortable)
     {
-        var files = Use(_directory, isPortable);
+        var files = OpenFileSystem(_directory, isPortable);
         DurableStore.Open(files, Records.Options).Dispose();
         File.WriteAllText(Path.Combine(_directory, "identity"), "nonsense");
         var damage = Assert.Throws<DamagedDataException>(() => DurableStore.Open(files, Records.Options));
@@ -129,13 +130,13 @@ public sealed class OsFileSystemTests : IDisposable
     [DllImport("libc", EntryPoint = "dup")]
     private static extern int Duplicate(int descriptor);
 
-    /// <summary>That of Linux, or that of other operating systems, as far as it can be tried here.</summary>
-    private static IFileSystem Use(string directory, bool isPortable) =>
+    /// <summary>Opens the Linux file system or the portable one.</summary>
+    private static IFileSystem OpenFileSystem(string directory, bool isPortable) =>
         isPortable ? new PortableFileSystem(directory) : new OsFileSystem(directory);
 
     /// <summary>
-    /// The kernel accepts the write and fails the fdatasync: a loop device on a tmpfs that is too small. .NET's own flush says
-    /// nothing in this case.
+    /// On a loop device backed by an undersized tmpfs, the kernel accepts the write and fails the fdatasync. .NET's own flush ignores that
+    /// error.
     /// </summary>
     [LoopDeviceTheory]
     [InlineData(false, "fdatasync")]
@@ -143,7 +144,7 @@ public sealed class OsFileSystemTests : IDisposable
     public void An_fdatasync_that_fails_is_reported(bool isPortable, string call)
     {
         using var device = new FailingDevice(_directory);
-        var files = Use(device.MountPoint, isPortable);
+        var files = OpenFileSystem(device.MountPoint, isPortable);
         using var file = files.Create("file");
         var failure = Assert.Throws<StorageFailureException>(() =>
         {
@@ -156,7 +157,7 @@ public sealed class OsFileSystemTests : IDisposable
     }
 }
 
-/// <summary>Skipped, and says so, where loop devices cannot be mounted.</summary>
+/// <summary>A theory that is skipped where loop devices cannot be mounted.</summary>
 internal sealed class LoopDeviceTheoryAttribute : TheoryAttribute
 {
     public LoopDeviceTheoryAttribute()
@@ -166,7 +167,7 @@ internal sealed class LoopDeviceTheoryAttribute : TheoryAttribute
     }
 }
 
-/// <summary>A file system of 32 MiB that stands on 16 MiB of memory.</summary>
+/// <summary>A 32 MiB file system backed by only 16 MiB of memory.</summary>
 internal sealed class FailingDevice : IDisposable
 {
     private readonly string _memory;

@@ -4,13 +4,13 @@ using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Short words for what the tests write.</summary>
+/// <summary>Factories and helpers for the records that tests write.</summary>
 internal static class Records
 {
     public static readonly StoreId Store = new(new Guid("5f0c7f6e-6a1e-4e0a-9b67-0c8e1f2d3a4b"));
     public static readonly ClusterId Cluster = new(new Guid("c1c1c1c1-0000-4000-8000-00000000c1c1"));
 
-    /// <summary>Small segments, so that a few records rotate; everything on the test's own thread.</summary>
+    /// <summary>Options with small segments, so that a few records cause a rotation, and without background threads.</summary>
     public static StoreOptions Options { get; } = new()
     {
         Server = new ReplicaId(1),
@@ -53,7 +53,7 @@ internal static class Records
     public static DurableRecord Restart(LogPosition position) =>
         new() { Kind = DurableRecordKind.Restart, Ticket = 0, Base = position };
 
-    /// <summary>Writes all records, batch after batch; none may be refused.</summary>
+    /// <summary>Writes all records, in as many batches as needed, and asserts that the disk is not full.</summary>
     public static void WriteAll(this DurableStore store, params DurableRecord[] records)
     {
         for (var done = 0; done < records.Length;)
@@ -64,7 +64,7 @@ internal static class Records
         }
     }
 
-    /// <summary>Writes a snapshot of the first epoch, puts it in force, and tidies.</summary>
+    /// <summary>Writes a snapshot in the first epoch, checkpoints it, and cleans up.</summary>
     public static void TakeSnapshot(this DurableStore store, long index)
     {
         store.WriteSnapshot(At(1, index));

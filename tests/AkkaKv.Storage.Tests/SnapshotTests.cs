@@ -14,7 +14,7 @@ public sealed class SnapshotTests
     [InlineData(65_536)]
     [InlineData(65_537)]
     [InlineData(200_000)]
-    public void What_was_written_is_read_whatever_its_length(int length)
+    public void Content_of_any_length_round_trips(int length)
     {
         var content = new byte[length];
         for (var i = 0; i < length; i++) content[i] = (byte)(i * 31);
@@ -37,13 +37,13 @@ public sealed class SnapshotTests
         reader.OpenContent().CopyTo(copy);
         Assert.Equal(content, copy.ToArray());
         Assert.Equal(length, reader.Length);
-        var piece = new byte[1000];
-        var read = reader.Read(length / 2, piece);
-        Assert.Equal(content.AsSpan(length / 2, read).ToArray(), piece.AsSpan(0, read).ToArray());
+        var chunk = new byte[1000];
+        var read = reader.Read(length / 2, chunk);
+        Assert.Equal(content.AsSpan(length / 2, read).ToArray(), chunk.AsSpan(0, read).ToArray());
     }
 
     [Fact]
-    public void Whoever_reads_a_snapshot_finds_the_log_behind_it_also_when_there_is_a_newer_one()
+    public void Log_after_an_open_snapshot_is_retained_when_a_newer_one_exists()
     {
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Join());
@@ -65,7 +65,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void An_abandoned_snapshot_leaves_nothing_and_can_be_tried_again()
+    public void Abandoned_snapshot_leaves_no_file_and_can_be_retried()
     {
         using var store = Records.Open(_disk);
         store.Snapshots.Create(Records.Cluster, Records.At(1, 5)).Dispose();
@@ -74,7 +74,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_full_disk_ends_the_snapshot_and_nothing_else()
+    public void Full_disk_fails_only_the_snapshot()
     {
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Appends(1, 1, 5));
@@ -87,7 +87,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void One_that_is_to_be_sent_may_be_replaced_by_a_newer_one_before_it_is_open()
+    public void OpenSnapshot_retries_when_the_snapshot_is_replaced_concurrently()
     {
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Appends(1, 1, 20));
@@ -109,7 +109,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Another_snapshot_of_the_same_index_is_not_taken_for_this_one()
+    public void Snapshot_with_a_different_position_is_rejected()
     {
         using var store = Records.Open(_disk);
         store.WriteSnapshot(Records.At(1, 5));

@@ -3,13 +3,13 @@ using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Looking into what a server left, as for a backup of a moment that is over.</summary>
+/// <summary>Read-only access to a stopped server's data, as used for point-in-time backups.</summary>
 public sealed class StoppedStoreTests
 {
     private readonly SimulatedFileSystem _disk = new();
 
     [Fact]
-    public void Everything_can_be_read_that_is_there_also_what_a_snapshot_covers_and_nothing_is_changed()
+    public void Snapshot_and_all_retained_entries_are_readable_without_any_write()
     {
         using (var store = DurableStore.Open(_disk, Records.Options with { RetainedSegments = 2 }))
         {
@@ -23,7 +23,7 @@ public sealed class StoppedStoreTests
             store.WriteAll(Records.Appends(2, 506, 507));
         }
 
-        _disk.Kill(); // The last batches may not have reached the disk, and nobody writes them again.
+        _disk.Kill(); // The last batches may be unsynced, but a read-only open must not rewrite them.
         _disk.Inject = operation => operation.Call is FileCall.Lock or FileCall.List or FileCall.Open or FileCall.Read
             ? default
             : throw new InvalidOperationException($"{operation}");
@@ -43,7 +43,7 @@ public sealed class StoppedStoreTests
     }
 
     [Fact]
-    public void A_server_that_runs_keeps_its_directory_to_itself_and_one_without_data_says_so()
+    public void Empty_or_locked_directory_is_refused()
     {
         Assert.Throws<StoreRefusedException>(() => StoppedStore.Open(_disk));
         using var store = Records.Open(_disk);

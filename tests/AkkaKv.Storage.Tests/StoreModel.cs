@@ -4,7 +4,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>What a store should say, kept in the simplest way: nothing of the product's own bookkeeping is used.</summary>
+/// <summary>A reference model of the store's state that shares no logic with the implementation.</summary>
 internal sealed class StoreModel
 {
     private ClusterId _cluster;
@@ -37,7 +37,7 @@ internal sealed class StoreModel
         return copy;
     }
 
-    /// <summary>Everything, so that two states can be compared and shown.</summary>
+    /// <summary>Describes the whole state, for comparison and for failure messages.</summary>
     public override string ToString() => Describe(_mode, _cluster, _promised, Base, Entries);
 
     public static string Describe(DurableStore store) =>

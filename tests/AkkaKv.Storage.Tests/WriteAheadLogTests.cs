@@ -30,7 +30,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void An_entry_in_the_place_of_a_truncated_one_is_the_one_that_is_read()
+    public void Read_returns_the_entry_that_replaced_a_truncated_one()
     {
         using (var store = Records.Open(_disk))
         {
@@ -47,7 +47,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void Old_entries_are_read_back_across_segments_in_pieces()
+    public void Old_entries_are_read_across_segments_in_chunks()
     {
         using (var store = Records.Open(_disk))
             for (var first = 1; first <= 200; first += 5) store.WriteAll(Records.Appends(1, first, first + 4));
@@ -86,7 +86,7 @@ public sealed class WriteAheadLogTests
         }
     }
 
-    /// <summary>Three segments, each of two entries of 6,000 bytes; then entries are undone and written again by another leader.</summary>
+    /// <summary>Writes three segments of two 6,000-byte entries each. A new leader then truncates the log and appends.</summary>
     [Theory]
     [InlineData(6, "1 3 5")]
     [InlineData(5, "1 3 5")]
@@ -94,7 +94,7 @@ public sealed class WriteAheadLogTests
     [InlineData(3, "1 3")]
     [InlineData(2, "1 2")]
     [InlineData(1, "1")]
-    public void An_entry_below_the_first_of_its_segment_takes_the_place_of_those_that_were_undone(int from, string expected)
+    public void Entry_below_the_first_index_of_the_segment_supersedes_truncated_segments(int from, string expected)
     {
         using (var store = Records.Open(_disk))
         {
@@ -115,7 +115,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void On_a_full_disk_a_truncation_over_several_segments_is_kept_and_only_entries_wait()
+    public void Truncation_across_segments_succeeds_on_a_full_disk_while_entries_wait()
     {
         using (var store = Records.Open(_disk))
         {
@@ -135,7 +135,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void A_segment_whose_name_was_not_durable_is_found_and_named()
+    public void Recovery_renames_a_segment_whose_rename_was_lost()
     {
         using (var store = Records.Open(_disk))
         {
@@ -151,19 +151,19 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void A_rotten_entry_is_never_read_back()
+    public void Corrupt_entry_is_never_returned()
     {
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Appends(1, 1, 3));
         var content = _disk.Content("log-0000000000000001.wal");
         using var file = _disk.Open("log-0000000000000001.wal");
-        var place = Array.FindLastIndex(content, octet => octet != 0);
-        file.Write(place, [(byte)~content[place]]);
+        var offset = Array.FindLastIndex(content, b => b != 0);
+        file.Write(offset, [(byte)~content[offset]]);
         Assert.Throws<DamagedDataException>(() => store.Log.Read(new LogIndex(1), 1 << 20));
     }
 
     [Fact]
-    public void Segments_below_a_snapshot_are_dropped_and_what_follows_stays()
+    public void Only_segments_covered_by_a_snapshot_are_dropped()
     {
         using (var store = Records.Open(_disk))
         {
@@ -200,7 +200,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void A_snapshot_that_the_log_does_not_name_is_not_used()
+    public void Snapshot_without_a_log_record_is_deleted_at_startup()
     {
         using (var store = Records.Open(_disk))
         {
@@ -215,7 +215,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void A_full_disk_refuses_entries_and_still_takes_promises_and_truncations()
+    public void Full_disk_refuses_entries_but_accepts_promises_and_truncations()
     {
         using (var store = Records.Open(_disk))
         {
@@ -226,7 +226,7 @@ public sealed class WriteAheadLogTests
             Assert.Equal(0, store.Log.Write(Records.Appends(1, next, next + 3)));
             Assert.Equal(1, store.Log.Write([Records.Promise(2), .. Records.Appends(1, next, next + 3)]));
 
-            // Entries that wait are cancelled by a truncation behind them, and the promise between counts.
+            // A later truncation cancels the waiting entries, and the promise between them is still written.
             Assert.Equal(4, store.Log.Write(
                 [.. Records.Appends(1, next, next + 1), Records.Promise(3), Records.Truncate(next)]));
             Assert.Equal(Records.Epoch(3), store.Log.Promised);
@@ -242,7 +242,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void A_failed_sync_ends_the_log_for_this_process()
+    public void Failed_sync_prevents_further_writes()
     {
         using var store = Records.Open(_disk);
         _disk.Inject = operation => operation.Call == FileCall.Sync ? new FileFault(FaultKind.Error, SimulatedFileSystem.IoError) : default;
@@ -252,7 +252,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void What_was_read_from_the_page_cache_after_a_failed_sync_is_written_again()
+    public void Recovery_rewrites_batches_left_in_the_page_cache_by_a_failed_sync()
     {
         var store = Records.Open(_disk);
         _disk.Inject = operation => operation.Call == FileCall.Sync ? new FileFault(FaultKind.Error, SimulatedFileSystem.IoError) : default;
@@ -265,9 +265,9 @@ public sealed class WriteAheadLogTests
         Assert.Equal(Records.Epoch(2), third.Log.Promised);
     }
 
-    /// <summary>Longer than the pieces in which recovery reads.</summary>
+    /// <summary>The segments are larger than recovery's read buffer.</summary>
     [Fact]
-    public void Long_segments_are_recovered_with_the_one_that_was_made_ahead()
+    public void Large_segments_are_recovered_with_a_preallocated_next_segment()
     {
         var options = Records.Options with { SegmentBytes = 3 * 1024 * 1024, ReserveBytes = 64 * 1024, PrepareInBackground = true };
         using (var store = DurableStore.Open(_disk, options))
@@ -291,7 +291,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void A_directory_has_one_user()
+    public void Directory_cannot_be_opened_twice()
     {
         using var store = Records.Open(_disk);
         Assert.Throws<StoreRefusedException>(() => Records.Open(_disk));

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaKv.TestSupport;
 
-/// <summary>An authority, and files in PEM with what it signed.</summary>
+/// <summary>A temporary folder with a test CA and PEM files for the certificates it issues.</summary>
 internal sealed class CertificateFolder : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkakv-certificates-");
@@ -20,16 +20,16 @@ internal sealed class CertificateFolder : IDisposable
         File.WriteAllText(AuthorityFile, _authority.ExportCertificatePem());
     }
 
-    /// <summary>Who signed all of them.</summary>
+    /// <summary>The path of the CA's certificate.</summary>
     public string AuthorityFile => At("authority.pem");
 
     public string At(string file) => Path.Combine(_folder.FullName, file);
 
-    /// <summary>Writes <c>NAME.pem</c> and <c>NAME.key</c>, for localhost and an address.</summary>
-    /// <param name="name">Also what the certificate says.</param>
-    /// <param name="subject">Another name that it says.</param>
-    /// <param name="isExpired">It was good until yesterday.</param>
-    /// <param name="address">Null for 127.0.0.1.</param>
+    /// <summary>Writes <c>NAME.pem</c> and <c>NAME.key</c>, valid for localhost and one IP address.</summary>
+    /// <param name="name">The file name and the default subject.</param>
+    /// <param name="subject">A different subject.</param>
+    /// <param name="isExpired">Makes the certificate expire yesterday.</param>
+    /// <param name="address">The IP address; null for 127.0.0.1.</param>
     public (string Certificate, string Key) Write(string name, string? subject = null, bool isExpired = false, IPAddress? address = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -45,7 +45,7 @@ internal sealed class CertificateFolder : IDisposable
         return (At($"{name}.pem"), At($"{name}.key"));
     }
 
-    /// <summary>Writes a certificate that an intermediate authority signed, followed by that intermediate, and its key.</summary>
+    /// <summary>Writes a certificate chain (the leaf, then the intermediate CA that signed it) and the leaf's key.</summary>
     public (string Certificate, string Key) WriteChain(string name)
     {
         var (from, until) = (DateTimeOffset.UtcNow.AddDays(-8), DateTimeOffset.UtcNow.AddDays(8));
@@ -61,9 +61,9 @@ internal sealed class CertificateFolder : IDisposable
         return (At($"{name}.pem"), At($"{name}.key"));
     }
 
-    /// <summary>What a client needs to speak with a server whose certificate is from here.</summary>
-    /// <param name="name">Of its own certificate; null for none.</param>
-    public SslClientAuthenticationOptions Client(string? name = null)
+    /// <summary>Creates client options that trust this CA.</summary>
+    /// <param name="name">The client certificate's name; null for none.</param>
+    public SslClientAuthenticationOptions ClientOptions(string? name = null)
     {
         var options = new SslClientAuthenticationOptions
         {

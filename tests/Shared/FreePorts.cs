@@ -2,20 +2,19 @@ using System.Net.NetworkInformation;
 
 namespace AkkaKv.TestSupport;
 
-/// <summary>Ports for servers that a test starts.</summary>
+/// <summary>Allocates ports for the servers that tests start.</summary>
 internal static class FreePorts
 {
     private const int First = 20_000;
 
-    // Below the range from which Linux takes ports for outgoing connections: a stopped server finds its port free again.
+    // Stay below Linux's ephemeral port range, so that a restarted server finds its port still free.
     private const int End = 32_000;
 
-    // Nobody listens at the port of a server that was killed and will be started again, so looking does not tell whether it is free.
-    private static readonly List<Mutex> Held = [];
+    // A killed server that will be restarted does not listen on its port, so named mutexes record which ports are reserved.
+    private static readonly List<Mutex> Reservations = [];
 
     /// <summary>
-    /// Different ports on which nobody listens now and which no other call has taken, in this process or in those that run other tests
-    /// beside it, until the process ends.
+    /// Returns distinct ports that have no listener and that no test process has reserved. They stay reserved until this process exits.
     /// </summary>
     public static int[] Take(int count)
     {
@@ -24,24 +23,24 @@ internal static class FreePorts
         for (var i = 0; i < count; i++)
         {
             do ports[i] = Random.Shared.Next(First, End);
-            while (!taken.Add(ports[i]) || !Hold(ports[i]));
+            while (!taken.Add(ports[i]) || !TryReserve(ports[i]));
         }
 
         return ports;
     }
 
-    private static bool Hold(int port)
+    private static bool TryReserve(int port)
     {
-        // That it exists is what counts; nobody waits for it.
-        var name = new Mutex(false, $@"Global\akkakv-test-port-{port}", out var isNew);
+        // The mutex's existence is the reservation. It is never acquired.
+        var mutex = new Mutex(false, $@"Global\akkakv-test-port-{port}", out var isNew);
         if (isNew)
         {
-            lock (Held)
-                Held.Add(name);
+            lock (Reservations)
+                Reservations.Add(mutex);
         }
         else
         {
-            name.Dispose();
+            mutex.Dispose();
         }
 
         return isNew;

@@ -1,9 +1,9 @@
 namespace AkkaKv.TestSupport;
 
-/// <summary>Commands as they are sent: a word for each argument.</summary>
+/// <summary>Example commands, with arguments separated by spaces.</summary>
 internal static class OneOfEach
 {
-    /// <summary>One good request of every operation there is.</summary>
+    /// <summary>One valid request for each command.</summary>
     public static readonly string[] Operations =
     [
         "SET key value PX 1000 IFEQ value", "PUT key value", "SETNX key value", "SETEX key 5 value", "PSETEX key 5 value",

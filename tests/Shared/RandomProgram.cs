@@ -4,8 +4,8 @@ using AkkaKv.Simulation;
 namespace AkkaKv;
 
 /// <summary>
-/// Writes programs that make some sense: variables of all types, loops that mostly end, closures, metatables, coroutines, errors that are
-/// caught or not, and libraries called with whatever is at hand. They return all that they have.
+/// Generates plausible random Lua programs: variables of all types, loops that usually terminate, closures, metatables, coroutines, caught
+/// and uncaught errors, and library calls with arbitrary arguments. Each program returns its variables.
 /// </summary>
 internal sealed class RandomProgram
 {
@@ -28,17 +28,18 @@ internal sealed class RandomProgram
         "struct.pack", "bit.band", "bit.tohex", "coroutine.wrap", "setmetatable", "getmetatable", "ipairs", "pairs",
     ];
 
-    private static readonly string[] Words = ["'1'", "'a'", "'b'", "7", "2.5", "-3", "'1-1'", "tostring(a):sub(-9)", "tostring(c):sub(-9)"];
+    private static readonly string[] Arguments =
+        ["'1'", "'a'", "'b'", "7", "2.5", "-3", "'1-1'", "tostring(a):sub(-9)", "tostring(c):sub(-9)"];
 
-    private readonly Prng _chance;
+    private readonly Prng _random;
     private readonly string[] _commands;
     private readonly StringBuilder _text = new();
 
-    private RandomProgram(ulong seed, string[] commands) => (_chance, _commands) = (new Prng(seed), commands);
+    private RandomProgram(ulong seed, string[] commands) => (_random, _commands) = (new Prng(seed), commands);
 
-    /// <param name="seed">Decides everything.</param>
+    /// <param name="seed">Determines the program.</param>
     /// <param name="commands">
-    /// Arguments of <c>redis.call</c>, with a question mark for each that is to be drawn; none for a program without data.
+    /// Argument lists for <c>redis.call</c>, with <c>?</c> for each random argument. Empty for a program that accesses no data.
     /// </param>
     public static string Of(ulong seed, params string[] commands) => new RandomProgram(seed, commands).Write();
 
@@ -47,7 +48,7 @@ internal sealed class RandomProgram
         _text.AppendLine("local a, b, c, d, t, u = 1, 'text', 2.5, function(x, y) return y, x end, {3, 1, 2, k = 'v'}, {}");
         for (var i = _commands.Length > 0 ? 8 : 0; i < 12; i++)
         {
-            if (_commands.Length > 0 && _chance.Next(10) == 0) Nested("do", 0, null, "end"); // Nobody catches its errors.
+            if (_commands.Length > 0 && _random.Next(10) == 0) Nested("do", 0, null, "end"); // Errors here are not caught.
             else Nested("pcall(function()", 0, null, "end)");
         }
 
@@ -56,40 +57,40 @@ internal sealed class RandomProgram
         return _text.ToString();
     }
 
-    private T Any<T>(T[] all) => all[_chance.Next(all.Length)];
+    private T Pick<T>(T[] all) => all[_random.Next(all.Length)];
 
     private void Block(int depth)
     {
-        for (var i = _chance.Next(3); i >= 0; i--) Statement(depth + 1);
+        for (var i = _random.Next(3); i >= 0; i--) Statement(depth + 1);
     }
 
     private void Statement(int depth)
     {
-        if (_commands.Length > 0 && _chance.Next(3) > 0)
+        if (_commands.Length > 0 && _random.Next(3) > 0)
         {
             Command();
             return;
         }
 
-        switch (_chance.Next(depth > 3 ? 5 : 13))
+        switch (_random.Next(depth > 3 ? 5 : 13))
         {
             case 0 or 1:
-                _text.AppendLine($"{Any(Variables)} = {Expression(0)}");
+                _text.AppendLine($"{Pick(Variables)} = {Expression(0)}");
                 break;
             case 2:
-                _text.AppendLine($"{Any(Variables)}, {Any(Variables)} = {Expression(1)}, {Expression(1)}");
+                _text.AppendLine($"{Pick(Variables)}, {Pick(Variables)} = {Expression(1)}, {Expression(1)}");
                 break;
             case 3:
-                _text.AppendLine($"if type({Any(Variables)}) == 'table' then t[{Expression(2)} or 1] = {Expression(1)} end");
+                _text.AppendLine($"if type({Pick(Variables)}) == 'table' then t[{Expression(2)} or 1] = {Expression(1)} end");
                 break;
             case 4:
-                _text.AppendLine($"local {Any(Variables)} = {Expression(1)}");
+                _text.AppendLine($"local {Pick(Variables)} = {Expression(1)}");
                 break;
             case 5:
                 Nested($"if {Expression(1)} then", depth, "else", "end");
                 break;
             case 6:
-                Nested($"for i = 1, {_chance.Next(20)} do a = i", depth, null, "end");
+                Nested($"for i = 1, {_random.Next(20)} do a = i", depth, null, "end");
                 break;
             case 7:
                 Nested($"for k, v in pairs(type(t) == 'table' and t or u) do b = k c = v", depth, null, "end");
@@ -111,8 +112,8 @@ internal sealed class RandomProgram
 
     private void Command()
     {
-        _text.Append($"{Any(Variables)} = redis.{(_chance.Next(4) == 0 ? "call" : "pcall")}(");
-        foreach (var letter in Any(_commands)) _text.Append(letter == '?' ? Any(Words) : letter.ToString());
+        _text.Append($"{Pick(Variables)} = redis.{(_random.Next(4) == 0 ? "call" : "pcall")}(");
+        foreach (var character in Pick(_commands)) _text.Append(character == '?' ? Pick(Arguments) : character.ToString());
         _text.AppendLine(")");
     }
 
@@ -129,14 +130,14 @@ internal sealed class RandomProgram
         _text.AppendLine(closing);
     }
 
-    private string Expression(int depth) => _chance.Next(depth > 2 ? 2 : 7) switch
+    private string Expression(int depth) => _random.Next(depth > 2 ? 2 : 7) switch
     {
-        0 => Any(Variables),
-        1 => Any(Constants),
-        2 => $"({Expression(depth + 1)} {Any(Operators)} {Expression(depth + 1)})",
-        3 => $"{Any(Functions)}({Expression(depth + 1)}, {Expression(depth + 1)})",
-        4 => $"(type({Any(Variables)}) == 'table' and #t or {Expression(depth + 1)})",
-        5 => $"select(2, pcall({Any(Functions)}, {Expression(depth + 1)}, {Expression(depth + 1)}))",
+        0 => Pick(Variables),
+        1 => Pick(Constants),
+        2 => $"({Expression(depth + 1)} {Pick(Operators)} {Expression(depth + 1)})",
+        3 => $"{Pick(Functions)}({Expression(depth + 1)}, {Expression(depth + 1)})",
+        4 => $"(type({Pick(Variables)}) == 'table' and #t or {Expression(depth + 1)})",
+        5 => $"select(2, pcall({Pick(Functions)}, {Expression(depth + 1)}, {Expression(depth + 1)}))",
         _ => $"(not {Expression(depth + 1)})",
     };
 }

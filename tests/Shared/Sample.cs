@@ -1,6 +1,6 @@
 namespace AkkaKv.TestSupport;
 
-/// <summary>Configurations as users write them.</summary>
+/// <summary>Sample HOCON configurations.</summary>
 internal static class Sample
 {
     public const string Servers = """
@@ -11,10 +11,10 @@ internal static class Sample
         ]
         """;
 
-    /// <summary>The smallest useful file, and what else stands in it.</summary>
+    /// <summary>Returns a minimal configuration with additional settings.</summary>
     public static string With(string settings) => $"akkakv {{\nservers = {Servers}\n{settings}\n}}";
 
-    /// <summary>The three servers, all at another host.</summary>
+    /// <summary>Returns the three-server list with a different host.</summary>
     public static string WithHosts(string host) => $"akkakv.servers = {Servers.Replace("127.0.0.1", host, StringComparison.Ordinal)}\n";
 
     public static string Server(int id, int clusterPort, int clientPort, int httpPort, string host = "127.0.0.1") =>

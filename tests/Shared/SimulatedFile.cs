@@ -1,37 +1,37 @@
 namespace AkkaKv.SimulatedStorage;
 
-/// <summary>One file of a simulated disk: what processes see, what the disk holds, and which sectors still have to get there.</summary>
+/// <summary>A file on a simulated disk: its page cache, its durable content and its dirty sectors.</summary>
 internal sealed class SimulatedFile
 {
     private const int SectorBytes = 512;
 
-    private readonly GrowingBytes _durable = new();
+    private readonly SparseBytes _durable = new();
     private readonly SortedSet<long> _dirty = [];
-    private bool _isEmptied;
+    private bool _isTruncationPending;
 
-    /// <summary>What processes see: the page cache.</summary>
-    public GrowingBytes Content { get; } = new();
+    /// <summary>The page cache, which is the content that processes read.</summary>
+    public SparseBytes Content { get; } = new();
 
-    /// <summary>Bytes that it takes without having content.</summary>
-    public long OccupiedBytes { get; set; }
+    /// <summary>The number of preallocated bytes.</summary>
+    public long PreallocatedBytes { get; set; }
 
-    public long Length => Math.Max(Content.Length, OccupiedBytes);
+    public long Length => Math.Max(Content.Length, PreallocatedBytes);
 
     public void Set(byte[] content)
     {
         Content.Set(content);
         _durable.Set(content);
         _dirty.Clear();
-        _isEmptied = false;
+        _isTruncationPending = false;
     }
 
-    /// <summary>What was in it is gone, on the disk as soon as that is synced.</summary>
-    public void Empty()
+    /// <summary>Truncates the file to zero length. The truncation is durable after the next sync.</summary>
+    public void Truncate()
     {
         Content.Set([]);
-        OccupiedBytes = 0;
+        PreallocatedBytes = 0;
         _dirty.Clear();
-        _isEmptied = true;
+        _isTruncationPending = true;
     }
 
     public bool Write(long offset, ReadOnlySpan<byte> source)
@@ -43,29 +43,31 @@ internal sealed class SimulatedFile
 
     public bool Sync()
     {
-        EmptyDisk();
+        ApplyTruncation();
         foreach (var sector in _dirty) MakeDurable(sector);
         _dirty.Clear();
         return true;
     }
 
-    /// <summary>As on Linux: the pages are clean from now on, and still not on disk. Only writing them again helps.</summary>
+    /// <summary>
+    /// Simulates a failed fsync on Linux: dirty pages are marked clean without being written, and only rewriting them makes them durable.
+    /// </summary>
     public void FailSync() => _dirty.Clear();
 
-    public void LosePower(Func<bool> keeps)
+    public void LosePower(Func<bool> survives)
     {
-        if (_isEmptied && keeps()) EmptyDisk();
-        _isEmptied = false;
+        if (_isTruncationPending && survives()) ApplyTruncation();
+        _isTruncationPending = false;
         foreach (var sector in _dirty)
-            if (keeps()) MakeDurable(sector);
+            if (survives()) MakeDurable(sector);
         _dirty.Clear();
         Content.Set(_durable.ToArray());
     }
 
-    private void EmptyDisk()
+    private void ApplyTruncation()
     {
-        if (_isEmptied) _durable.Set([]);
-        _isEmptied = false;
+        if (_isTruncationPending) _durable.Set([]);
+        _isTruncationPending = false;
     }
 
     private void MakeDurable(long sector)
@@ -75,8 +77,8 @@ internal sealed class SimulatedFile
     }
 }
 
-/// <summary>Bytes of which most are zero, as in a log that is made ahead: only the pages with others take memory.</summary>
-internal sealed class GrowingBytes
+/// <summary>A growable sparse byte array. Pages that contain only zeros, as most of a preallocated segment does, use no memory.</summary>
+internal sealed class SparseBytes
 {
     private const int PageBytes = 4096;
 
@@ -98,17 +100,17 @@ internal sealed class GrowingBytes
         Write(0, content);
     }
 
-    /// <summary>Copies the bytes at an offset: fewer at the end.</summary>
+    /// <summary>Copies bytes from <paramref name="offset"/> and returns their number, which is less than requested at the end.</summary>
     public int Read(long offset, Span<byte> destination)
     {
         var count = (int)Math.Clamp(Length - offset, 0, destination.Length);
         for (var done = 0; done < count;)
         {
             var (page, start) = Math.DivRem((int)offset + done, PageBytes);
-            var piece = destination[done..Math.Min(count, done + PageBytes - start)];
-            if (_pages[page] is { } bytes) bytes.AsSpan(start, piece.Length).CopyTo(piece);
-            else piece.Clear();
-            done += piece.Length;
+            var chunk = destination[done..Math.Min(count, done + PageBytes - start)];
+            if (_pages[page] is { } bytes) bytes.AsSpan(start, chunk.Length).CopyTo(chunk);
+            else chunk.Clear();
+            done += chunk.Length;
         }
 
         return count;
@@ -121,10 +123,10 @@ internal sealed class GrowingBytes
         for (var done = 0; done < source.Length;)
         {
             var (page, start) = Math.DivRem((int)offset + done, PageBytes);
-            var piece = source[done..Math.Min(source.Length, done + PageBytes - start)];
-            if (_pages[page] is not null || piece.ContainsAnyExcept((byte)0))
-                piece.CopyTo((_pages[page] ??= new byte[PageBytes]).AsSpan(start));
-            done += piece.Length;
+            var chunk = source[done..Math.Min(source.Length, done + PageBytes - start)];
+            if (_pages[page] is not null || chunk.ContainsAnyExcept((byte)0))
+                chunk.CopyTo((_pages[page] ??= new byte[PageBytes]).AsSpan(start));
+            done += chunk.Length;
         }
     }
 }

@@ -2,7 +2,7 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.SimulatedStorage;
 
-/// <summary>The calls of <see cref="IFileSystem"/> and <see cref="IFile"/> that touch the disk.</summary>
+/// <summary>The <see cref="IFileSystem"/> and <see cref="IFile"/> calls that access the disk.</summary>
 public enum FileCall
 {
     Lock,
@@ -14,46 +14,46 @@ public enum FileCall
     Sync,
     Rename,
     Delete,
-    Occupy,
-    SetAside,
+    Preallocate,
+    Quarantine,
     SyncDirectory,
 }
 
-/// <summary>One call, numbered from 1 over the life of the disk.</summary>
+/// <summary>One file system call. Calls are numbered from 1, across restarts.</summary>
 public readonly record struct FileOperation(long Number, FileCall Call, string Name);
 
-/// <summary>What happens to a call.</summary>
+/// <summary>The fault to inject into a call.</summary>
 public enum FaultKind
 {
     None,
 
-    /// <summary>It fails with an errno and does nothing. A failed sync drops what it was to write, as Linux does.</summary>
+    /// <summary>The call fails with an errno and has no effect. A failed sync drops the dirty pages, as on Linux.</summary>
     Error,
 
-    /// <summary>A write gets half way, then fails with an errno.</summary>
+    /// <summary>A write stores half of its bytes, then fails with an errno.</summary>
     ShortWrite,
 
-    /// <summary>The machine or process dies before the call, or right after it.</summary>
+    /// <summary>The process dies just before the call. With <see cref="CrashAfter"/>, it dies just after.</summary>
     CrashBefore,
     CrashAfter,
 
-    /// <summary>The machine or process dies when half of a write is done; before any other call.</summary>
-    CrashAmid,
+    /// <summary>The process dies halfway through a write. For other calls this equals <see cref="CrashBefore"/>.</summary>
+    CrashDuring,
 }
 
 public readonly record struct FileFault(FaultKind Kind, int ErrorNumber = 0);
 
-/// <summary>What a loss of power leaves of bytes and names that were not synced.</summary>
+/// <summary>How much unsynced data, and how many unsynced directory changes, survive a power loss.</summary>
 public enum PowerLoss
 {
     LosesAll,
     KeepsAll,
 
-    /// <summary>Each sector of 512 bytes and each change of a name is kept or lost by the toss of a coin.</summary>
+    /// <summary>Each 512-byte sector and each directory change survives with a probability of one half.</summary>
     KeepsSome,
 }
 
-/// <summary>Thrown out of a call in which the simulated process died, and out of all calls until it is started again.</summary>
+/// <summary>Thrown by the call in which the simulated process dies, and by every call until it is restarted.</summary>
 public sealed class SimulatedCrashException : Exception
 {
     public SimulatedCrashException()
@@ -73,8 +73,8 @@ public sealed class SimulatedCrashException : Exception
 }
 
 /// <summary>
-/// A disk in memory that forgets what was not synced, fills up, fails calls, tears writes and rots, all from a seed. The same
-/// object survives crashes: <see cref="Kill"/> or <see cref="LosePower"/>, then open the store on it again.
+/// A deterministic in-memory disk that can lose unsynced data, fill up, fail calls, tear writes and corrupt bytes. The object survives
+/// simulated crashes: call <see cref="Kill"/> or <see cref="LosePower"/>, then reopen the store on it.
 /// </summary>
 public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
 {
@@ -89,20 +89,20 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
     private ulong _random = seed;
     private bool _isLocked;
     private bool _isDead;
-    private int _life;
+    private int _generation;
 
     public string Root => "/simulated";
 
-    /// <summary>Asked before each call; null means that nothing fails.</summary>
+    /// <summary>Called before each operation to choose a fault. Null disables fault injection.</summary>
     public Func<FileOperation, FileFault>? Inject { get; set; }
 
-    /// <summary>Calls so far.</summary>
+    /// <summary>The number of calls that have been passed to <see cref="Inject"/>.</summary>
     public long Operations { get; private set; }
 
-    /// <summary>Bytes that all files together may have.</summary>
+    /// <summary>The maximum total size of all files.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
 
-    /// <summary>Bytes that all files together have.</summary>
+    /// <summary>The total size of all files.</summary>
     public long UsedBytes
     {
         get
@@ -111,27 +111,27 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
         }
     }
 
-    /// <summary>The process dies; what it wrote stays in the page cache.</summary>
+    /// <summary>Simulates a process crash. Unsynced writes stay in the page cache.</summary>
     public void Kill()
     {
         lock (_lock) Restart();
     }
 
-    /// <summary>The machine loses power.</summary>
+    /// <summary>Simulates a power loss.</summary>
     public void LosePower(PowerLoss loss)
     {
         lock (_lock)
         {
             foreach (var change in _nameChanges)
-                if (Keeps(loss)) change(_durableNames);
+                if (Survives(loss)) change(_durableNames);
             _nameChanges.Clear();
             _names = new(_durableNames, StringComparer.Ordinal);
-            foreach (var file in _names.Values) file.LosePower(() => Keeps(loss));
+            foreach (var file in _names.Values) file.LosePower(() => Survives(loss));
             Restart();
         }
     }
 
-    /// <summary>Another disk with the same content, all of it durable.</summary>
+    /// <summary>Returns a copy of the disk in which all content is durable.</summary>
     public SimulatedFileSystem Copy()
     {
         lock (_lock)
@@ -140,20 +140,20 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
             foreach (var (name, file) in _names)
             {
                 copy.Put(name, file.Content.ToArray());
-                copy._names[name].OccupiedBytes = file.OccupiedBytes;
+                copy._names[name].PreallocatedBytes = file.PreallocatedBytes;
             }
 
             return copy;
         }
     }
 
-    /// <summary>The bytes of a file, as a process reads them.</summary>
+    /// <summary>Returns a file's content as a process would read it.</summary>
     public byte[] Content(string name)
     {
         lock (_lock) return _names[name].Content.ToArray();
     }
 
-    /// <summary>Makes a file hold these bytes, durably: rot, a cut, a restored backup.</summary>
+    /// <summary>Replaces a file's content durably, to simulate corruption, truncation or a restored backup.</summary>
     public void Put(string name, byte[] content)
     {
         lock (_lock)
@@ -172,7 +172,7 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
         Put(name, content);
     }
 
-    /// <summary>All names, those in folders with their folder.</summary>
+    /// <summary>All file names. Files in subdirectories include the directory's name.</summary>
     public IReadOnlyList<string> Names
     {
         get
@@ -181,23 +181,25 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
         }
     }
 
-    public IDisposable Lock(string name) => Do(FileCall.Lock, name, () =>
+    public IDisposable Lock(string name) => Execute(FileCall.Lock, name, () =>
     {
         if (_isLocked) throw new StoreRefusedException("the simulated directory is in use by another process");
         _isLocked = true;
-        return new Held(this, _life);
+        return new SimulatedLock(this, _generation);
     });
 
     public IReadOnlyList<string> List() =>
-        Do<IReadOnlyList<string>>(FileCall.List, "", () => [.. _names.Keys.Where(name => !name.Contains('/', StringComparison.Ordinal))]);
+        Execute<IReadOnlyList<string>>(
+            FileCall.List, "", () => [.. _names.Keys.Where(name => !name.Contains('/', StringComparison.Ordinal))]);
 
-    public IFile Open(string name) => Do<IFile>(FileCall.Open, name, () => new Handle(this, name, Find("open", name), _life));
+    public IFile Open(string name) =>
+        Execute<IFile>(FileCall.Open, name, () => new SimulatedHandle(this, name, Find("open", name), _generation));
 
-    public IFile Create(string name) => Do<IFile>(FileCall.Create, name, () =>
+    public IFile Create(string name) => Execute<IFile>(FileCall.Create, name, () =>
     {
         if (_names.TryGetValue(name, out var file))
         {
-            file.Empty();
+            file.Truncate();
         }
         else
         {
@@ -205,10 +207,10 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
             Change(names => names[name] = file);
         }
 
-        return new Handle(this, name, file, _life);
+        return new SimulatedHandle(this, name, file, _generation);
     });
 
-    public void Rename(string name, string newName) => Do(FileCall.Rename, name, () =>
+    public void Rename(string name, string newName) => Execute(FileCall.Rename, name, () =>
     {
         Find("rename", name);
         return Change(names =>
@@ -217,27 +219,27 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
         });
     });
 
-    public void Delete(string name) => Do(FileCall.Delete, name, () =>
+    public void Delete(string name) => Execute(FileCall.Delete, name, () =>
     {
         Find("unlink", name);
         return Change(names => names.Remove(name));
     });
 
-    public void Preallocate(string name, long bytes) => Do(FileCall.Occupy, name, () =>
+    public void Preallocate(string name, long bytes) => Execute(FileCall.Preallocate, name, () =>
     {
         if (!_names.TryGetValue(name, out var file))
         {
             file = new SimulatedFile();
-            CheckRoom(file, bytes);
+            CheckCapacity(file, bytes);
             Change(names => names[name] = file);
         }
 
-        CheckRoom(file, bytes);
-        file.OccupiedBytes = bytes;
+        CheckCapacity(file, bytes);
+        file.PreallocatedBytes = bytes;
         return true;
     });
 
-    public void Quarantine(string name, string folder) => Do(FileCall.SetAside, name, () =>
+    public void Quarantine(string name, string folder) => Execute(FileCall.Quarantine, name, () =>
     {
         Find("rename", name);
         Change(names =>
@@ -247,7 +249,7 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
         return SyncNames();
     });
 
-    public void SyncDirectory() => Do(FileCall.SyncDirectory, "", SyncNames);
+    public void SyncDirectory() => Execute(FileCall.SyncDirectory, "", SyncNames);
 
     private bool SyncNames()
     {
@@ -266,7 +268,7 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
     private SimulatedFile Find(string operation, string name) =>
         _names.TryGetValue(name, out var file) ? file : throw new StorageFailureException(operation, $"{Root}/{name}", NoEntry);
 
-    private T Do<T>(FileCall call, string name, Func<T> act, Action? fail = null)
+    private T Execute<T>(FileCall call, string name, Func<T> act, Action? fail = null)
     {
         lock (_lock)
         {
@@ -282,8 +284,8 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
                     fail!();
                     throw new StorageFailureException(NameOf(call), $"{Root}/{name}", fault.ErrorNumber);
                 case FaultKind.CrashBefore:
-                case FaultKind.CrashAmid:
-                    if (fault.Kind == FaultKind.CrashAmid && call == FileCall.Write) fail!();
+                case FaultKind.CrashDuring:
+                    if (fault.Kind == FaultKind.CrashDuring && call == FileCall.Write) fail!();
                     _isDead = true;
                     throw new SimulatedCrashException();
                 case FaultKind.CrashAfter:
@@ -305,7 +307,7 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
         _ => call.ToString(),
     };
 
-    private bool Keeps(PowerLoss loss) => loss switch
+    private bool Survives(PowerLoss loss) => loss switch
     {
         PowerLoss.LosesAll => false,
         PowerLoss.KeepsAll => true,
@@ -314,7 +316,7 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
 
     private ulong NextRandom()
     {
-        // SplitMix64: its own, because the sequence of a seed must not change with the version of .NET.
+        // SplitMix64 instead of Random, because a seed's sequence must not change between .NET versions.
         _random += 0x9E3779B97F4A7C15;
         var mixed = (_random ^ (_random >> 30)) * 0xBF58476D1CE4E5B9;
         mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EB;
@@ -325,26 +327,26 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
     {
         _isDead = false;
         _isLocked = false;
-        _life++;
+        _generation++;
     }
 
-    private void CheckRoom(SimulatedFile file, long length)
+    private void CheckCapacity(SimulatedFile file, long length)
     {
         var others = _names.Values.Distinct().Where(other => other != file).Sum(static other => other.Length);
         if (length > file.Length && others + length > CapacityBytes)
             throw new StorageFailureException("pwrite", Root, NoSpace);
     }
 
-    private sealed class Held(SimulatedFileSystem disk, int life) : IDisposable
+    private sealed class SimulatedLock(SimulatedFileSystem disk, int generation) : IDisposable
     {
         public void Dispose()
         {
             lock (disk._lock)
-                if (disk._life == life) disk._isLocked = false;
+                if (disk._generation == generation) disk._isLocked = false;
         }
     }
 
-    private sealed class Handle(SimulatedFileSystem disk, string name, SimulatedFile file, int life) : IFile
+    private sealed class SimulatedHandle(SimulatedFileSystem disk, string name, SimulatedFile file, int generation) : IFile
     {
         private bool _isClosed;
 
@@ -360,32 +362,32 @@ public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
 
         public int Read(long offset, Span<byte> destination)
         {
-            var content = disk.Do(FileCall.Read, name, () => Checked().Content);
+            var content = disk.Execute(FileCall.Read, name, () => Checked().Content);
             lock (disk._lock) return content.Read(offset, destination);
         }
 
         public void Write(long offset, ReadOnlySpan<byte> source)
         {
             var bytes = source.ToArray();
-            disk.Do(
+            disk.Execute(
                 FileCall.Write,
                 name,
                 () =>
                 {
-                    disk.CheckRoom(Checked(), offset + bytes.Length);
+                    disk.CheckCapacity(Checked(), offset + bytes.Length);
                     return file.Write(offset, bytes);
                 },
                 () => file.Write(offset, bytes.AsSpan(0, bytes.Length / 2)));
         }
 
-        public void Sync() => disk.Do(FileCall.Sync, name, () => Checked().Sync(), file.FailSync);
+        public void Sync() => disk.Execute(FileCall.Sync, name, () => Checked().Sync(), file.FailSync);
 
         public void Dispose() => _isClosed = true;
 
         private SimulatedFile Checked()
         {
             ObjectDisposedException.ThrowIf(_isClosed, this);
-            return disk._life == life ? file : throw new SimulatedCrashException();
+            return disk._generation == generation ? file : throw new SimulatedCrashException();
         }
     }
 }

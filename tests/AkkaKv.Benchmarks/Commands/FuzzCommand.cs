@@ -37,7 +37,7 @@ internal static class FuzzCommand
         var start = Stopwatch.GetTimestamp();
         var fuzzing = Task.WhenAll(Enumerable.Range(0, clients).Select(i =>
         {
-            var fuzzer = new FuzzClient(cluster.Servers[i % cluster.Servers.Length], useTls ? () => certificates.Client() : null);
+            var fuzzer = new FuzzClient(cluster.Servers[i % cluster.Servers.Length], useTls ? () => certificates.ClientOptions() : null);
             return Task.Run(() => fuzzer.RunAsync((1000 * seed) + i, inputs / clients));
         }));
         var latencies = await ProbeAsync(cluster.Servers[0], useTls ? certificates : null, fuzzing).ConfigureAwait(false);

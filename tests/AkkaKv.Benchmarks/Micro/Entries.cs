@@ -62,7 +62,7 @@ internal static class Entries
 
     private static void Write(OperationWriter commands, string command, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
-        commands.Begin(CommandsInTests.Find(command), command switch { "XADD" => 4, "HSET" or "ZADD" => 3, _ => 2 });
+        commands.Begin(TestCommands.Find(command), command switch { "XADD" => 4, "HSET" or "ZADD" => 3, _ => 2 });
         if (command != "SET")
             commands.Add("collection"u8);
         if (command == "XADD")

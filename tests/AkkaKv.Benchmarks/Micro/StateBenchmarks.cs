@@ -19,7 +19,7 @@ public class StateBenchmarks
 
     private readonly byte[] _key = new byte[Dataset.KeyBytes];
     private readonly ArgumentRange[] _argumentRanges = [new(0, 0), new(0, Dataset.KeyBytes)];
-    private readonly Operation _get = CommandsInTests.Find("GET");
+    private readonly Operation _get = TestCommands.Find("GET");
     private KeyValueState _state = null!;
     private int _nextKey;
     private Item? _item;

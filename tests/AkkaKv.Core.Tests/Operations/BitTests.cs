@@ -73,7 +73,7 @@ public sealed class BitTests
     [InlineData("BITFIELD k GET u8", "-ERR syntax error")]
     [InlineData("BITFIELD_RO k SET u8 0 1", "-ERR BITFIELD_RO only supports the GET subcommand")]
     public void What_makes_no_sense_is_refused_in_the_words_of_Redis(string command, string error) =>
-        Assert.Equal(error, "-" + CommandsInTests.ObjectionTo(command.Split(' ')));
+        Assert.Equal(error, "-" + TestCommands.Validate(command.Split(' ')));
 
     [Fact]
     public void Bits_grow_a_value_up_to_the_limit_that_travels_with_them()
@@ -170,7 +170,7 @@ public sealed class BitTests
     /// <summary>As from a server that allows values of five bytes.</summary>
     private string Limited(string name, params string[] arguments) => _log.Run(writer =>
     {
-        writer.Begin(CommandsInTests.Find(name), arguments.Length, valueBytesMax: 5);
+        writer.Begin(TestCommands.Find(name), arguments.Length, valueBytesMax: 5);
         foreach (var argument in arguments) writer.Add(Bytes(argument));
     });
 }

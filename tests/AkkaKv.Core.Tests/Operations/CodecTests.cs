@@ -17,7 +17,7 @@ public sealed class CodecTests
     {
         var writer = new OperationWriter();
         writer.Add("SET", "k", "v", "IFNE", "c");
-        writer.Begin(CommandsInTests.Find("SETRANGE"), 3, valueBytesMax: 77);
+        writer.Begin(TestCommands.Find("SETRANGE"), 3, valueBytesMax: 77);
         foreach (var argument in new[] { "key", "1099511627776", new string('v', 300) }) writer.Add(Bytes(argument));
         Assert.Equal(2, writer.Count);
 
@@ -37,7 +37,7 @@ public sealed class CodecTests
     [Fact]
     public void Every_operation_stands_in_the_list_of_these_tests() => Assert.Equal(
         OperationTable.All.Where(operation => !IsReadOfTheStore(operation)).Select(operation => operation.Name.ToUpperInvariant()).Order(),
-        OneOfEach.Operations.Select(line => CommandsInTests.FindFor(line.Split(' ')).Name.ToUpperInvariant()).Order());
+        OneOfEach.Operations.Select(line => TestCommands.FindFor(line.Split(' ')).Name.ToUpperInvariant()).Order());
 
     [Theory]
     [InlineData("SET k v", 1, true)]

@@ -46,5 +46,5 @@ public sealed class DigestTests
     [InlineData("SET k v IFEQ a IFDEQ b6acb9d84a38ff74", "ERR syntax error")]
     [InlineData("DELEX k NX v", "ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE")]
     public void Conditions_that_make_no_sense_are_refused(string command, string error) =>
-        Assert.Equal(error, CommandsInTests.ObjectionTo(command.Split(' ')));
+        Assert.Equal(error, TestCommands.Validate(command.Split(' ')));
 }

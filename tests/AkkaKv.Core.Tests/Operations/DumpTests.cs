@@ -159,7 +159,7 @@ public sealed class DumpTests
     [InlineData("RESTORE k 0 x", BadPayload)]
     [InlineData("RESTORE k 0 \0\u00C0\n\u0006\0\u00F8r?\u00C5\u00FB\u00FB_)", BadPayload)]
     public void What_makes_no_sense_is_refused(string command, string error) =>
-        Assert.Equal(error, CommandsInTests.ObjectionTo(command.Split(' ')));
+        Assert.Equal(error, TestCommands.Validate(command.Split(' ')));
 
     /// <summary>Their checksum is right, so somebody meant it.</summary>
     [Theory]
@@ -174,7 +174,7 @@ public sealed class DumpTests
     [InlineData("\0\u00C3\u0001\u0003\u00E0")]
     [InlineData("\0\u00C3\u0002\u0080\u00FF\u00FF\u00FF\u00FF\0a")]
     public void Bytes_that_make_no_value_are_refused_before_they_are_logged(string content) =>
-        Assert.Equal(BadFormat, CommandsInTests.ObjectionTo("RESTORE", "k", "0", Signed(content)));
+        Assert.Equal(BadFormat, TestCommands.Validate("RESTORE", "k", "0", Signed(content)));
 
     [Fact]
     public void A_few_bytes_cannot_unpack_to_more_than_is_allowed()
@@ -185,7 +185,7 @@ public sealed class DumpTests
 
         string Limited(int bytes) => _log.Run(writer =>
         {
-            writer.Begin(CommandsInTests.Find("RESTORE"), 3, valueBytesMax: bytes);
+            writer.Begin(TestCommands.Find("RESTORE"), 3, valueBytesMax: bytes);
             foreach (var argument in new[] { "k", "0", bomb }) writer.Add(Bytes(argument));
         });
     }
@@ -212,7 +212,7 @@ public sealed class DumpTests
             var bytes = Convert.FromHexString(contents[random.Below(contents.Length)].Replace(" ", "", StringComparison.Ordinal));
             for (var flips = 1 + random.Below(3); flips > 0; flips--) bytes[random.Below(bytes.Length)] = (byte)random.Next();
             var dump = Signed(Text(bytes), (byte)random.Pick(11, 12, 80));
-            if (CommandsInTests.ObjectionTo("RESTORE", "k", "0", dump, "REPLACE") is not null) continue;
+            if (TestCommands.Validate("RESTORE", "k", "0", dump, "REPLACE") is not null) continue;
             if (_log.Do("RESTORE", "k", "0", dump, "REPLACE") == "OK") restored++;
         }
 
@@ -228,7 +228,7 @@ public sealed class DumpTests
     {
         var head = $"{(char)type}\u0080\0{(char)(count >> 16)}{(char)((count >> 8) & 0xFF)}{(char)(count & 0xFF)}";
         var dump = Signed(head + string.Concat(Enumerable.Repeat(element, count)));
-        Assert.StartsWith("ERR too much work", CommandsInTests.ObjectionTo("RESTORE", "k", "0", dump), StringComparison.Ordinal);
+        Assert.StartsWith("ERR too much work", TestCommands.Validate("RESTORE", "k", "0", dump), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -82,7 +82,7 @@ public sealed class FunctionTests
             + "\u00E0\0\r\u0011keys, args) return`\f\a[1] end)\n\0B\u00C0E;\u00ECn\u007Fl";
         Assert.Equal("OK", _log.Do("FUNCTION", "RESTORE", Dump));
         Assert.Equal("\"x\"", _log.Do("FCALL", "f", "0", "x"));
-        Assert.Equal("ERR DUMP payload version or checksum are wrong", CommandsInTests.ObjectionTo("FUNCTION", "RESTORE", Dump[1..]));
+        Assert.Equal("ERR DUMP payload version or checksum are wrong", TestCommands.Validate("FUNCTION", "RESTORE", Dump[1..]));
     }
 
     [Theory]

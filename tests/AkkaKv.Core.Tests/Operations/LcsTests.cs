@@ -25,7 +25,7 @@ public sealed class LcsTests
     [InlineData("MINMATCHLEN x", "ERR value is not an integer or out of range")]
     [InlineData("ALL", "ERR syntax error")]
     public void Options_that_make_no_sense_are_refused(string options, string error) =>
-        Assert.Equal(error, CommandsInTests.ObjectionTo(["LCS", "a", "b", .. options.Split(' ')]));
+        Assert.Equal(error, TestCommands.Validate(["LCS", "a", "b", .. options.Split(' ')]));
 
     [Fact]
     public void An_absent_key_has_nothing_in_common()

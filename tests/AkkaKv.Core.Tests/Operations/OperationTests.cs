@@ -325,7 +325,7 @@ public sealed class OperationTests
     /// <summary>As from a server that allows values of five bytes.</summary>
     private string Limited(string name, params string[] arguments) => _log.Run(writer =>
     {
-        writer.Begin(CommandsInTests.Find(name), arguments.Length, valueBytesMax: 5);
+        writer.Begin(TestCommands.Find(name), arguments.Length, valueBytesMax: 5);
         foreach (var argument in arguments) writer.Add(Bytes(argument));
     });
 }

@@ -35,7 +35,7 @@ public sealed class RestoreEncodingTests
     public void Truncated_stream_of_type_27_is_rejected()
     {
         for (var length = 1; length < Stream.Length - 10; length++)
-            Assert.Equal("ERR Bad data format", CommandsInTests.ObjectionTo("RESTORE", "k", "0", DumpTests.Signed(Stream[..length], 14)));
+            Assert.Equal("ERR Bad data format", TestCommands.Validate("RESTORE", "k", "0", DumpTests.Signed(Stream[..length], 14)));
     }
 
     /// <summary>The first element takes 16,383 bytes with its header. Below level 3 the short form misreads the second element.</summary>

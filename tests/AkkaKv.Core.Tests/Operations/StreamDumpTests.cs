@@ -92,7 +92,7 @@ public sealed class StreamDumpTests
             var bytes = Convert.FromHexString(Dumps[(int)random.Pick(5, 7, 8)]);
             for (var flips = 1 + random.Below(3); flips > 0; flips--) bytes[random.Below(bytes.Length)] = (byte)random.Next();
             var dump = Signed(Text(bytes), 11);
-            if (CommandsInTests.ObjectionTo("RESTORE", "k", "0", dump, "REPLACE") is not null) continue;
+            if (TestCommands.Validate("RESTORE", "k", "0", dump, "REPLACE") is not null) continue;
             if (_log.Do("RESTORE", "k", "0", dump, "REPLACE") != "OK") continue;
             restored++;
             _log.Do("XINFO", "STREAM", "k", "FULL", "COUNT", "0");
@@ -123,7 +123,7 @@ public sealed class StreamDumpTests
         dump.Text(new byte[16]);
         dump.Text(pack.Complete());
         foreach (var number in new[] { entries, entries, 0, 1, 0, 0, 0, entries, 0 }) dump.Number(number);
-        var found = CommandsInTests.ObjectionTo("RESTORE", "k", "0", Text(dump.Complete(10)));
+        var found = TestCommands.Validate("RESTORE", "k", "0", Text(dump.Complete(10)));
         Assert.Equal(error, found?[..(error?.Length ?? 0)]);
     }
 
@@ -143,7 +143,7 @@ public sealed class StreamDumpTests
             dump.Number(0);
         }
 
-        var error = CommandsInTests.ObjectionTo("RESTORE", "k", "0", Text(dump.Complete(10)));
+        var error = TestCommands.Validate("RESTORE", "k", "0", Text(dump.Complete(10)));
         Assert.StartsWith("ERR too much work", error, StringComparison.Ordinal);
     }
 

@@ -105,7 +105,7 @@ public sealed class DatabaseTests
     private static void Add(OperationWriter writer, int database, string command)
     {
         var words = command.Split(' ');
-        writer.Begin(CommandsInTests.Find(words[0]), words.Length - 1, database: database);
+        writer.Begin(TestCommands.Find(words[0]), words.Length - 1, database: database);
         foreach (var word in words.AsSpan(1)) writer.Add(Bytes(word));
     }
 

@@ -50,7 +50,7 @@ public sealed class PrefetcherTests
 
         for (var i = 0; i < Elements; i++)
         {
-            var hint = CommandsInTests.Find("ZADD").ScoreIn(RequestOf(["ZADD", "z", $"{i}.5", "new"]).Arguments);
+            var hint = TestCommands.Find("ZADD").ScoreIn(RequestOf(["ZADD", "z", $"{i}.5", "new"]).Arguments);
             Assert.Same(ranking.Find("new"u8, SortedSetValue.NumberOf(i + 0.5)).InPage, PageFor(hint, ranking.Order));
         }
     }
@@ -83,7 +83,7 @@ public sealed class PrefetcherTests
     }
 
     private static object PageFor(string[] words, Tree tree) =>
-        PageFor(CommandsInTests.Find(words[0]).OrderIn(RequestOf(words).Arguments), tree);
+        PageFor(TestCommands.Find(words[0]).OrderIn(RequestOf(words).Arguments), tree);
 
     private static object PageFor(ulong? order, Tree tree)
     {

@@ -284,7 +284,7 @@ public sealed class StagingTests
     {
         var stream = new ArrayBufferWriter<byte>();
         var writer = new RecordWriter((record, _) => stream.Write(record));
-        foreach (var line in lines) writer.Write(0, CommandsInTests.FindFor(line.Split(' ')), Request(line).Arguments);
+        foreach (var line in lines) writer.Write(0, TestCommands.FindFor(line.Split(' ')), Request(line).Arguments);
         return stream.WrittenSpan.ToArray();
     }
 

@@ -65,7 +65,7 @@ public sealed class StateChecksumTests
         var random = new Prng((ulong)seed);
         var (plain, busy) = (TestLog.AtLevel(FeatureLevel.V3), TestLog.AtLevel(FeatureLevel.V3).State);
         var commands = OneOfEach.Operations.Select(static line => line.Split(' '))
-            .Where(static words => !CommandsInTests.FindFor(words).IsInternal).ToArray();
+            .Where(static words => !TestCommands.FindFor(words).IsInternal).ToArray();
         Capture? capture = null;
         for (var sequence = 1; sequence <= 2_000; sequence++)
         {

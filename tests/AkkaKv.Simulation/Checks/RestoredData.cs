@@ -26,7 +26,7 @@ internal static class RestoredData
         writer.Write(Database, new CollectionItem([2], 0, ItemType.SortedSet, scores.Elements, scores.Index, default, Item.NoExpiry));
 
         // A command that is not idempotent shows a chunk that was applied twice.
-        writer.Write(Database, CommandsInTests.Find("RPUSH"), new OwnedRequest("RPUSH", new byte[] { 1 }, text).Arguments);
+        writer.Write(Database, TestCommands.Find("RPUSH"), new OwnedRequest("RPUSH", new byte[] { 1 }, text).Arguments);
     }
 
     /// <summary>Checks that the state holds all of one generation or nothing, and returns that generation or 0.</summary>

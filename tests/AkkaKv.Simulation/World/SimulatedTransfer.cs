@@ -138,7 +138,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
 
     private static void Write(OperationWriter commands, int account, long balance)
     {
-        commands.Begin(CommandsInTests.Find("SET"), 2, database: account);
+        commands.Begin(TestCommands.Find("SET"), 2, database: account);
         commands.Add(Accounts[account]);
         commands.Add(balance);
     }

@@ -118,7 +118,7 @@ internal sealed class SimulatedWatcher(SimulatedCluster cluster, Prng random) : 
 
     private static void Write(OperationWriter commands, string name, int database, ReadOnlySpan<byte> argument)
     {
-        commands.Begin(CommandsInTests.Find(name), 1, database: database);
+        commands.Begin(TestCommands.Find(name), 1, database: database);
         commands.Add(argument);
     }
 }

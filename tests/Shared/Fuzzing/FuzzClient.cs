@@ -5,17 +5,19 @@ using System.Net.Sockets;
 
 namespace AkkaKv.TestSupport;
 
-/// <summary>Sends <see cref="FuzzInput"/>, takes every reply, and hangs up in good order or not.</summary>
-/// <param name="endpoint">A server's port for clients.</param>
-/// <param name="tls">How to speak TLS; null for plain TCP.</param>
+/// <summary>
+/// Sends <see cref="FuzzInput"/> to a server and drains the replies. Over TLS it sometimes also corrupts the encrypted stream.
+/// </summary>
+/// <param name="endpoint">The server's client endpoint.</param>
+/// <param name="tls">Creates the TLS options; null for plain TCP.</param>
 internal sealed class FuzzClient(IPEndPoint endpoint, Func<SslClientAuthenticationOptions>? tls)
 {
-    private const int RequestsOfConnection = 500;
+    private const int RequestsPerConnectionMax = 500;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Sends inputs from a seed, on one connection after the other.</summary>
-    /// <exception cref="TimeoutException">The server neither answers nor hangs up.</exception>
+    /// <summary>Sends seeded inputs over a series of connections.</summary>
+    /// <exception cref="TimeoutException">The server neither replies nor disconnects.</exception>
     public async Task RunAsync(int seed, long inputs)
     {
         var input = new FuzzInput(seed);
@@ -23,28 +25,29 @@ internal sealed class FuzzClient(IPEndPoint endpoint, Func<SslClientAuthenticati
         while (inputs > 0)
         {
             output.ResetWrittenCount();
-            var requests = Math.Min(inputs - 1, input.Next(RequestsOfConnection));
+            var requests = Math.Min(inputs - 1, input.Next(RequestsPerConnectionMax));
             for (var i = 0; i < requests; i++)
                 input.WriteRequest(output);
-            input.WriteNonsense(output);
+            input.WriteMalformedRequest(output);
             inputs -= requests + 1;
-            var isVandal = tls is not null && input.Next(4) == 0;
-            await SendAsync(output.WrittenMemory, isVandal, input).WaitAsync(Patience).ConfigureAwait(false);
+            var isCorrupting = tls is not null && input.Next(4) == 0;
+            await SendAsync(output.WrittenMemory, isCorrupting, input).WaitAsync(TestTimeout).ConfigureAwait(false);
         }
     }
 
-    private async Task SendAsync(ReadOnlyMemory<byte> bytes, bool isVandal, FuzzInput input)
+    private async Task SendAsync(ReadOnlyMemory<byte> bytes, bool isCorrupting, FuzzInput input)
     {
         using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(endpoint).ConfigureAwait(false);
-        await using var plain = isVandal ? new Vandal(socket, input) : new NetworkStream(socket);
+        await using var plain = isCorrupting ? new CorruptingStream(socket, input) : new NetworkStream(socket);
         await using var secure = tls is null ? null : new SslStream(plain);
         try
         {
             if (secure is not null)
                 await secure.AuthenticateAsClientAsync(tls!()).ConfigureAwait(false);
 
-            // Not deciphered: beside ShutdownAsync that would be two threads in OpenSSL, which can end this process.
+            // Drain without decrypting. A TLS read concurrent with ShutdownAsync would put two threads in OpenSSL, which can crash this
+            // process.
             var receiving = ReceiveAllAsync(plain);
             await ((Stream?)secure ?? plain).WriteAsync(bytes).ConfigureAwait(false);
             if (secure is not null)
@@ -54,27 +57,27 @@ internal sealed class FuzzClient(IPEndPoint endpoint, Func<SslClientAuthenticati
         }
         catch (Exception)
         {
-            // It was hung up on, as it deserves.
+            // The server disconnected, which is expected after invalid input.
         }
     }
 
     private static async Task ReceiveAllAsync(Stream stream)
     {
-        var room = new byte[64 * 1024];
+        var buffer = new byte[64 * 1024];
         try
         {
-            while (await stream.ReadAsync(room).ConfigureAwait(false) > 0)
+            while (await stream.ReadAsync(buffer).ConfigureAwait(false) > 0)
             {
             }
         }
         catch (IOException)
         {
-            // As above.
+            // The server disconnected.
         }
     }
 
-    /// <summary>Changes a byte of what is enciphered now and then.</summary>
-    private sealed class Vandal(Socket socket, FuzzInput input) : NetworkStream(socket)
+    /// <summary>Occasionally corrupts one byte of the encrypted output.</summary>
+    private sealed class CorruptingStream(Socket socket, FuzzInput input) : NetworkStream(socket)
     {
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {

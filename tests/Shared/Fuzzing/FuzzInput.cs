@@ -6,16 +6,16 @@ using AkkaKv.Resp;
 namespace AkkaKv.TestSupport;
 
 /// <summary>
-/// What strangers might send: commands with arguments that hardly suit them, and now and then bytes that are nearly a request. The words of
-/// a command come from its own syntax, so that new commands are tried, too. The same seed gives the same bytes.
+/// Generates fuzz input: commands with ill-fitting arguments, and occasional malformed requests. Arguments are derived from each command's
+/// syntax, so new commands are covered automatically. The same seed produces the same bytes.
 /// </summary>
 internal sealed class FuzzInput(int seed)
 {
     /// <summary>
-    /// Those of the gateway's own commands that can do no harm to other clients which they are not meant to do. None waits for ever: a
-    /// server takes a megabyte meanwhile, and does not see the end of a client that has said more.
+    /// The gateway commands that do not disrupt other clients. None blocks indefinitely, because the server buffers only a megabyte from a
+    /// blocked client and would not notice the disconnect of one that has sent more.
     /// </summary>
-    private static readonly string[] Own =
+    private static readonly string[] GatewayCommands =
     [
         "MULTI", "EXEC", "EXEC", "DISCARD", "WATCH key [key ...]", "UNWATCH", "SUBSCRIBE key [key ...]", "UNSUBSCRIBE [key ...]",
         "PSUBSCRIBE key [key ...]", "SSUBSCRIBE key", "PUBLISH key value", "PUBSUB NUMSUB key", "HELLO [3] [SETNAME name]", "RESET",
@@ -36,7 +36,7 @@ internal sealed class FuzzInput(int seed)
 
     private readonly string[] _lines =
     [
-        .. Own,
+        .. GatewayCommands,
         .. OperationTable.All
             .Where(operation => !operation.Is(
                 CommandFlags.Internal | CommandFlags.Composed | CommandFlags.Blocking | CommandFlags.Dangerous | CommandFlags.Admin))
@@ -45,27 +45,27 @@ internal sealed class FuzzInput(int seed)
 
     private readonly Random _random = new(seed);
 
-    /// <summary>Appends a request that can be read, whatever it asks for.</summary>
+    /// <summary>Appends a request that is valid RESP, although the command may be invalid.</summary>
     public void WriteRequest(ArrayBufferWriter<byte> output)
     {
-        var words = new List<string>();
-        foreach (var word in _lines[_random.Next(_lines.Length)].Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        var arguments = new List<string>();
+        foreach (var token in _lines[_random.Next(_lines.Length)].Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
-            var isOptional = words.Count > 0 && word[0] == '[';
-            var name = word.Trim('[', ']', '.', '|');
-            var isLeftOut = words.Count > 0 && _random.Next(isOptional ? 2 : 40) == 0;
-            if (name.Length == 0 || isLeftOut)
+            var isOptional = arguments.Count > 0 && token[0] == '[';
+            var name = token.Trim('[', ']', '.', '|');
+            var isOmitted = arguments.Count > 0 && _random.Next(isOptional ? 2 : 40) == 0;
+            if (name.Length == 0 || isOmitted)
                 continue;
-            words.Add(words.Count == 0 ? name : ArgumentFor(name));
-            while (words.Count > 1 && _random.Next(12) == 0)
-                words.Add(ArgumentFor("value"));
+            arguments.Add(arguments.Count == 0 ? name : ArgumentFor(name));
+            while (arguments.Count > 1 && _random.Next(12) == 0)
+                arguments.Add(ArgumentFor("value"));
         }
 
-        RequestWriter.Write(output, [.. words.Select(word => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(word))]);
+        RequestWriter.Write(output, [.. arguments.Select(token => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(token))]);
     }
 
-    /// <summary>Appends a request of which some bytes are others, or are missing: what follows it means nothing.</summary>
-    public void WriteNonsense(ArrayBufferWriter<byte> output)
+    /// <summary>Appends a corrupted or truncated request. The server cannot parse anything after it.</summary>
+    public void WriteMalformedRequest(ArrayBufferWriter<byte> output)
     {
         var request = new ArrayBufferWriter<byte>();
         WriteRequest(request);

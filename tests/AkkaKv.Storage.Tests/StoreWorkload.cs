@@ -5,17 +5,19 @@ using AkkaKv.SimulatedStorage;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>
-/// The life of a store as a replica would live it, from a seed: entries, truncations with entries of a new epoch in their
-/// place, promises, snapshots of its own and of others, rotation. Whatever interrupts it, <see cref="Check"/> knows what a
-/// restart may find: what was durable, with or without the front part of the one step that was under way.
+/// A seeded random workload that imitates a replica: appends, truncations followed by entries of a new epoch, promises, local and received
+/// snapshots, and rotation. After any interruption, <see cref="Check"/> expects the durable state plus some prefix of the step that was in
+/// flight.
 /// </summary>
-/// <param name="payloadBytesMax">Entries with large ones fill a segment in a few steps, so that truncations reach over several.</param>
-internal sealed class Workload(SimulatedFileSystem disk, ulong seed, int payloadBytesMax = 450)
+/// <param name="payloadBytesMax">
+/// The largest payload. Large values fill a segment in a few steps, so that truncations span several segments.
+/// </param>
+internal sealed class StoreWorkload(SimulatedFileSystem disk, ulong seed, int payloadBytesMax = 450)
 {
     private ulong _random = seed;
     private ulong _round = 1;
     private StoreModel? _durable;
-    private List<StoreModel> _underWay = [];
+    private List<StoreModel> _inFlight = [];
     private DurableStore? _store;
 
     public void Run(int steps)
@@ -28,8 +30,10 @@ internal sealed class Workload(SimulatedFileSystem disk, ulong seed, int payload
         _store.Dispose();
     }
 
-    /// <summary>Opens the store after a fault and compares it with what may be there; then goes on with it.</summary>
-    public void Check(string what)
+    /// <summary>
+    /// Reopens the store after a fault, asserts that its state is one of the allowed ones, and continues from that state.
+    /// </summary>
+    public void Check(string context)
     {
         DurableStore store;
         try
@@ -38,16 +42,16 @@ internal sealed class Workload(SimulatedFileSystem disk, ulong seed, int payload
         }
         catch (Exception failure)
         {
-            throw new InvalidOperationException($"{what}: the store could not be opened", failure);
+            throw new InvalidOperationException($"{context}: the store could not be opened", failure);
         }
 
         var found = StoreModel.Describe(store);
         store.Dispose();
-        if (_durable is null) return; // It died while it was created: any blank store is right.
-        _durable = _underWay.Find(state => state.ToString() == found) ?? _durable;
+        if (_durable is null) return; // The crash happened during creation, so any uninitialized store is valid.
+        _durable = _inFlight.Find(state => state.ToString() == found) ?? _durable;
         Assert.True(
-            found == _durable.ToString(), $"{what}: expected\n{_durable}\nor\n{string.Join("\nor\n", _underWay)}\nbut found\n{found}");
-        _underWay = [];
+            found == _durable.ToString(), $"{context}: expected\n{_durable}\nor\n{string.Join("\nor\n", _inFlight)}\nbut found\n{found}");
+        _inFlight = [];
         _round = _durable.Promised.Round + 1;
     }
 
@@ -78,7 +82,7 @@ internal sealed class Workload(SimulatedFileSystem disk, ulong seed, int payload
         }
     }
 
-    /// <summary>Another leader's entries take the place of ours (ABA: same index, other epoch).</summary>
+    /// <summary>Replaces a suffix of the log with another leader's entries (same indexes, new epoch).</summary>
     private void Rewrite()
     {
         _round++;
@@ -90,9 +94,9 @@ internal sealed class Workload(SimulatedFileSystem disk, ulong seed, int payload
     {
         _store!.WriteSnapshot(position, Next(3) * 40_000);
         var next = _durable!.WithCheckpoint(position);
-        _underWay = [next];
+        _inFlight = [next];
         if (_store!.Log.TryCheckpoint(position)) _durable = next;
-        _underWay = [];
+        _inFlight = [];
         _store.CleanUp();
     }
 
@@ -111,14 +115,14 @@ internal sealed class Workload(SimulatedFileSystem disk, ulong seed, int payload
     {
         while (records.Length > 0)
         {
-            _underWay = [.. Enumerable.Range(1, records.Length).Select(count => _durable!.With(records.AsSpan(0, count)))];
+            _inFlight = [.. Enumerable.Range(1, records.Length).Select(count => _durable!.With(records.AsSpan(0, count)))];
             var written = _store!.Log.Write(records);
             if (written == 0) break;
-            _durable = _underWay[written - 1];
+            _durable = _inFlight[written - 1];
             records = records[written..];
         }
 
-        _underWay = [];
+        _inFlight = [];
     }
 
     private int Next(int bound)

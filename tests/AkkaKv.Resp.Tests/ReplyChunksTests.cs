@@ -3,21 +3,21 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Resp.Tests;
 
-/// <summary>A reply in pieces has the bytes that it has in one, whatever is taken back meanwhile.</summary>
-public sealed class ReplyPiecesTests
+/// <summary>A chunked writer produces the same bytes as a contiguous one, including after truncations.</summary>
+public sealed class ReplyChunksTests
 {
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void Pieces_together_are_the_whole(int seed)
+    public void Chunked_output_equals_contiguous_output(int seed)
     {
         var random = new Random(seed);
         var value = new byte[1_500_000];
         random.NextBytes(value);
-        using var whole = new ReplyWriter();
-        using var pieces = new ReplyWriter(16) { IsChunked = true };
+        using var contiguous = new ReplyWriter();
+        using var chunked = new ReplyWriter(16) { IsChunked = true };
         for (var round = 0; round < 5; round++)
         {
             var marks = new List<int> { 0 };
@@ -28,50 +28,50 @@ public sealed class ReplyPiecesTests
                 switch (random.Next(5))
                 {
                     case 0:
-                        whole.Bulk(value.AsMemory(start, length));
-                        pieces.Bulk(value.AsMemory(start, length));
+                        contiguous.Bulk(value.AsMemory(start, length));
+                        chunked.Bulk(value.AsMemory(start, length));
                         break;
                     case 1:
-                        whole.Bulk(new string('x', length));
-                        pieces.Bulk(new string('x', length));
+                        contiguous.Bulk(new string('x', length));
+                        chunked.Bulk(new string('x', length));
                         break;
                     case 2 when marks.Count > 1:
                         var mark = marks[random.Next(marks.Count)];
                         marks.RemoveAll(other => other > mark);
-                        whole.Truncate(mark);
-                        pieces.Truncate(mark);
+                        contiguous.Truncate(mark);
+                        chunked.Truncate(mark);
                         break;
                     default:
-                        whole.Bulk(value.AsSpan(start, length));
-                        pieces.Bulk(value.AsSpan(start, length));
+                        contiguous.Bulk(value.AsSpan(start, length));
+                        chunked.Bulk(value.AsSpan(start, length));
                         break;
                 }
 
-                marks.Add(whole.Length);
-                Assert.Equal(whole.Length, pieces.Length);
+                marks.Add(contiguous.Length);
+                Assert.Equal(contiguous.Length, chunked.Length);
             }
 
-            Assert.True(whole.Written.Span.SequenceEqual(Joined(pieces)));
-            whole.Clear();
-            pieces.Clear();
-            Assert.Equal(0, pieces.Length);
+            Assert.True(contiguous.Written.Span.SequenceEqual(JoinChunks(chunked)));
+            contiguous.Clear();
+            chunked.Clear();
+            Assert.Equal(0, chunked.Length);
         }
     }
 
     [Fact]
-    public void A_value_that_never_changes_is_not_copied()
+    public void Immutable_value_is_not_copied()
     {
         var value = new byte[5_000_000];
         using var writer = new ReplyWriter { IsChunked = true };
         writer.Array(2);
         writer.Bulk(value.AsMemory());
         writer.Bulk(value.AsMemory());
-        Assert.True(MemoryMarshal.TryGetArray(writer.From("*2\r\n$5000000\r\n".Length), out var piece));
-        Assert.Same(value, piece.Array);
+        Assert.True(MemoryMarshal.TryGetArray(writer.From("*2\r\n$5000000\r\n".Length), out var chunk));
+        Assert.Same(value, chunk.Array);
         Assert.Equal("*2\r\n$5000000\r\n".Length + (2 * value.Length) + "\r\n$5000000\r\n\r\n".Length, writer.Length);
     }
 
-    private static byte[] Joined(ReplyWriter writer)
+    private static byte[] JoinChunks(ReplyWriter writer)
     {
         var joined = new ArrayBufferWriter<byte>();
         while (joined.WrittenCount < writer.Length)

@@ -3,51 +3,52 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>The newest snapshot is read while the log is, before the log has said whether it is in force.</summary>
-public sealed class LoadAheadTests : IDisposable
+/// <summary>The newest snapshot is loaded in parallel with the log, before it is known to be the current one.</summary>
+public sealed class SnapshotPreloadTests : IDisposable
 {
     private const int SnapshotBytes = 100_000;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-storage-").FullName;
     private readonly OsFileSystem _files;
-    private readonly KeyValueState _ahead = new(Records.Cluster);
+    private readonly KeyValueState _preloaded = new(Records.Cluster);
 
-    public LoadAheadTests() => _files = new OsFileSystem(_directory);
+    public SnapshotPreloadTests() => _files = new OsFileSystem(_directory);
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void What_was_loaded_ahead_is_what_a_replica_starts_from()
+    public void Replica_starts_from_the_preloaded_state()
     {
-        WriteHundredEntries(isInForce: true);
+        WriteHundredEntries(isCheckpointed: true);
 
         using var store = Open();
-        var replica = store.Load(_ => throw new InvalidOperationException("It was loaded already."));
+        var replica = store.Load(_ => throw new InvalidOperationException("The state was already preloaded."));
 
-        Assert.Same(_ahead, replica.State);
+        Assert.Same(_preloaded, replica.State);
         Assert.Equal(Records.At(1, 50), replica.Snapshot);
         Assert.Equal(Enumerable.Range(51, 50), replica.Entries.Select(entry => (int)entry.Index.Value));
         Assert.Equal(SnapshotBytes, store.SnapshotLength);
     }
 
     [Fact]
-    public void A_snapshot_that_the_log_does_not_name_counts_for_nothing()
+    public void Snapshot_without_a_checkpoint_is_ignored()
     {
-        WriteHundredEntries(isInForce: false);
+        WriteHundredEntries(isCheckpointed: false);
 
         using var store = Open();
-        var replica = store.Load(file => file is null ? new KeyValueState(Records.Cluster) : throw new InvalidOperationException("None."));
+        var replica = store.Load(
+            file => file is null ? new KeyValueState(Records.Cluster) : throw new InvalidOperationException("No snapshot expected."));
 
-        Assert.NotSame(_ahead, replica.State);
+        Assert.NotSame(_preloaded, replica.State);
         Assert.Equal(LogPosition.Start, replica.Snapshot);
         Assert.Equal(Enumerable.Range(1, 100), replica.Entries.Select(entry => (int)entry.Index.Value));
         Assert.Null(store.SnapshotLength);
     }
 
     [Fact]
-    public void An_older_snapshot_in_force_has_all_entries_after_it()
+    public void Entries_after_the_current_snapshot_are_loaded_when_a_newer_file_exists()
     {
-        WriteHundredEntries(isInForce: true);
+        WriteHundredEntries(isCheckpointed: true);
         using (var store = Open()) store.WriteSnapshot(Records.At(1, 80), SnapshotBytes);
 
         using var again = Open();
@@ -57,9 +58,9 @@ public sealed class LoadAheadTests : IDisposable
     }
 
     [Fact]
-    public void Damage_in_the_one_in_force_is_found_and_named()
+    public void Damage_in_the_current_snapshot_is_reported_with_its_file_name()
     {
-        WriteHundredEntries(isInForce: true);
+        WriteHundredEntries(isCheckpointed: true);
         var file = Assert.Single(Directory.GetFiles(_directory, "snapshot-*"));
         var bytes = File.ReadAllBytes(file);
         bytes[^1] ^= 1;
@@ -71,12 +72,12 @@ public sealed class LoadAheadTests : IDisposable
     }
 
     [Fact]
-    public void Entries_are_handed_over_and_not_kept()
+    public void Store_releases_its_entries_after_Load()
     {
-        WriteHundredEntries(isInForce: true);
+        WriteHundredEntries(isCheckpointed: true);
         using var store = Open();
 
-        store.Load(_ => _ahead);
+        store.Load(_ => _preloaded);
 
         Assert.Empty(store.Entries);
     }
@@ -84,15 +85,15 @@ public sealed class LoadAheadTests : IDisposable
     private DurableStore Open() => DurableStore.Open(_files, Records.Options, reader =>
     {
         reader.Verify();
-        return _ahead;
+        return _preloaded;
     });
 
-    private void WriteHundredEntries(bool isInForce)
+    private void WriteHundredEntries(bool isCheckpointed)
     {
         using var store = DurableStore.Open(_files, Records.Options);
         store.WriteAll([Records.Join(), Records.Promise(1), .. Records.Appends(1, 1, 100)]);
         store.WriteSnapshot(Records.At(1, 50), SnapshotBytes);
-        if (!isInForce) return;
+        if (!isCheckpointed) return;
         Assert.True(store.Log.TryCheckpoint(Records.At(1, 50)));
         store.CleanUp();
     }

@@ -5,14 +5,14 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Polling.Tests;
 
-public sealed class SecureConnectionTests
+public sealed class TlsConnectionTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_connection_with_nothing_to_do_leaves_its_loop_alone_after_a_peer_that_was_slow(bool isPortable)
+    public async Task Idle_connection_does_not_spin_the_loop_after_flushing_to_a_slow_peer(bool isPortable)
     {
         using var certificates = new CertificateFolder();
         var (certificate, key) = certificates.Write("server");
@@ -22,23 +22,23 @@ public sealed class SecureConnectionTests
         listener.Start();
         using var peer = new TcpClient();
         await peer.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
-        var talker = new Talker(loop, await listener.AcceptSocketAsync(), server);
-        talker.Post(Talker.Begin);
+        var sender = new FloodingMember(loop, await listener.AcceptSocketAsync(), server);
+        sender.Post(FloodingMember.Begin);
         await using var secure = new SslStream(peer.GetStream());
-        await secure.AuthenticateAsClientAsync(certificates.Client()).WaitAsync(Patience);
+        await secure.AuthenticateAsClientAsync(certificates.ClientOptions()).WaitAsync(TestTimeout);
 
-        // More than there is room for, so that the last of it is sent by and by; then it only listens.
-        await secure.ReadExactlyAsync(new byte[await talker.Sent.WaitAsync(Patience)]).AsTask().WaitAsync(Patience);
-        var rounds = loop.Iterations;
+        // The sender overfills the socket, so its last bytes are flushed later. After that it only waits for input.
+        await secure.ReadExactlyAsync(new byte[await sender.Sent.WaitAsync(TestTimeout)]).AsTask().WaitAsync(TestTimeout);
+        var iterations = loop.Iterations;
         await Task.Delay(200);
-        Assert.InRange(loop.Iterations - rounds, 0, 20);
+        Assert.InRange(loop.Iterations - iterations, 0, 20);
 
-        talker.Post(Talker.End);
-        Assert.True(SpinWait.SpinUntil(() => talker.HasEnded, Patience));
+        sender.Post(FloodingMember.End);
+        Assert.True(SpinWait.SpinUntil(() => sender.HasEnded, TestTimeout));
     }
 
-    /// <summary>Sends until there is no room, and then only listens.</summary>
-    private sealed class Talker(EventLoop loop, Socket socket, ServerCertificate certificate) : LoopMember(loop)
+    /// <summary>Sends until the socket is full, then only waits for input.</summary>
+    private sealed class FloodingMember(EventLoop loop, Socket socket, ServerCertificate certificate) : LoopMember(loop)
     {
         public const int Begin = 1;
         public const int End = 2;
@@ -66,8 +66,8 @@ public sealed class SecureConnectionTests
 
         public override void OnReady(int ready)
         {
-            var (piece, total) = (new byte[16 * 1024], 0);
-            while (_connection!.Send(piece) is > 0 and var count)
+            var (chunk, total) = (new byte[16 * 1024], 0);
+            while (_connection!.Send(chunk) is > 0 and var count)
                 total += count;
             _connection.SetInterest(NativeSocket.In);
             _sent.SetResult(total);

@@ -3,20 +3,20 @@ using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Room is kept for what makes room. Segments have 16 KiB here.</summary>
-public sealed class ReserveTests
+/// <summary>The disk reserve lets a store free space on a full disk. Segments are 16 KiB in these tests.</summary>
+public sealed class DiskReserveTests
 {
     private readonly SimulatedFileSystem _disk = new();
 
     [Fact]
-    public void On_a_disk_that_others_filled_a_snapshot_is_written_and_the_log_before_it_goes()
+    public void Snapshot_is_written_and_frees_the_log_on_a_full_disk()
     {
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Appends(1, 1, 300));
         Assert.Equal(DiskRoom.Enough, store.CleanUp());
         _disk.CapacityBytes = _disk.UsedBytes;
 
-        // Something is deleted, and the log needs another segment for that.
+        // These entries stand for deletions, which need another segment.
         store.WriteAll(Records.Appends(1, 301, 420));
         Assert.Equal(DiskRoom.Short, store.CleanUp());
         store.WriteSnapshot(Records.At(1, 420), 20_000);
@@ -26,7 +26,7 @@ public sealed class ReserveTests
     }
 
     [Fact]
-    public void The_log_leaves_the_room_for_the_snapshot_alone()
+    public void Log_does_not_use_the_space_reserved_for_the_snapshot()
     {
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Appends(1, 1, 100));
@@ -36,12 +36,12 @@ public sealed class ReserveTests
         long index = 101;
         while (store.Log.Write([Records.Append(1, index)]) == 1) index++;
 
-        Assert.True(index > 120, "The log had its part.");
+        Assert.True(index > 120, "The log must be able to use its share of the reserve.");
         store.WriteSnapshot(Records.At(1, index - 1), 10_000);
     }
 
     [Fact]
-    public void Once_there_was_too_little_room_it_must_be_more_than_just_enough()
+    public void Leaving_the_Short_state_requires_extra_space()
     {
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Appends(1, 1, 10));
@@ -59,7 +59,7 @@ public sealed class ReserveTests
     }
 
     [Fact]
-    public void It_outlives_a_start_on_a_full_disk()
+    public void Reserve_survives_a_restart_on_a_full_disk()
     {
         using (var store = Records.Open(_disk))
         {

@@ -4,34 +4,34 @@ using AkkaKv.Core.Operations;
 
 namespace AkkaKv;
 
-/// <summary>Commands as tests say them: by name, with texts or bytes.</summary>
-internal static class CommandsInTests
+/// <summary>Helpers that build commands by name, from strings or bytes.</summary>
+internal static class TestCommands
 {
     private static readonly Dictionary<string, Operation> ByName =
         OperationTable.All.ToDictionary(operation => operation.Name, StringComparer.OrdinalIgnoreCase);
 
     public static Operation Find(string name) => ByName[name];
 
-    /// <summary>The operation of a request: that of a subcommand, if the second word is one.</summary>
-    public static Operation FindFor(params string[] words) =>
-        words.Length > 1 && ByName.TryGetValue($"{words[0]}|{words[1]}", out var subcommand) ? subcommand : ByName[words[0]];
+    /// <summary>Returns a request's command, or its subcommand if the second token names one.</summary>
+    public static Operation FindFor(params string[] tokens) =>
+        tokens.Length > 1 && ByName.TryGetValue($"{tokens[0]}|{tokens[1]}", out var subcommand) ? subcommand : ByName[tokens[0]];
 
-    /// <summary>What a server says to a command before it tries it.</summary>
-    public static string? ObjectionTo(params string[] words)
+    /// <summary>Returns the error with which a server rejects a command before executing it, or null if the command is valid.</summary>
+    public static string? Validate(params string[] tokens)
     {
         var writer = new OperationWriter();
-        writer.Add(words);
+        writer.Add(tokens);
         var rest = writer.Written;
         return new OperationReader().TryRead(ref rest, out var command)
             ? command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax)
-            : throw new ArgumentException(words[0]);
+            : throw new ArgumentException(tokens[0]);
     }
 
-    /// <summary>Writes a command of words; each letter is one byte.</summary>
-    public static void Add(this OperationWriter writer, params string[] words)
+    /// <summary>Writes a command from its tokens, encoded as Latin-1 so that each character is one byte.</summary>
+    public static void Add(this OperationWriter writer, params string[] tokens)
     {
-        writer.Begin(FindFor(words), words.Length - 1);
-        foreach (var word in words.AsSpan(1)) writer.Add(Encoding.Latin1.GetBytes(word));
+        writer.Begin(FindFor(tokens), tokens.Length - 1);
+        foreach (var token in tokens.AsSpan(1)) writer.Add(Encoding.Latin1.GetBytes(token));
     }
 
     public static void Set(this OperationWriter writer, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -54,7 +54,7 @@ internal static class CommandsInTests
         writer.Add(increment);
     }
 
-    /// <summary>Writes commands as one, if keys still have the versions that were seen.</summary>
+    /// <summary>Writes a transaction that runs only if the watched keys still have the given versions.</summary>
     public static void Transaction(this OperationWriter writer, (string Key, long Version)[] watched, params string[] commands)
     {
         var queue = new OperationWriter();
