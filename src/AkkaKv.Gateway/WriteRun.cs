@@ -6,58 +6,60 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>A command of a run was answered with an error.</summary>
-/// <param name="place">Its place in the run.</param>
-/// <param name="error">As it is on the wire.</param>
-/// <param name="isRefused">It was not even tried.</param>
+/// <summary>Reports that a command of a write batch got an error reply.</summary>
+/// <param name="place">The command's index in the batch.</param>
+/// <param name="error">The RESP-encoded error.</param>
+/// <param name="isRefused">True if the command was rejected without being submitted.</param>
 internal delegate void CommandFailed(int place, ReadOnlySpan<byte> error, bool isRefused);
 
 /// <summary>
-/// Write commands that follow each other in one connection's input, encoded into one submission. A command that turned out to be wrong, or
-/// is answered already, keeps its place in the row of replies and is never submitted.
+/// Consecutive write commands of one connection, encoded into one submission. A command that is invalid or already has its reply is not
+/// submitted, but keeps its position among the replies.
 /// </summary>
 /// <param name="gateway">Provides the limits and encodes scripts.</param>
-/// <param name="failed">Is told of every error among the replies.</param>
-/// <param name="read">Is told of every read among them whether it found anything.</param>
+/// <param name="failed">Called for every error reply.</param>
+/// <param name="read">Called for every read in the batch, with whether it found its key.</param>
 internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Action<bool> read)
 {
-    /// <summary>A run of at least so many commands ends before it would become a long request, which is throttled (rule R18).</summary>
+    /// <summary>
+    /// A batch of at least this many commands ends before it would become a large request, which is throttled (rule R18).
+    /// </summary>
     private const int SharingCommandsMin = 8;
 
     private readonly OperationWriter _commands = new();
 
-    /// <summary>The commands that are answered otherwise than by their reply, in their order. Most runs have none.</summary>
+    /// <summary>The commands whose replies are not simply copied from the results, in order. Most batches have none.</summary>
     private readonly List<Exception> _exceptions = [];
     private int _length;
 
-    /// <summary>What was submitted, or of that what is to be submitted anew.</summary>
+    /// <summary>The submitted commands, or the remainder that must be resubmitted.</summary>
     private ReadOnlyMemory<byte> _submitted;
     private int _submittedCount;
 
-    /// <summary>Commands of the run that have their replies already.</summary>
+    /// <summary>The number of commands in the batch whose replies have been written.</summary>
     private int _answered;
     private int _rest;
 
-    /// <summary>Bytes of input that were received while the run was open.</summary>
+    /// <summary>The bytes of input that were received while the batch was open.</summary>
     private int _gatheredBytes;
 
     public bool IsEmpty => _length == 0;
 
-    /// <summary>What was submitted last, for <see cref="OperationReader"/>.</summary>
+    /// <summary>The most recent submission, for <see cref="OperationReader"/>.</summary>
     public ReadOnlyMemory<byte> Submitted => _submitted;
 
-    /// <summary>Commands to submit; those that are wrong do not count.</summary>
+    /// <summary>The number of commands to submit, which excludes rejected ones.</summary>
     public int Count => HasRest ? _rest : _commands.Count;
 
     /// <summary>
-    /// Some commands asked for too much at once and are still to be executed: submit them, before others join, when the client has taken
-    /// the replies of those before them.
+    /// True if the replica deferred some commands because the batch exceeded its budget. They are resubmitted once the client has read the
+    /// earlier replies, and before any new command joins.
     /// </summary>
     public bool HasRest => _rest > 0;
 
     /// <summary>
-    /// True when a request of so many bytes should wait for the next submission. One alone always fits. What follows a transaction that has
-    /// commands about the connection waits for them.
+    /// Returns true if a request of this size must wait for the next submission. A single request always fits. A transaction with local
+    /// commands ends the batch, because they may affect what follows.
     /// </summary>
     public bool IsFull(int requestBytes) =>
         _length > 0 && (_length >= Limits.CommandsPerRequestMax || _commands.Length + requestBytes > BytesMax
@@ -66,34 +68,34 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
     /// <summary>The size of the encoded commands.</summary>
     public int Bytes => _commands.Length;
 
-    /// <summary>True while the run has writes and may take in more input before it is submitted.</summary>
+    /// <summary>True while the batch has writes and may take in more input before it is submitted.</summary>
     public bool MayGather => _commands.Count > 0 && _gatheredBytes < Limits.EntryBytesTarget;
 
     private int BytesMax => _commands.Count >= SharingCommandsMin && _commands.Length <= Limits.ShortRequestBytesMax
         ? Limits.ShortRequestBytesMax - RequestCodec.HeaderBytes
         : Limits.EntryBytesTarget;
 
-    /// <summary>Counts input that was received for this run, see <see cref="MayGather"/>.</summary>
+    /// <summary>Counts input that was received for this batch; see <see cref="MayGather"/>.</summary>
     public void CountGathered(int bytes) => _gatheredBytes += bytes;
 
-    /// <summary>See <see cref="OperationWriter.Frame"/>; to be asked before <see cref="Take"/>.</summary>
+    /// <summary>See <see cref="OperationWriter.Frame"/>. Must be read before <see cref="Take"/>.</summary>
     public Memory<byte> Frame => _commands.Count > 0 ? _commands.Frame : default;
 
-    /// <summary>Makes room for a long request, which comes next and alone.</summary>
+    /// <summary>Reserves buffer space for a large request, which will be the only command of the batch.</summary>
     public Span<byte> Reserve(int bytes) => _commands.Reserve(bytes);
 
-    /// <summary>Gives up that room, unless something was written to it.</summary>
+    /// <summary>Releases the reserved space, unless a command was written to it.</summary>
     public void Unreserve()
     {
         if (_commands.Count == 0)
             _commands.Reset();
     }
 
-    /// <summary>Adds a command, or what is wrong with it.</summary>
-    /// <param name="level">The committed feature level: syntax of a later one must not enter the log.</param>
-    /// <param name="refusal">Why commands that need memory are refused at this time; null when they are not.</param>
-    /// <param name="database">Where it is done.</param>
-    /// <param name="isMuted">Its answer is not sent: the client asked for silence.</param>
+    /// <summary>Adds a command, or its error reply if it is invalid.</summary>
+    /// <param name="level">The committed feature level. Syntax of a later level must not enter the log.</param>
+    /// <param name="refusal">The error for commands that need memory; null if they are allowed.</param>
+    /// <param name="database">The command's database.</param>
+    /// <param name="isMuted">True if CLIENT REPLY suppresses the reply.</param>
     /// <param name="user">The client's user, whose permissions limit a script.</param>
     public void Add(Operation operation, RequestArguments arguments, int level, string? refusal, int database, bool isMuted, User user)
     {
@@ -119,7 +121,7 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
     }
 
     /// <summary>Adds a transaction.</summary>
-    /// <param name="replies">Writes its reply, if it has to be put together.</param>
+    /// <param name="replies">Builds the reply if the transaction has local commands; otherwise null.</param>
     public void Add(TransactionQueue transaction, TransactionReply? replies, bool isMuted)
     {
         transaction.WriteTo(_commands);
@@ -128,11 +130,11 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
         _length++;
     }
 
-    /// <summary>Adds a reply to what need not be submitted.</summary>
+    /// <summary>Adds the reply of a command that is not submitted.</summary>
     /// <param name="reply">See <see cref="ReadyReply"/>.</param>
     public void Answer(byte[] reply, bool isMuted) => _exceptions.Add(new Exception(_length++, reply, null, isMuted));
 
-    /// <summary>The encoded commands, in memory of their own.</summary>
+    /// <summary>Returns the encoded commands, in memory that the batch does not reuse.</summary>
     public ReadOnlyMemory<byte> Take()
     {
         _submittedCount = Count;
@@ -143,10 +145,10 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
     }
 
     /// <summary>
-    /// Writes the replies in the order of the commands, and starts anew; or, when there are fewer replies than commands, those that are
-    /// due, and then <see cref="HasRest"/>.
+    /// Writes the replies in command order, and empties the batch. If there are fewer replies than commands, the remaining commands stay in
+    /// the batch and <see cref="HasRest"/> becomes true.
     /// </summary>
-    /// <param name="replies">Those of the commands that were executed.</param>
+    /// <param name="replies">The replies of the executed commands.</param>
     public void WriteReplies(ReplyWriter writer, ReplyStatus status, ReadOnlySpan<byte> replies)
     {
         var (place, exceptions, executed) = (0, 0, 0);
@@ -195,11 +197,12 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
             _exceptions[i] = _exceptions[i] with { Place = _exceptions[i].Place - commands };
     }
 
-    /// <param name="Place">Which command it is about.</param>
-    /// <param name="Ready">The reply to what was not submitted.</param>
-    /// <param name="Transaction">Writes the reply to what was.</param>
-    /// <param name="IsMuted">The reply is not sent.</param>
-    /// <param name="IsRead">It writes nothing, and counts as a search.</param>
+    /// <summary>A command whose reply needs special handling.</summary>
+    /// <param name="Place">The command's index in the batch.</param>
+    /// <param name="Ready">The reply, if the command was not submitted.</param>
+    /// <param name="Transaction">Builds the reply of a transaction with local commands.</param>
+    /// <param name="IsMuted">True if the reply is suppressed.</param>
+    /// <param name="IsRead">True for a read, which counts as a keyspace hit or miss.</param>
     private readonly record struct Exception(
         int Place, byte[]? Ready, TransactionReply? Transaction, bool IsMuted, bool IsRead = false);
 }

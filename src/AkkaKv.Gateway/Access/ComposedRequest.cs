@@ -4,13 +4,14 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Access;
 
-/// <summary>What goes to the log in the place of what a client said: no password is in it.</summary>
+/// <summary>The command that enters the log in place of a client's request. It contains no plaintext password.</summary>
 internal sealed class ComposedRequest
 {
     private readonly OwnedArguments _arguments = new();
 
-    /// <param name="name">Of the operation, which is a subcommand.</param>
-    /// <param name="arguments">As Latin-1.</param>
+    /// <summary>Builds a request.</summary>
+    /// <param name="name">The full name of the subcommand, such as <c>acl|setuser</c>.</param>
+    /// <param name="arguments">The arguments, as Latin-1 text.</param>
     public ComposedRequest(string name, params IEnumerable<string> arguments)
     {
         Operation = OperationTable.Named(name);

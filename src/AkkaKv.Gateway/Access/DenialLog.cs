@@ -4,8 +4,8 @@ using AkkaKv.Core.Access;
 namespace AkkaKv.Gateway.Access;
 
 /// <summary>
-/// What this server has denied lately, for ACL LOG. The same thing denied to the same user again within a minute is counted, so nobody
-/// can push out what others did.
+/// The recent denials of this server, for ACL LOG. A repeated denial within a minute increments the existing entry, so that repetition
+/// cannot push out other entries.
 /// </summary>
 internal sealed class DenialLog
 {
@@ -15,9 +15,9 @@ internal sealed class DenialLog
     private readonly LinkedList<Entry> _entries = new();
     private long _nextId;
 
-    /// <summary>Notes a denial. Callable from any thread.</summary>
-    /// <param name="denial">What was denied; null for a wrong password.</param>
-    /// <param name="user">Who it was, or who the client said he was.</param>
+    /// <summary>Records a denial. Callable from any thread.</summary>
+    /// <param name="denial">The denied access; null for a failed authentication.</param>
+    /// <param name="user">The client's user, or the user that it tried to authenticate as.</param>
     public void Add(Denial? denial, string user, ClientSession session)
     {
         var now = session.Gateway.View.UnixMicroseconds / 1000;
@@ -45,7 +45,7 @@ internal sealed class DenialLog
         }
     }
 
-    /// <summary>The latest first.</summary>
+    /// <summary>Returns the most recent entries, newest first.</summary>
     public Entry[] Take(long count)
     {
         lock (_entries)
@@ -58,7 +58,8 @@ internal sealed class DenialLog
             _entries.Clear();
     }
 
-    /// <param name="Created">Unix milliseconds.</param>
+    /// <summary>One entry of ACL LOG.</summary>
+    /// <param name="Created">The time of the first denial, in Unix milliseconds.</param>
     internal sealed record Entry(
         long Id, int Count, string Reason, string Context, string Name, string User, string Client, long Created, long Updated);
 }

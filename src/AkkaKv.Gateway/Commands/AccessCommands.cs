@@ -8,7 +8,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>ACL: who may do what. Changes go through the log and hold at all servers.</summary>
+/// <summary>The ACL subcommands. Changes go through the log and apply to all servers.</summary>
 internal static class AccessCommands
 {
     private const CommandFlags Asking = CommandFlags.Loading | CommandFlags.Stale;
@@ -17,7 +17,7 @@ internal static class AccessCommands
 
     private const string NoFile = "ERR This server is not configured to use a file of users: see users-file";
 
-    /// <summary>Categories by name, in Redis's order.</summary>
+    /// <summary>The ACL categories by name, in Redis's order.</summary>
     public static readonly OrderedDictionary<string, Categories> CategoryNames = new(
         Enum.GetValues<Categories>().Where(static one => one is not (Categories.None or Categories.All)).OrderBy(static one => (int)one)
             .Select(static one => KeyValuePair.Create(one.ToString().ToLowerInvariant(), one)),
@@ -46,7 +46,7 @@ internal static class AccessCommands
         new("server", "ACL|GENPASS [bits]", "Makes a password.", Asking | CommandFlags.NoScript, GeneratePassword),
     ];
 
-    /// <summary>What CONFIG SET requirepass stands for.</summary>
+    /// <summary>Translates CONFIG SET requirepass into ACL SETUSER for the default user.</summary>
     public static ComposedRequest SetPassword(ClientSession session, ReadOnlySpan<byte> password) => new(
         "acl|setuser", session.Gateway.Settings.Users.ToString(), User.DefaultName, "resetpass",
         password.IsEmpty ? "nopass" : "#" + User.HashOf(password));
@@ -63,7 +63,7 @@ internal static class AccessCommands
         ? null
         : new("acl|setuser", [session.Gateway.Settings.Users.ToString(), .. From(arguments, 2).Select(User.WithoutPassword)]);
 
-    /// <summary>A rule about what does not exist is a mistake, and might leave a door open.</summary>
+    /// <summary>Returns an error if a rule names an unknown command. A misspelled rule could leave a command allowed by accident.</summary>
     private static string? UnknownCommand(RequestArguments arguments)
     {
         foreach (var rule in From(arguments, 3))

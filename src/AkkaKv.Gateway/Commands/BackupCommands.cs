@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>All data as of one moment, for a client that asks for one piece after the other.</summary>
+/// <summary>The BACKUP subcommands, with which a client downloads a point-in-time copy of the data in chunks.</summary>
 internal static class BackupCommands
 {
     private const CommandFlags Flags = CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.NoMulti;

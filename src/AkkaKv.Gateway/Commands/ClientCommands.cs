@@ -4,13 +4,13 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>The subcommands of CLIENT: what a client says of itself, and asks about others or does to them.</summary>
+/// <summary>The CLIENT subcommands, except those for client-side caching.</summary>
 internal static class ClientCommands
 {
     private const CommandFlags Own = CommandFlags.NoScript | CommandFlags.Loading | CommandFlags.Stale;
     private const CommandFlags Others = Own | CommandFlags.Admin;
 
-    /// <summary>With more, looking at each takes more than a millisecond.</summary>
+    /// <summary>With more clients than this, a scan of all of them takes over a millisecond and runs on the thread pool.</summary>
     private const int FewClientsMax = 500;
     private const string TooLong = "ERR names of clients cannot be longer than 1024 bytes";
 
@@ -44,13 +44,13 @@ internal static class ClientCommands
             static (session, _) => session.Replies.Ok()),
     ];
 
-    /// <summary>Names a client; null, or why the name is not allowed.</summary>
+    /// <summary>Sets the client's name. Returns an error if the name is invalid, otherwise null.</summary>
     public static string? SetName(ClientSession session, ReadOnlySpan<byte> name)
     {
         if (name.ContainsAnyExceptInRange((byte)'!', (byte)'~'))
             return "ERR Client names cannot contain spaces, newlines or special characters.";
         if (name.Length > Words.TextBytesMax)
-            return TooLong; // Each client keeps its own, and CLIENT LIST has all of them.
+            return TooLong; // Bounds the memory per client and the size of CLIENT LIST.
 
         session.Client.Name = Words.Text(name);
         return null;
@@ -138,7 +138,7 @@ internal static class ClientCommands
         {
             killed++;
             if (other == session)
-                session.Close(); // After its own reply.
+                session.Close(); // The client still gets this reply.
             else
                 other.Abort();
         }

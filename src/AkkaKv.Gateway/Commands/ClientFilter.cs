@@ -4,12 +4,10 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>
-/// Which clients CLIENT LIST and CLIENT KILL mean: those that fit all that is asked for. In front of a filter, NOT- turns it round.
-/// </summary>
+/// <summary>The filters of CLIENT LIST and CLIENT KILL. A client must match all of them. The prefix NOT- negates a filter.</summary>
 internal sealed class ClientFilter
 {
-    /// <summary>Each is a comparison for every client.</summary>
+    /// <summary>The maximum number of filters. Each one is evaluated for every client.</summary>
     private const int FiltersMax = 64;
 
     private readonly List<Func<ClientSession, bool>> _filters = [];
@@ -18,7 +16,7 @@ internal sealed class ClientFilter
     {
     }
 
-    /// <summary>Reads filters from the third argument on. Null, or what is wrong.</summary>
+    /// <summary>Parses the filters, starting at the third argument. Returns an error, or null on success.</summary>
     public static string? Read(ClientSession session, RequestArguments arguments, out ClientFilter filter)
     {
         filter = new ClientFilter();
@@ -59,7 +57,7 @@ internal sealed class ClientFilter
 
     public bool Matches(ClientSession session) => _filters.TrueForAll(filter => filter(session));
 
-    /// <summary>Reads as many numbers as there are. Null if one is none, or below 1.</summary>
+    /// <summary>Parses consecutive client IDs. Returns null if there is none, or one is below 1.</summary>
     private static HashSet<long>? ReadIds(RequestArguments arguments, ref int i)
     {
         var ids = new HashSet<long>();
@@ -112,7 +110,7 @@ internal sealed class ClientFilter
         {
             "normal" => static other => !other.IsListener,
             "pubsub" => static other => other.IsListener,
-            "master" or "primary" or "slave" or "replica" => static _ => false, // They do not come as clients here.
+            "master" or "primary" or "slave" or "replica" => static _ => false, // Servers never connect as clients.
             _ => null,
         };
         return matches is null ? $"ERR Unknown client type '{type}'" : null;

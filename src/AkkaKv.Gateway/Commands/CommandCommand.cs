@@ -7,7 +7,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>COMMAND and its subcommands: the command table, as consoles and clients read it.</summary>
+/// <summary>COMMAND and its subcommands, which expose the command table to consoles and client libraries.</summary>
 internal static class CommandCommand
 {
     private static readonly (CommandFlags Flag, byte[] Name)[] FlagNames =
@@ -85,7 +85,7 @@ internal static class CommandCommand
         replies.Lines([.. names]);
     }
 
-    /// <summary>A command, or a subcommand with a bar in front of it.</summary>
+    /// <summary>Looks up a command, or a subcommand written as <c>parent|name</c>.</summary>
     private static Declaration? Find(ReadOnlySpan<byte> name)
     {
         var bar = name.IndexOf((byte)'|');
@@ -157,7 +157,7 @@ internal static class CommandCommand
             return;
         }
 
-        // Each once, however often it was named: a kilobyte for each would be much for a few bytes.
+        // Duplicate names are removed, or a short request could produce a kilobyte of reply per repetition.
         var known = new HashSet<Declaration>();
         for (var i = 2; i < arguments.Count; i++)
         {
@@ -227,7 +227,7 @@ internal static class CommandCommand
         if (first == 0 || last < first)
         {
             if (first > 0 && command.Group == "scripting")
-                replies.Array(0); // A script may do without.
+                replies.Array(0); // A script may have no keys.
             else
                 replies.Error("ERR The command has no key arguments");
             return;

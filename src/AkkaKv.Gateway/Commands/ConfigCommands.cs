@@ -7,8 +7,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Commands;
 
 /// <summary>
-/// CONFIG: what Redis's clients and tools want to know, with the values that are true here. What is set holds for this server until it
-/// stops, and notifications for all servers; everything else is in the configuration file.
+/// The CONFIG subcommands, for the Redis parameters that clients and tools use. CONFIG SET applies to this server until it stops, except
+/// notify-keyspace-events and requirepass, which apply to all servers. Other settings are changed in the configuration file.
 /// </summary>
 internal static class ConfigCommands
 {
@@ -24,7 +24,7 @@ internal static class ConfigCommands
             static (session, _) => session.Replies.Error("ERR The server is running without a config file that it may write")),
     ];
 
-    /// <summary>The password of the default user is no setting of one server.</summary>
+    /// <summary>Sends <c>requirepass</c> through the log, because the default user's password is shared by all servers.</summary>
     private static ComposedRequest? SetPassword(ClientSession session, RequestArguments arguments) =>
         arguments.Count == 4 && arguments.Is(2, "REQUIREPASS"u8) ? AccessCommands.SetPassword(session, arguments[3]) : null;
 

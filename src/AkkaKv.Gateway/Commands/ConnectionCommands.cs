@@ -6,7 +6,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>Commands about the connection itself.</summary>
+/// <summary>The connection commands: PING, HELLO, AUTH, SELECT and others.</summary>
 internal static class ConnectionCommands
 {
     private const CommandFlags Always = CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast;
@@ -100,7 +100,7 @@ internal static class ConnectionCommands
 
     private static string? ReadHelloOptions(ClientSession session, RequestArguments arguments)
     {
-        var (name, user) = (-1, -1); // The last ones count.
+        var (name, user) = (-1, -1); // If an option is repeated, the last one wins.
         for (var i = 2; i < arguments.Count; i++)
         {
             if (Words.Is(arguments[i], "AUTH"u8) && i + 2 < arguments.Count)
@@ -132,7 +132,7 @@ internal static class ConnectionCommands
             : Authenticate(session, arguments.Count == 3 ? arguments[1] : "default"u8, arguments[arguments.Count - 1]));
     }
 
-    /// <summary>It takes the same time for a user who does not exist.</summary>
+    /// <summary>Checks a password. An unknown user takes the same time, so that timing does not reveal user names.</summary>
     private static string? Authenticate(ClientSession session, ReadOnlySpan<byte> user, ReadOnlySpan<byte> password)
     {
         var name = Encoding.Latin1.GetString(user[..Math.Min(user.Length, Words.TextBytesMax)]);

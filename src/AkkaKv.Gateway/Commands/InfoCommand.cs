@@ -8,18 +8,18 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Commands;
 
 /// <summary>
-/// INFO: the fields of Redis that clients and tools read, and a section of this product's own. Every server calls itself a
-/// master, because every server takes writes; clients would refuse to send them to anything else.
+/// INFO: the Redis fields that clients and tools read, and an AkkaKv section. Every server reports the role <c>master</c>, because every
+/// server accepts writes and clients send writes only to a master.
 /// </summary>
 internal static class InfoCommand
 {
     /// <summary>
-    /// The Redis whose commands can be expected. From 8.4 on, StackExchange.Redis takes and releases locks by SET IFEQ and DELEX
-    /// IFEQ, which cost less than transactions.
+    /// The Redis version whose commands are supported. From 8.4, StackExchange.Redis implements locks with SET IFEQ and DELEX IFEQ, which
+    /// are cheaper than transactions.
     /// </summary>
     public static string RedisVersion { get; } = Declaration.RedisVersion.ToString();
 
-    /// <summary>The headings are spelled and ordered as in Redis. A client names a section in any case.</summary>
+    /// <summary>The sections, spelled and ordered as in Redis. Clients name them case-insensitively.</summary>
     private static readonly (string Heading, Action<GatewayContext, StringBuilder> Write)[] Sections =
     [
         ("Server", Server), ("Clients", Clients), ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
@@ -28,7 +28,7 @@ internal static class InfoCommand
         ("Keyspace", Keyspace), ("Akkakv", AkkaKv),
     ];
 
-    /// <summary>True for what adds up the figures of every command.</summary>
+    /// <summary>Returns true if the request includes a section that aggregates the statistics of every command.</summary>
     public static bool AsksForMuch(ClientSession _, RequestArguments arguments) =>
         IsWanted(arguments, "Commandstats") || IsWanted(arguments, "Latencystats");
 
@@ -72,7 +72,7 @@ internal static class InfoCommand
     private static void Server(GatewayContext gateway, StringBuilder text)
     {
         Field(text, "redis_version", RedisVersion);
-        Field(text, "redis_git_sha1", "00000000"); // As Redis says where it was not built from its repository.
+        Field(text, "redis_git_sha1", "00000000"); // Redis reports this for builds without Git information.
         Field(text, "akkakv_version", gateway.Settings.ProductVersion);
         Field(text, "redis_mode", "standalone");
         Field(text, "os", RuntimeInformation.OSDescription);
@@ -118,7 +118,7 @@ internal static class InfoCommand
         Field(text, "async_loading", 0);
         Field(text, "rdb_changes_since_last_save", status.Commit.Value - status.Snapshot.Value); // Entries since the snapshot.
         Field(text, "rdb_bgsave_in_progress", 0);
-        Field(text, "rdb_last_save_time", gateway.View.UnixMicroseconds / 1_000_000); // As LASTSAVE says it.
+        Field(text, "rdb_last_save_time", gateway.View.UnixMicroseconds / 1_000_000); // The same value as LASTSAVE.
         Field(text, "rdb_last_bgsave_status", "ok");
         Field(text, "aof_enabled", 1);
         Field(text, "aof_rewrite_in_progress", 0);
@@ -128,8 +128,8 @@ internal static class InfoCommand
     }
 
     /// <summary>
-    /// The other servers have what this one has, and count as its replicas. They are not listed: every one of them calls itself a master,
-    /// and a client that finds its way by such a list would be confused.
+    /// Writes the replication section. The other servers count as replicas but are not listed: each reports itself as a master, which would
+    /// confuse clients that discover the topology from this list.
     /// </summary>
     private static void Replication(GatewayContext gateway, StringBuilder text)
     {

@@ -3,7 +3,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>The subcommands of MEMORY that are about the server. MEMORY USAGE is an operation on a key.</summary>
+/// <summary>The server-level MEMORY subcommands. MEMORY USAGE is a data command.</summary>
 internal static class MemoryCommands
 {
     public static readonly LocalCommand[] Rows =

@@ -4,9 +4,8 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Gateway.Commands;
 
 /// <summary>
-/// What INFO says about memory, under Redis's names. "Used" is what the data takes, with the results that are remembered of requests:
-/// the same on all servers, and what the limit counts. What the process has beside that is in the allocator's fields and in
-/// <c>used_memory_rss</c>.
+/// The memory section of INFO, with Redis's field names. <c>used_memory</c> covers the data and the cached results of requests; it is the
+/// same on all servers, and is what <c>maxmemory</c> limits. The allocator fields and <c>used_memory_rss</c> cover the whole process.
 /// </summary>
 internal static class MemoryFields
 {

@@ -8,11 +8,13 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>Something that CONFIG GET tells, under Redis's name. A few can be set while the server runs.</summary>
-/// <param name="Name">In lower case.</param>
-/// <param name="Get">Its value, as Redis writes it.</param>
-/// <param name="Set">Reads a value. What it gives back sets it; it is null when the value is not allowed. Null for what is fixed.</param>
-/// <param name="Rule">Which values are allowed, in Redis's words.</param>
+/// <summary>A parameter of CONFIG GET, with Redis's name. A few can be changed with CONFIG SET.</summary>
+/// <param name="Name">The lowercase name.</param>
+/// <param name="Get">Returns the value in Redis's format.</param>
+/// <param name="Set">
+/// Parses a value, and returns the action that applies it, or null if the value is invalid. Null for a read-only parameter.
+/// </param>
+/// <param name="Rule">The error text for an invalid value.</param>
 internal sealed record Parameter(
     string Name, Func<GatewayContext, string> Get, Func<GatewayContext, string, Action?>? Set = null, string Rule = "")
 {

@@ -7,7 +7,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Commands;
 
 /// <summary>
-/// Publish and subscribe. A message reaches those who listen at any server; PUBLISH and PUBSUB count those at this one, as in Redis
+/// The pub/sub commands. A message reaches subscribers on all servers; PUBLISH and PUBSUB count only those on this server, as in Redis
 /// Cluster.
 /// </summary>
 internal static class PubSubCommands
@@ -40,11 +40,13 @@ internal static class PubSubCommands
             "Says what clients of this server listen to.", Common, PubSub, AsksForMuch),
     ];
 
-    /// <summary>True for a client that takes long to forget all that it listens to.</summary>
+    /// <summary>Returns true if the client has so many subscriptions that removing them all is slow.</summary>
     public static bool ListensToMuch(ClientSession session, RequestArguments arguments) =>
         session.Client.Subscriptions?.Total > Findings.QuickKeysMax;
 
-    /// <summary>A message is copied for the other servers, for those who listen, and once more for each pattern.</summary>
+    /// <summary>
+    /// Returns true if publishing is slow. A message is copied for the other servers, for the subscribers, and once per matching pattern.
+    /// </summary>
     private static bool SaysMuch(ClientSession session, RequestArguments arguments) =>
         arguments[2].Length > Findings.QuickBytesMax || session.Gateway.Channels.AreManyPatterns(arguments[1].Length);
 
@@ -164,7 +166,7 @@ internal static class PubSubCommands
     private static string? TooLong(ReadOnlySpan<byte> name, ChannelKind kind, int bytesMax) => name.Length <= bytesMax ? null
         : Errors.TooLong(kind == ChannelKind.Pattern ? "pattern" : "channel", bytesMax);
 
-    /// <summary>Says that a client listens to a name, or does so no more; null when there was none.</summary>
+    /// <summary>Confirms a subscription or unsubscription. The name is null if there was nothing to unsubscribe from.</summary>
     private static void Confirm(ClientSession session, ChannelKind kind, string command, byte[]? name) =>
         Confirm(session, kind, command, name, name is not null);
 

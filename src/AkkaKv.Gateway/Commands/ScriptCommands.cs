@@ -6,15 +6,15 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Commands;
 
 /// <summary>
-/// What ends scripts. One that runs does so at all servers, for some 50 ms at most, and cannot be ended. But clients may wait for a leader
-/// who takes theirs.
+/// SCRIPT KILL and FUNCTION KILL. A running script executes on all servers, for about 50 ms at most, and cannot be stopped. Only scripts
+/// that are still waiting for a leader can be canceled.
 /// </summary>
 internal static class ScriptCommands
 {
     private const string NotBusy = "NOTBUSY No scripts in execution right now.";
     private const string Unkillable = "UNKILLABLE the script is on its way to all servers, and ends by itself in a moment";
 
-    /// <summary>The replica answers at once, if there is one.</summary>
+    /// <summary>How long to wait for the replica, which replies immediately if it is running.</summary>
     private const long PatienceMilliseconds = 1000;
 
     public static readonly LocalCommand[] Rows =

@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>Commands about the server, and those of Redis's other modes that clients try.</summary>
+/// <summary>The server commands, and the cluster and Sentinel commands that client libraries probe for.</summary>
 internal static class ServerCommands
 {
     private const CommandFlags Always = CommandFlags.Loading | CommandFlags.Stale;
@@ -49,7 +49,7 @@ internal static class ServerCommands
         : SleepIn(arguments) is null ? Errors.NotAFloat
         : null);
 
-    /// <summary>Milliseconds; null when there is no such number.</summary>
+    /// <summary>Returns the duration of DEBUG SLEEP in milliseconds; null if it is invalid.</summary>
     private static long? SleepIn(RequestArguments arguments) =>
         double.TryParse(arguments[arguments.Count - 1], CultureInfo.InvariantCulture, out var seconds) && seconds is >= 0 and < 1e9
             ? (long)(seconds * 1000)

@@ -5,7 +5,7 @@ using static AkkaKv.Gateway.Commands.InfoCommand;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>What INFO counts, under Redis's names.</summary>
+/// <summary>The statistics sections of INFO, with Redis's field names.</summary>
 internal static class StatisticsFields
 {
     public static void WriteTotals(GatewayContext gateway, StringBuilder text)

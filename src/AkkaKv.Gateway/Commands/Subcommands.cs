@@ -7,12 +7,12 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Commands;
 
 /// <summary>
-/// Subcommands are rows of the table like commands, each with its own arity, flags and keys: <c>xgroup|create</c>. What they have in front
-/// of the bar gets a row that stands for them all, and answers HELP.
+/// Builds and dispatches container commands. A subcommand such as <c>xgroup|create</c> is a table entry with its own arity, flags and keys.
+/// Its parent gets a generated entry, which implements HELP.
 /// </summary>
 internal static class Subcommands
 {
-    /// <summary>The commands among these rows, those included that only have subcommands.</summary>
+    /// <summary>Returns the top-level commands, including a generated container for each group of subcommands.</summary>
     public static ImmutableArray<Declaration> Gather(Declaration[] rows) =>
     [
         .. rows.Where(row => row.Parent is null),
@@ -30,7 +30,7 @@ internal static class Subcommands
         return null;
     }
 
-    /// <summary>Why a request cannot be tried that came to the row in front of the subcommands; null when it asks for help.</summary>
+    /// <summary>Returns the error for a request that matched a container but none of its subcommands; null for HELP.</summary>
     public static string? Objection(LocalCommand parent, RequestArguments arguments) =>
         Words.Is(arguments[1], "HELP"u8) ? null : Errors.UnknownSubcommand(arguments, parent.Name);
 

@@ -5,12 +5,12 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>What clients say about the copies that they keep: CLIENT TRACKING, CACHING and TRACKINGINFO.</summary>
+/// <summary>The client-side caching commands: CLIENT TRACKING, CACHING, TRACKINGINFO and GETREDIR.</summary>
 internal static class TrackingCommands
 {
     private const CommandFlags Flags = CommandFlags.NoScript | CommandFlags.Loading | CommandFlags.Stale;
 
-    /// <summary>Each is compared with every key that changes.</summary>
+    /// <summary>The maximum number of prefixes per client. Each is compared with every changed key.</summary>
     private const int PrefixesMax = 256;
     private const string Rule = "Prefixes for a single client must not overlap.";
 
@@ -26,7 +26,7 @@ internal static class TrackingCommands
             static (session, _) => session.Replies.Integer(session.Client.Tracker?.Redirect ?? -1)),
     ];
 
-    /// <summary>CLIENT TRACKING ON or OFF. Null, or what is wrong.</summary>
+    /// <summary>Executes CLIENT TRACKING ON or OFF. Returns an error, or null on success.</summary>
     private static string? Set(ClientSession session, RequestArguments arguments)
     {
         var (isOn, before) = (Words.Is(arguments[2], "ON"u8), session.Client.Tracker);
@@ -40,7 +40,7 @@ internal static class TrackingCommands
         return null;
     }
 
-    /// <summary>CLIENT CACHING YES or NO.</summary>
+    /// <summary>Executes CLIENT CACHING YES or NO. Returns an error, or null on success.</summary>
     private static string? SetCaching(Tracker? tracker, ReadOnlySpan<byte> answer)
     {
         if (tracker is not ({ IsOptIn: true } or { IsOptOut: true }))
@@ -90,7 +90,7 @@ internal static class TrackingCommands
         }
     }
 
-    /// <summary>The client keeps no copies any more.</summary>
+    /// <summary>Turns tracking off for the client.</summary>
     public static void Stop(ClientSession session)
     {
         if (session.Client.Tracker is { } tracker)
@@ -157,11 +157,11 @@ internal static class TrackingCommands
         if (error is not null)
             return error;
 
-        // Prefixes add up; without any, all keys are meant.
+        // Prefixes accumulate across calls. Without any, all keys are tracked.
         if (isBroadcast && prefixes.Count == 0 && before is null)
             prefixes.Add([]);
         if (!prefixes.TrueForAll(prefix => session.Client.User!.MayReadAll(prefix)))
-            return "NOPERM No permissions to access a key"; // It would be told of keys that it may know nothing of.
+            return "NOPERM No permissions to access a key"; // Invalidations would reveal forbidden key names.
         tracker = new Tracker(session)
         {
             IsBroadcast = isBroadcast,

@@ -3,7 +3,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>Commands that make others take effect at one moment. The session does most of it, see <c>ClientSession.Queue</c>.</summary>
+/// <summary>The transaction commands. The session implements MULTI, EXEC and WATCH; see <c>ClientSession.Transactions.cs</c>.</summary>
 internal static class TransactionCommands
 {
     private const CommandFlags Flags = CommandFlags.NoScript | CommandFlags.Loading | CommandFlags.Stale;

@@ -6,8 +6,9 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Commands;
 
 /// <summary>
-/// WAIT and WAITAOF. A write is answered when a majority has it on disk, so that much is certain without waiting; of the others the leader
-/// tells with every heartbeat. They count what was applied here when they came: the writes of this connection, and perhaps some more.
+/// WAIT and WAITAOF. A write is acknowledged once a majority has it on disk, so that many copies need no waiting; the leader reports the
+/// progress of the other servers with every heartbeat. Both commands wait for everything that this server had applied when they arrived,
+/// which includes the connection's own writes.
 /// </summary>
 internal static class WaitCommands
 {
@@ -48,14 +49,14 @@ internal static class WaitCommands
         session.Replies.Integer(OthersWith(session, session.Since));
     }
 
-    /// <summary>1 when this server surely has everything up to an entry on disk, otherwise 0.</summary>
+    /// <summary>Returns 1 if this server is known to have the log on disk up to an index, otherwise 0.</summary>
     private static int HereWith(ClientSession session, LogIndex index)
     {
         var status = session.Gateway.View.Status;
         return status.Peers.Any(peer => peer.Id == status.Id && index <= peer.Match) ? 1 : 0;
     }
 
-    /// <summary>Other servers that surely have everything up to an entry on disk.</summary>
+    /// <summary>Returns the number of other servers known to have the log on disk up to an index.</summary>
     private static int OthersWith(ClientSession session, LogIndex index)
     {
         var status = session.Gateway.View.Status;

@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>What operators watch this server by: SLOWLOG, LATENCY and MONITOR.</summary>
+/// <summary>The monitoring commands: SLOWLOG, LATENCY and MONITOR.</summary>
 internal static class WatchingCommands
 {
     private const CommandFlags Always = CommandFlags.Admin | CommandFlags.Loading | CommandFlags.Stale;

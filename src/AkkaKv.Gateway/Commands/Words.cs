@@ -2,19 +2,19 @@ using System.Text;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>How arguments are read: words in any case, and texts.</summary>
+/// <summary>Helpers that match arguments against keywords and convert them to text.</summary>
 internal static class Words
 {
-    /// <summary>Longest name of a client.</summary>
+    /// <summary>The maximum length of an argument that is used as text, such as a client name.</summary>
     public const int TextBytesMax = 1024;
 
-    /// <summary>True when the argument is this word, which is given in upper case, in any case.</summary>
+    /// <summary>Returns true if the argument equals an uppercase keyword, ignoring case.</summary>
     public static bool Is(ReadOnlySpan<byte> argument, ReadOnlySpan<byte> upper) => Ascii.EqualsIgnoreCase(argument, upper);
 
-    /// <summary>The same of its beginning.</summary>
+    /// <summary>Returns true if the argument starts with an uppercase keyword, ignoring case.</summary>
     public static bool Starts(ReadOnlySpan<byte> argument, ReadOnlySpan<byte> upper) =>
         argument.Length >= upper.Length && Is(argument[..upper.Length], upper);
 
-    /// <summary>An argument as text, for names and messages. Nobody needs the end of a longer one.</summary>
+    /// <summary>Decodes an argument for a name or a message, truncated to <see cref="TextBytesMax"/>.</summary>
     public static string Text(ReadOnlySpan<byte> argument) => Encoding.UTF8.GetString(argument[..Math.Min(argument.Length, TextBytesMax)]);
 }

@@ -1,11 +1,11 @@
 namespace AkkaKv.Gateway.Figures;
 
-/// <summary>What all clients of the server are at some moment.</summary>
-/// <param name="Listeners">Those that listen to channels or monitor.</param>
-/// <param name="Watchers">Those that watch keys.</param>
-/// <param name="WatchedKeys">The keys, once for each who watches them.</param>
-/// <param name="InputBytes">The most that somebody has sent and the server has not used.</param>
-/// <param name="OutputBytes">The most that waits for somebody.</param>
+/// <summary>A periodic summary of all connected clients.</summary>
+/// <param name="Listeners">The number of clients that subscribe or run MONITOR.</param>
+/// <param name="Watchers">The number of clients that watch keys.</param>
+/// <param name="WatchedKeys">The number of watched keys, counted once per client.</param>
+/// <param name="InputBytes">The largest unprocessed input of any client.</param>
+/// <param name="OutputBytes">The largest pending output of any client.</param>
 internal readonly record struct Census(int Listeners, int Watchers, int WatchedKeys, long InputBytes, long OutputBytes)
 {
     public Census With(ClientSession session)

@@ -4,23 +4,23 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Figures;
 
 /// <summary>
-/// What clients say as activities of .NET, which OpenTelemetry calls spans: one for each command, or for several that were answered
-/// together, and for writes one for each part of the way. They are made when it is over, and not at all while nobody listens.
+/// Traces client commands as .NET activities (OpenTelemetry spans): one per command or per group of pipelined commands, with a child for
+/// each stage of a write. Activities are created after the command completes, and only while a listener is attached.
 /// </summary>
 public static class CommandActivities
 {
-    /// <summary>The source of those for clients that are connected to this server.</summary>
+    /// <summary>The name of the activity source for this server's TCP clients.</summary>
     public const string SourceName = "AkkaKv.Clients";
 
     private static readonly ActivitySource Source = new(SourceName);
 
-    /// <summary>Somebody listens.</summary>
+    /// <summary>True if a listener is attached.</summary>
     public static bool AreWanted => Source.HasListeners();
 
-    /// <summary>Adds the way of a write to the activity that is under way.</summary>
-    /// <param name="source">That of the activity.</param>
-    /// <param name="times">What is known of it.</param>
-    /// <param name="answered">When the command had its result.</param>
+    /// <summary>Adds the stages of a write as children of the current activity.</summary>
+    /// <param name="source">The source of the current activity.</param>
+    /// <param name="times">The timings of the write.</param>
+    /// <param name="answered">When the command completed.</param>
     public static void AddParts(ActivitySource source, EntryTimes times, DateTime answered)
     {
         if (Activity.Current is not { IsAllDataRequested: true } command)
@@ -39,12 +39,13 @@ public static class CommandActivities
         }
     }
 
-    /// <param name="name">Of the command, or what several are together.</param>
-    /// <param name="count">How many were answered together.</param>
-    /// <param name="error">The first word of the first error among the replies; null without one.</param>
-    /// <param name="since">When the server took it up; ticks of a stopwatch.</param>
-    /// <param name="client">Who said it.</param>
-    /// <param name="write">Where the time of a write went.</param>
+    /// <summary>Emits the activity of completed commands.</summary>
+    /// <param name="name">The name of the command or pipeline.</param>
+    /// <param name="count">The number of commands that completed together.</param>
+    /// <param name="error">The prefix of the first error reply; null if there was none.</param>
+    /// <param name="since">The stopwatch timestamp at which execution began.</param>
+    /// <param name="client">The client that sent the commands.</param>
+    /// <param name="write">The timings of a write; null for a read.</param>
     internal static void Add(
         string name, int count, string? error, long since, ClientInfo client, (EntryTimes Times, long Answered)? write)
     {

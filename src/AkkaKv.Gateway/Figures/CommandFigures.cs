@@ -3,7 +3,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.Figures;
 
-/// <summary>How often clients said a command, and how long they waited for the server with it. Callable from any thread.</summary>
+/// <summary>The call counts and server-side latency of one command. Callable from any thread.</summary>
 internal sealed class CommandFigures
 {
     private const long NanosecondsOfSecond = 1_000_000_000;
@@ -13,21 +13,22 @@ internal sealed class CommandFigures
     private long _rejected;
     private long _ticks;
 
-    /// <summary>Those that were tried.</summary>
+    /// <summary>The number of executed calls, which excludes rejected ones.</summary>
     public long Calls => Math.Max(0, Volatile.Read(ref _calls) - Rejected);
 
-    /// <summary>Those that were answered with an error.</summary>
+    /// <summary>The number of executed calls that returned an error.</summary>
     public long Failed => Volatile.Read(ref _failed);
 
-    /// <summary>Those that could not be tried.</summary>
+    /// <summary>The number of calls that were rejected before execution.</summary>
     public long Rejected => Volatile.Read(ref _rejected);
 
     public double Microseconds => Volatile.Read(ref _ticks) * 1e6 / Stopwatch.Frequency;
 
     public Histogram Times { get; } = new();
 
-    /// <param name="calls">So many were answered.</param>
-    /// <param name="ticks">Those of a stopwatch that all of them took together.</param>
+    /// <summary>Records completed calls.</summary>
+    /// <param name="calls">The number of calls.</param>
+    /// <param name="ticks">Their total duration in stopwatch ticks.</param>
     public void Add(int calls, long ticks)
     {
         Interlocked.Add(ref _calls, calls);

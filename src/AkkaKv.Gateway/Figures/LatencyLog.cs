@@ -1,13 +1,11 @@
 namespace AkkaKv.Gateway.Figures;
 
-/// <summary>
-/// When clients had to wait unusually long, as LATENCY tells it. There is one event, <c>command</c>. Callable from any thread.
-/// </summary>
+/// <summary>The latency spikes that LATENCY reports. The only event is <c>command</c>. Callable from any thread.</summary>
 internal sealed class LatencyLog
 {
     public const string Event = "command";
 
-    /// <summary>As many as Redis keeps; within a second only the longest counts.</summary>
+    /// <summary>The number of samples retained, as in Redis. Each sample is the maximum of one second.</summary>
     private const int SamplesMax = 160;
 
     private readonly Queue<(long Time, long Milliseconds)> _samples = new();
@@ -15,14 +13,14 @@ internal sealed class LatencyLog
     private long _longest;
     private long _threshold;
 
-    /// <summary>Milliseconds from which on a command is noted; 0 for never.</summary>
+    /// <summary>The latency in milliseconds from which a command is recorded; 0 disables recording.</summary>
     public long Threshold
     {
         get => Volatile.Read(ref _threshold);
         set => Volatile.Write(ref _threshold, value);
     }
 
-    /// <summary>The longest since it was forgotten, in milliseconds.</summary>
+    /// <summary>The highest latency since the last reset, in milliseconds.</summary>
     public long Longest => Volatile.Read(ref _longest);
 
     public bool IsLong(double milliseconds) => Threshold is > 0 and var threshold && milliseconds >= threshold;
@@ -49,14 +47,15 @@ internal sealed class LatencyLog
         }
     }
 
-    /// <summary>The latest last.</summary>
+    /// <summary>Returns the samples, oldest first.</summary>
     public (long Time, long Milliseconds)[] Samples()
     {
         lock (_samples)
             return _last.Time == 0 ? [] : [.. _samples, _last];
     }
 
-    /// <returns>False if there was nothing to forget.</returns>
+    /// <summary>Removes all samples.</summary>
+    /// <returns>False if there were none.</returns>
     public bool Forget()
     {
         lock (_samples)

@@ -6,11 +6,12 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Figures;
 
 /// <summary>
-/// Clients that see what all others say. Lines wait for them like messages: who does not take them is hung up on. Callable from any thread.
+/// The clients that run MONITOR. Their lines are queued like pub/sub messages, so a client that does not read them is disconnected.
+/// Callable from any thread.
 /// </summary>
 internal sealed class Monitors(GatewayContext gateway)
 {
-    /// <summary>Every command is told to each.</summary>
+    /// <summary>The maximum number of monitors. Every command is sent to each of them.</summary>
     public const int ClientsMax = 32;
 
     private const int ArgumentBytesMax = 1024;
@@ -23,7 +24,8 @@ internal sealed class Monitors(GatewayContext gateway)
 
     public bool Has(ClientSession client) => Array.IndexOf(_clients, client) >= 0;
 
-    /// <returns>False when there are too many.</returns>
+    /// <summary>Adds a monitor.</summary>
+    /// <returns>False if the limit is reached.</returns>
     public bool TryAdd(ClientSession client)
     {
         lock (_lock)
@@ -45,7 +47,7 @@ internal sealed class Monitors(GatewayContext gateway)
             _clients = Array.FindAll(_clients, other => other != client);
     }
 
-    /// <summary>Shows a command. Those of operators stay among themselves, as in Redis.</summary>
+    /// <summary>Sends a command to all monitors. Administrative commands are omitted, as in Redis.</summary>
     public void Tell(ClientSession speaker, Declaration command, RequestArguments arguments)
     {
         if (command.Is(CommandFlags.Admin))

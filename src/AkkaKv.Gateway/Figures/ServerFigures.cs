@@ -4,13 +4,13 @@ using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Gateway.Figures;
 
-/// <summary>What the clients of this server did since it began, or since somebody said CONFIG RESETSTAT.</summary>
+/// <summary>The client statistics of this server since it started, or since CONFIG RESETSTAT.</summary>
 internal sealed class ServerFigures
 {
-    /// <summary>Kinds of errors that are told apart: scripts can make any.</summary>
+    /// <summary>The maximum number of distinct error prefixes that are counted. Scripts can produce arbitrary ones.</summary>
     private const int ErrorKindsMax = 128;
 
-    /// <summary>What happens in a second is taken from the last two.</summary>
+    /// <summary>The number of samples from which rates are computed, which covers two seconds.</summary>
     private const int SamplesMax = 5;
 
     private readonly ConcurrentDictionary<string, StrongBox<long>> _errors = new();
@@ -22,10 +22,10 @@ internal sealed class ServerFigures
     private long _connectionsRejected;
     private long _outputDisconnections;
 
-    /// <summary>The loops, once there are some.</summary>
+    /// <summary>The event loops; null until the gateway has started.</summary>
     public ClientLoops? Loops { private get; set; }
 
-    /// <summary>What the clients are, half a second ago at most.</summary>
+    /// <summary>The summary of the connected clients, at most half a second old.</summary>
     public Census Census
     {
         get
@@ -45,7 +45,7 @@ internal sealed class ServerFigures
 
     public long ConnectionsRejected => Volatile.Read(ref _connectionsRejected);
 
-    /// <summary>Clients that were hung up on because too much waited for them.</summary>
+    /// <summary>The number of clients that were disconnected for holding too much output.</summary>
     public long OutputDisconnections => Volatile.Read(ref _outputDisconnections);
 
     public long ErrorReplies => Volatile.Read(ref _errorReplies);
@@ -60,11 +60,11 @@ internal sealed class ServerFigures
 
     public long Misses => Sum(static figures => figures.Misses);
 
-    /// <summary>How often clients got which kind of error, by its first word.</summary>
+    /// <summary>The number of error replies by prefix.</summary>
     public IEnumerable<(string Kind, long Count)> Errors =>
         _errors.Select(static pair => (pair.Key, pair.Value.Value)).OrderBy(static pair => pair.Key, StringComparer.Ordinal);
 
-    /// <summary>What happened in a second lately.</summary>
+    /// <summary>The recent rates per second.</summary>
     public (double Commands, double BytesReceived, double BytesSent) Rates
     {
         get
@@ -83,7 +83,7 @@ internal sealed class ServerFigures
         }
     }
 
-    /// <summary>Those of every command that anybody said, by name.</summary>
+    /// <summary>Returns the statistics of every command that was used, by name and summed over all loops.</summary>
     public SortedDictionary<string, CommandFigures> ByCommand()
     {
         var all = new SortedDictionary<string, CommandFigures>(StringComparer.Ordinal);
@@ -99,11 +99,11 @@ internal sealed class ServerFigures
         return all;
     }
 
-    /// <summary>Those of all commands of a kind with which nobody waits for others; a loop has its own of each.</summary>
+    /// <summary>Returns the per-loop statistics of all non-blocking commands that have a flag.</summary>
     public IEnumerable<CommandFigures> Of(CommandFlags kind) => (Loops?.All ?? []).SelectMany(static loop => loop.Figures.ByCommand)
         .Where(pair => pair.Key.Is(kind) && !pair.Key.Is(CommandFlags.Blocking)).Select(static pair => pair.Value);
 
-    /// <summary>How often something was denied for a reason, in the words of ACL LOG.</summary>
+    /// <summary>Returns the number of denials for a reason, as ACL LOG names it.</summary>
     public long DenialsOf(string reason) => _denials.GetValueOrDefault(reason);
 
     public void CountDenial(string reason) => _denials.AddOrUpdate(reason, 1, static (_, count) => count + 1);
@@ -114,7 +114,8 @@ internal sealed class ServerFigures
 
     public void CountOutputDisconnection() => Interlocked.Increment(ref _outputDisconnections);
 
-    /// <param name="reply">As it is on the wire.</param>
+    /// <summary>Counts an error reply.</summary>
+    /// <param name="reply">The RESP-encoded error.</param>
     public void CountError(ReadOnlySpan<byte> reply)
     {
         Interlocked.Increment(ref _errorReplies);
@@ -135,8 +136,8 @@ internal sealed class ServerFigures
         Interlocked.Increment(ref count.Value);
     }
 
-    /// <summary>Notes what there is by now. Called about twice a second.</summary>
-    /// <param name="now">Milliseconds.</param>
+    /// <summary>Samples the counters for <see cref="Rates"/>. Called about twice a second.</summary>
+    /// <param name="now">The time in milliseconds.</param>
     public void TakeSample(long now)
     {
         lock (_samples)
@@ -149,7 +150,7 @@ internal sealed class ServerFigures
         }
     }
 
-    /// <summary>CONFIG RESETSTAT.</summary>
+    /// <summary>Resets all counters, for CONFIG RESETSTAT.</summary>
     public void Reset()
     {
         foreach (var loop in Loops?.All ?? [])

@@ -5,16 +5,17 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Figures;
 
-/// <summary>Commands as SLOWLOG and MONITOR show them: short, and without passwords.</summary>
+/// <summary>Formats commands for SLOWLOG and MONITOR: truncated, and with passwords redacted.</summary>
 internal static class ShownArguments
 {
     private static readonly byte[] Redacted = "(redacted)"u8.ToArray();
 
-    /// <param name="bytesMax">What is longer is cut.</param>
-    /// <param name="countMax">The last of so many stands for all others.</param>
+    /// <summary>Returns the arguments to display.</summary>
+    /// <param name="bytesMax">The length at which an argument is truncated.</param>
+    /// <param name="countMax">The maximum number of arguments; the last one summarizes any that are omitted.</param>
     public static byte[][] Of(Declaration command, RequestArguments arguments, int bytesMax, int countMax)
     {
-        // What comes from the log has no name, and in the place of EXEC stands all that it carried out.
+        // A command decoded from the log has no name argument, and the arguments of EXEC are the whole encoded transaction.
         var word = (command.Parent ?? command.Name).ToUpperInvariant();
         var name = arguments[0].IsEmpty ? Encoding.ASCII.GetBytes(word) : arguments[0].ToArray();
         if (command == CommandTable.Exec)
@@ -38,7 +39,7 @@ internal static class ShownArguments
     {
         "auth" => i > 0,
         "hello" => (i > 1 && Words.Is(arguments[i - 1], "AUTH"u8)) || (i > 2 && Words.Is(arguments[i - 2], "AUTH"u8)),
-        "acl|setuser" or "acl|deluser" or "acl|load" => i > 1, // In the log they have all users with them.
+        "acl|setuser" or "acl|deluser" or "acl|load" => i > 1, // Their log form contains all users.
         "config|set" => i > 2 && i % 2 == 1 && Words.Text(arguments[i - 1]).Contains("pass", StringComparison.OrdinalIgnoreCase),
         _ => false,
     };

@@ -4,15 +4,15 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Figures;
 
 /// <summary>
-/// The commands with which clients waited longest for this server, until it had the answer: for a write that is when a majority has it on
-/// disk. Of those sent together each took its share of the time. Callable from any thread.
+/// The commands that SLOWLOG reports. A command's duration lasts until its reply is ready, which for a write is when a majority has it on
+/// disk. Pipelined commands share the time equally. Callable from any thread.
 /// </summary>
 internal sealed class SlowLog
 {
     public const int EntriesMax = 10_000;
     public const long ThresholdOff = -1;
 
-    /// <summary>What is answered at once, several in a row, is timed one by one only if less than this matters, in microseconds.</summary>
+    /// <summary>Consecutive fast commands are timed individually only if the threshold is below this many microseconds.</summary>
     private const int FineTime = 1000;
 
     private readonly LinkedList<SlowCommand> _entries = new();
@@ -20,7 +20,7 @@ internal sealed class SlowLog
     private int _countMax = 128;
     private long _next;
 
-    /// <summary>Commands that take so many microseconds are noted; <see cref="ThresholdOff"/> for none.</summary>
+    /// <summary>The duration in microseconds from which a command is recorded; <see cref="ThresholdOff"/> disables recording.</summary>
     public long Threshold
     {
         get => Volatile.Read(ref _threshold);
@@ -61,7 +61,7 @@ internal sealed class SlowLog
         }
     }
 
-    /// <summary>The latest, first.</summary>
+    /// <summary>Returns the most recent entries, newest first.</summary>
     public SlowCommand[] Latest(int count)
     {
         lock (_entries)
@@ -81,6 +81,7 @@ internal sealed class SlowLog
     }
 }
 
-/// <param name="Id">Counts the slow commands since the server began.</param>
-/// <param name="Time">When it ended, Unix seconds.</param>
+/// <summary>One entry of the slow log.</summary>
+/// <param name="Id">A sequence number since the server started.</param>
+/// <param name="Time">When the command completed, in Unix seconds.</param>
 internal sealed record SlowCommand(long Id, long Time, long Microseconds, byte[][] Arguments, string Address, string Name);

@@ -1,6 +1,8 @@
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>Those who listen to one channel or pattern. Most have one member, and there may be a million of them.</summary>
+/// <summary>
+/// The subscribers of one channel, pattern or key. Optimized for a single member, because there may be a million such sets.
+/// </summary>
 internal sealed class Audience<T>(byte[] name)
     where T : class
 {
@@ -8,7 +10,7 @@ internal sealed class Audience<T>(byte[] name)
     private T? _only;
     private HashSet<T>? _many;
 
-    /// <summary>What <see cref="Members"/> said last; null when that has changed.</summary>
+    /// <summary>The cached result of <see cref="Members"/>; null after a change.</summary>
     private volatile T[]? _members;
 
     public byte[] Name => name;
@@ -22,7 +24,7 @@ internal sealed class Audience<T>(byte[] name)
         }
     }
 
-    /// <summary>As of some moment of this call; nobody changes the array.</summary>
+    /// <summary>A snapshot of the members. The array is shared and must not be modified.</summary>
     public T[] Members
     {
         get
@@ -40,7 +42,7 @@ internal sealed class Audience<T>(byte[] name)
             return _many?.Contains(member) ?? (_only == member);
     }
 
-    /// <summary>Adds a member. False if it is one.</summary>
+    /// <summary>Adds a member. Returns false if it is already present.</summary>
     public bool Add(T member)
     {
         lock (_lock)
@@ -56,7 +58,7 @@ internal sealed class Audience<T>(byte[] name)
         }
     }
 
-    /// <summary>False if it is no member.</summary>
+    /// <summary>Removes a member. Returns false if it is not present.</summary>
     public bool Remove(T member)
     {
         lock (_lock)

@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>The audiences of one kind by name. Clients come and go on all threads; who looks one up waits for nobody.</summary>
+/// <summary>Subscriber sets by name. Callable from any thread; lookups take no lock.</summary>
 internal sealed class AudienceTable<T>
     where T : class
 {
-    /// <summary>What a member takes, as an element of a set.</summary>
+    /// <summary>The estimated memory of one member of a set.</summary>
     private const int MemberBytes = 64;
 
     private readonly Lock _lock = new();
@@ -18,22 +18,22 @@ internal sealed class AudienceTable<T>
 
     public AudienceTable() => _byName = _audiences.GetAlternateLookup<ReadOnlySpan<byte>>();
 
-    /// <summary>Names to which anybody listens.</summary>
+    /// <summary>The number of names that have subscribers.</summary>
     public int Names => Volatile.Read(ref _count);
 
-    /// <summary>Those who listen, each as often as there are names to which he does.</summary>
+    /// <summary>The number of subscriptions: each subscriber counts once per name.</summary>
     public int Members => Volatile.Read(ref _members);
 
-    /// <summary>What they take, nearly.</summary>
+    /// <summary>The estimated memory of the table.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>In no order; others may come and go meanwhile.</summary>
+    /// <summary>All sets, in no particular order. The table may change during enumeration.</summary>
     public IEnumerable<Audience<T>> All => _audiences.Select(static pair => pair.Value);
 
-    /// <summary>Null when nobody listens.</summary>
+    /// <summary>Returns the subscribers of a name; null if there are none.</summary>
     public Audience<T>? Find(ReadOnlySpan<byte> name) => Names > 0 && _byName.TryGetValue(name, out var audience) ? audience : null;
 
-    /// <summary>Has a member listen.</summary>
+    /// <summary>Subscribes a member to a name, and returns that name's set.</summary>
     public Audience<T> Join(ReadOnlySpan<byte> name, T member)
     {
         lock (_lock)
@@ -51,7 +51,7 @@ internal sealed class AudienceTable<T>
         }
     }
 
-    /// <summary>Ends an audience: nobody joins it any more. Null when there is none of that name.</summary>
+    /// <summary>Removes and returns a whole set, which gains no members afterwards. Returns null if the name has none.</summary>
     public Audience<T>? Take(ReadOnlySpan<byte> name)
     {
         lock (_lock)

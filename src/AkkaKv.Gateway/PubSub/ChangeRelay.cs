@@ -5,31 +5,33 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>
-/// Takes changes of the data from the replica's thread, which has other things to do, to that of the publisher, in their order. It never
-/// keeps more than a server can tell in a second or so: beyond that, the publisher learns that some were missed.
+/// Passes key changes, in order, from the replica's thread to the publisher actor. The backlog is limited to about one second of work;
+/// beyond that, changes are dropped and the publisher is notified of a gap.
 /// </summary>
-/// <param name="publisher">Gives what it gets back to <see cref="Take"/>.</param>
+/// <param name="publisher">The actor that passes each <see cref="Relayed"/> message to <see cref="Take"/>.</param>
 internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
 {
     private const long BytesMax = 64 * 1024 * 1024;
 
-    /// <summary>What a change takes beside its key.</summary>
+    /// <summary>The estimated memory of a change, excluding its key.</summary>
     private const int ChangeBytes = 64;
 
     private readonly ConcurrentQueue<ClientSession> _waiting = new();
     private long _bytes;
     private int _hasGap;
 
-    /// <summary>Entries with changes that it wants: so many have begun to be applied, were applied, and were told of.</summary>
+    /// <summary>Counts of the entries with relevant changes: those that began to be applied, those applied, and those published.</summary>
     private long _begun;
     private long _applied;
     private long _told;
 
-    /// <summary>Some changes, or null for those that were missed.</summary>
-    /// <param name="UpTo">How many entries are told of with them.</param>
+    /// <summary>A batch of changes, or a gap if the changes are null.</summary>
+    /// <param name="UpTo">The number of entries that are published once this batch is.</param>
     public sealed record Relayed(ChangeRelay Relay, KeyChange[]? Changes, long Bytes, long UpTo);
 
-    /// <summary>Stands for all changes that anybody may know of by now, also from an answer. Readable from any thread.</summary>
+    /// <summary>
+    /// A position that covers every change that any client may have observed so far, even through a reply. Readable from any thread.
+    /// </summary>
     public long Mark => Volatile.Read(ref _begun);
 
     public abstract bool IsListening { get; }
@@ -51,8 +53,8 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
     }
 
     /// <summary>
-    /// True if the messages for all changes up to a <see cref="Mark"/> are with the sessions. Otherwise the session is woken when there are
-    /// more. Callable from any thread.
+    /// Returns true if the messages for all changes up to a <see cref="Mark"/> are queued in their sessions. Otherwise the session is woken
+    /// after the next batch. Callable from any thread.
     /// </summary>
     public bool HasTold(long mark, ClientSession session)
     {
@@ -63,7 +65,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
         return mark <= Volatile.Read(ref _told);
     }
 
-    /// <summary>The publisher's thread has its turn.</summary>
+    /// <summary>Publishes a relayed batch. Runs in the publisher actor.</summary>
     public void Take(Relayed relayed)
     {
         Interlocked.Add(ref _bytes, -relayed.Bytes);
@@ -74,7 +76,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
         }
         else
         {
-            Interlocked.Exchange(ref _hasGap, 0); // What is missed from here on is a gap of its own.
+            Interlocked.Exchange(ref _hasGap, 0); // Changes dropped from now on form a new gap.
             upTo = Volatile.Read(ref _applied);
             TellOfGap();
         }
@@ -97,7 +99,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
         RelayGap();
     }
 
-    /// <summary>One is enough for all that is missed until the publisher has its turn.</summary>
+    /// <summary>Reports a gap. One message covers all changes that are dropped until the publisher handles it.</summary>
     private void RelayGap()
     {
         if (Interlocked.Exchange(ref _hasGap, 1) == 0)
@@ -106,6 +108,6 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
 
     protected abstract void Tell(KeyChange[] changes);
 
-    /// <summary>Anything may have changed.</summary>
+    /// <summary>Handles dropped changes: any key may have changed.</summary>
     protected abstract void TellOfGap();
 }

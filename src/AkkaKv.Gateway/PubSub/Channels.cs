@@ -2,12 +2,12 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>What the clients of this server listen to, and how messages reach them.</summary>
+/// <summary>The subscriptions of this server's clients, and the delivery of messages to them.</summary>
 internal sealed class Channels(GatewayContext gateway)
 {
     /// <summary>
-    /// Comparisons that a pattern may ask for with every byte of a name. Those that people write need one or two; one that is made to take
-    /// long matches nothing.
+    /// The matching steps allowed per byte of channel name and pattern. Ordinary patterns need one or two; a pathological pattern exceeds
+    /// the budget and matches nothing.
     /// </summary>
     private const int StepsOfByte = 16;
 
@@ -15,10 +15,10 @@ internal sealed class Channels(GatewayContext gateway)
 
     public AudienceTable<ClientSession> this[ChannelKind kind] => _tables[(int)kind];
 
-    /// <summary>Comparing a name with all patterns takes long enough to do it beside the loop.</summary>
+    /// <summary>Returns true if matching a name against all patterns is too slow for the event loop's thread.</summary>
     public bool AreManyPatterns(int nameBytes) => MatchCost(nameBytes) > Subscriptions.PatternsMax;
 
-    /// <summary>No client of this server subscribes to anything.</summary>
+    /// <summary>True if no client of this server subscribes to anything.</summary>
     public bool IsEmpty => Array.TrueForAll(_tables, static table => table.Names == 0);
 
     /// <summary>Estimates the cost of matching a name against all patterns, in matches of a short name.</summary>
@@ -38,8 +38,8 @@ internal sealed class Channels(GatewayContext gateway)
         return count;
     }
 
-    /// <summary>Sends a message to those who listen at this server.</summary>
-    /// <returns>How often it was sent: who listens to a channel by its name and by a pattern gets it twice.</returns>
+    /// <summary>Sends a message to the subscribers on this server.</summary>
+    /// <returns>The number of deliveries. A client that subscribes both by name and by pattern counts twice.</returns>
     public int Publish(ChannelKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {
         var isShard = kind == ChannelKind.Shard;
@@ -70,7 +70,7 @@ internal sealed class Channels(GatewayContext gateway)
     }
 
     /// <summary>
-    /// Hangs up on all who listen to a channel that begins like this, or to a pattern that may match one: they missed something.
+    /// Disconnects the subscribers of all channels that have a prefix, and of patterns that may match one, because they missed messages.
     /// </summary>
     public void HangUpOnListeners(ReadOnlySpan<byte> prefix)
     {
@@ -85,7 +85,7 @@ internal sealed class Channels(GatewayContext gateway)
         }
     }
 
-    /// <summary>Lets go of a message that was held.</summary>
+    /// <summary>Releases one reference to a message, and its memory charge with the last one.</summary>
     public void Release(ClientMessage message)
     {
         if (message.Release())

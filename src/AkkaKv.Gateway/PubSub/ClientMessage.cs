@@ -2,28 +2,26 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>
-/// What clients are sent without having asked for it just now: written once, kept once, however many get it. Whoever keeps it holds it, and
-/// lets go of it.
-/// </summary>
+/// <summary>A push message. It is encoded once, shared by all receivers, and reference-counted for memory accounting.</summary>
 internal sealed class ClientMessage
 {
-    /// <summary>What it takes beside its bytes, wherever it waits.</summary>
+    /// <summary>The estimated memory of a message, excluding its content.</summary>
     private const int ObjectBytes = 64;
 
     private readonly byte[] _bytes;
     private int _holders;
 
-    /// <param name="written">The message in RESP3, and nothing else.</param>
+    /// <summary>Copies an encoded message.</summary>
+    /// <param name="written">A writer that contains exactly one RESP3 message.</param>
     public ClientMessage(ReplyWriter written) => _bytes = written.Written.ToArray();
 
-    /// <summary>How much it counts for.</summary>
+    /// <summary>The bytes that the message counts toward memory limits.</summary>
     public int Bytes => _bytes.Length + ObjectBytes;
 
-    /// <summary>Behind its first byte, the only one that differs between the protocols.</summary>
+    /// <summary>The message after its first byte, which is the only one that differs between RESP2 and RESP3.</summary>
     public ReadOnlyMemory<byte> Rest => _bytes.AsMemory(1);
 
-    /// <summary>A message of a channel, and of the pattern by which the client listens to it, if it does.</summary>
+    /// <summary>Encodes a pub/sub message. The pattern is null for a subscription by name.</summary>
     public static ClientMessage Of(string kind, byte[]? pattern, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {
         using var writer = new ReplyWriter(64 + channel.Length + content.Length + (pattern?.Length ?? 0)) { IsResp3 = true };
@@ -36,12 +34,14 @@ internal sealed class ClientMessage
         return new ClientMessage(writer);
     }
 
-    /// <summary>A push in RESP3 is an array in RESP2. Lines of MONITOR are neither.</summary>
+    /// <summary>Writes the first byte: a push in RESP3, an array in RESP2, or a simple string for a MONITOR line.</summary>
     public void Begin(ReplyWriter replies) => replies.Raw(_bytes[0] == (byte)'+' ? "+"u8 : replies.IsResp3 ? ">"u8 : "*"u8);
 
-    /// <returns>Whether nobody held it before.</returns>
+    /// <summary>Adds a reference.</summary>
+    /// <returns>True if it is the first.</returns>
     public bool Hold() => Interlocked.Increment(ref _holders) == 1;
 
-    /// <returns>Whether nobody holds it any more.</returns>
+    /// <summary>Removes a reference.</summary>
+    /// <returns>True if it was the last.</returns>
     public bool Release() => Interlocked.Decrement(ref _holders) == 0;
 }

@@ -3,8 +3,8 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>
-/// The sessions of a loop for which messages wait. A few have their turn at a time: a message to ten thousand clients is ten thousand calls
-/// of the kernel, and others are served in between.
+/// The sessions of one loop that have queued messages. Only a few are served per time slice, because a message to ten thousand clients
+/// takes ten thousand system calls and other clients must be served in between.
 /// </summary>
 internal sealed class Deliveries(EventLoop loop) : LoopMember(loop)
 {
@@ -13,7 +13,7 @@ internal sealed class Deliveries(EventLoop loop) : LoopMember(loop)
     private readonly Queue<ClientSession> _sessions = new();
     private bool _isCalled;
 
-    /// <summary>A session's turn will come.</summary>
+    /// <summary>Schedules a session to send its messages.</summary>
     public void Add(ClientSession session)
     {
         _sessions.Enqueue(session);
@@ -31,7 +31,7 @@ internal sealed class Deliveries(EventLoop loop) : LoopMember(loop)
             }
             catch (Exception failure)
             {
-                session.OnFailure(failure); // It is this session's alone.
+                session.OnFailure(failure); // The failure ends only this session.
             }
         }
 
@@ -39,7 +39,7 @@ internal sealed class Deliveries(EventLoop loop) : LoopMember(loop)
             CallAgain();
     }
 
-    /// <summary>Nothing is left that could fail.</summary>
+    /// <summary>Does nothing: <see cref="OnTimeSlice"/> passes each failure to its session.</summary>
     public override void OnFailure(Exception failure)
     {
     }

@@ -5,8 +5,8 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>
-/// Notifies clients of changes to keys, as the log has them, in its order. Every server tells its own clients, whoever made the change. Who
-/// listens misses nothing as long as he is connected: if there was something that this server cannot tell, he is hung up on.
+/// Publishes keyspace notifications in log order. Every server notifies its own clients, wherever the change originated. A subscriber
+/// misses nothing while it is connected: if this server has to drop notifications, it disconnects the subscriber.
 /// </summary>
 internal sealed class KeyspaceNotifier(GatewayContext gateway, IActorRef publisher) : ChangeRelay(publisher)
 {
@@ -16,7 +16,7 @@ internal sealed class KeyspaceNotifier(GatewayContext gateway, IActorRef publish
 
     public override bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) => (what.Kind & gateway.NotifiedEvents.Kinds) != 0;
 
-    /// <summary>A read found no such key. Callable from any thread.</summary>
+    /// <summary>Publishes a <c>keymiss</c> event. Callable from any thread.</summary>
     public void OnMissed(int database, ReadOnlySpan<byte> key)
     {
         if (IsListening)
@@ -29,7 +29,7 @@ internal sealed class KeyspaceNotifier(GatewayContext gateway, IActorRef publish
         foreach (var change in changes)
         {
             if (change.Key is not { } key)
-                continue; // Redis says nothing of FLUSHDB and SWAPDB.
+                continue; // Redis has no notification for FLUSHDB or SWAPDB.
             var name = change.Event.Name;
             if (events.OfKeys)
             {

@@ -1,22 +1,24 @@
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>Messages that wait for one client, in their order. Any thread adds some, the session takes them.</summary>
+/// <summary>The messages that wait to be sent to one client, in order. Any thread may add; only the session takes.</summary>
 internal sealed class MessageQueue(Channels channels)
 {
     private readonly Queue<ClientMessage> _messages = new();
     private long _bytes;
     private bool _isClosed;
 
-    /// <summary>What became of a message.</summary>
+    /// <summary>The result of adding a message.</summary>
     public enum Outcome
     {
-        /// <summary>Others wait before it.</summary>
+        /// <summary>The message was queued after others.</summary>
         Added,
 
-        /// <summary>It is the first one: the session must be told.</summary>
+        /// <summary>The queue was empty, so the session must be signaled.</summary>
         First,
 
-        /// <summary>Too much waits already. The queue is closed: who missed one message is to get no other.</summary>
+        /// <summary>
+        /// The limit was exceeded. The queue is now closed, because a client that missed a message must not receive later ones.
+        /// </summary>
         TooMuch,
         Closed,
     }
@@ -34,7 +36,8 @@ internal sealed class MessageQueue(Channels channels)
 
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <param name="bytesMax">How much may wait when this one has joined; one alone always may.</param>
+    /// <summary>Queues a message.</summary>
+    /// <param name="bytesMax">The limit for the queue including this message. A single message always fits.</param>
     public Outcome Add(ClientMessage message, long bytesMax)
     {
         lock (_messages)
@@ -54,7 +57,7 @@ internal sealed class MessageQueue(Channels channels)
         }
     }
 
-    /// <summary>The next one, to be let go of when it is sent; null when none waits.</summary>
+    /// <summary>Dequeues the next message, which the caller releases after sending it. Returns null if the queue is empty.</summary>
     public ClientMessage? Take()
     {
         lock (_messages)
@@ -66,7 +69,7 @@ internal sealed class MessageQueue(Channels channels)
         }
     }
 
-    /// <summary>Nothing more will be taken, and nothing is kept.</summary>
+    /// <summary>Releases all queued messages, and rejects further ones.</summary>
     public void Close()
     {
         lock (_messages)

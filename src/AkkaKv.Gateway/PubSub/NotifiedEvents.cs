@@ -2,21 +2,21 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>Of which changes to keys clients are notified, and how: the value of notify-keyspace-events.</summary>
-/// <param name="Text">As CONFIG GET shows it.</param>
-/// <param name="Kinds">What is told.</param>
-/// <param name="OfKeys">K: on a channel for each key, <c>__keyspace@0__:key</c>, with the event as the message.</param>
-/// <param name="OfEvents">E: on a channel for each event, <c>__keyevent@0__:del</c>, with the key as the message.</param>
+/// <summary>A parsed value of notify-keyspace-events.</summary>
+/// <param name="Text">The value as CONFIG GET shows it.</param>
+/// <param name="Kinds">The event classes that are published.</param>
+/// <param name="OfKeys">K: publish on a channel per key, <c>__keyspace@0__:key</c>, with the event as the message.</param>
+/// <param name="OfEvents">E: publish on a channel per event, <c>__keyevent@0__:del</c>, with the key as the message.</param>
 public sealed record NotifiedEvents(string Text, KeyEvents Kinds, bool OfKeys, bool OfEvents)
 {
-    /// <summary>What A stands for; d is for modules, which there are none of.</summary>
+    /// <summary>The classes that <c>A</c> expands to. The module class <c>d</c> is accepted but has no events.</summary>
     private const string All = "g$lshzxetd";
     private const string Others = "KEmnoc";
 
-    /// <summary>Nothing is told, as in Redis.</summary>
+    /// <summary>No notifications, which is Redis's default.</summary>
     public static readonly NotifiedEvents None = new("", KeyEvents.None, false, false);
 
-    /// <summary>Reads the letters that Redis knows; null when there is another one.</summary>
+    /// <summary>Parses Redis's flag characters. Returns null if any character is unknown.</summary>
     public static NotifiedEvents? Read(string text)
     {
         if (text.AsSpan().ContainsAnyExcept(All + Others + 'A'))

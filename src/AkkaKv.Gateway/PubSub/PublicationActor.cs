@@ -5,14 +5,14 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>
-/// Gives this server's clients what those of other servers publish, and tells them of changes to keys: in order, and beside the threads
-/// that serve clients.
+/// Delivers messages published on other servers, keyspace notifications and invalidations to this server's clients, in order and off the
+/// event loop threads.
 /// </summary>
 internal sealed class PublicationActor : ReceiveActor
 {
     private readonly GatewayContext _gateway;
 
-    /// <summary>Made by <see cref="Props"/>.</summary>
+    /// <summary>Creates the actor. Use <see cref="Props"/> instead of calling this directly.</summary>
     public PublicationActor(GatewayContext gateway)
     {
         _gateway = gateway;
@@ -20,7 +20,6 @@ internal sealed class PublicationActor : ReceiveActor
         Receive<ChangeRelay.Relayed>(static relayed => relayed.Relay.Take(relayed));
     }
 
-    /// <summary>How to make one.</summary>
     public static Props Props(GatewayContext gateway) => Akka.Actor.Props.Create(() => new PublicationActor(gateway));
 
     /// <inheritdoc/>

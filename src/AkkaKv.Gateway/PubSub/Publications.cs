@@ -5,28 +5,30 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>What gateways say to each other; numbers on the wire.</summary>
+/// <summary>The kinds of messages between gateways. The numeric values are part of the wire format.</summary>
 internal enum PublicationKind : byte
 {
     Message = 0,
     ShardMessage,
 
-    /// <summary>Somebody has set notify-keyspace-events to this content.</summary>
+    /// <summary>A client has set notify-keyspace-events to the content.</summary>
     Events,
 
-    /// <summary>What is that set to? Asked by a server that starts; those where it was set answer.</summary>
+    /// <summary>A starting server requests the value of notify-keyspace-events. Servers on which it was changed reply.</summary>
     AskEvents,
 }
 
 /// <summary>
-/// Messages on their way: what clients of this server publish, to the other servers; what scripts publish, to clients of this one. While
-/// the actors are busy with what came before, it gathers here.
+/// Batches published messages: those of local clients for the other servers, or those of scripts for local clients. Messages accumulate
+/// while the previous batch is in flight.
 /// <code>publication: kind u8 | length of channel i32 | channel | length of content i32 | content</code>
 /// </summary>
-/// <param name="carrier">Gets each <see cref="Broadcast"/>.</param>
+/// <param name="carrier">The actor that receives each <see cref="Broadcast"/>.</param>
 internal sealed class Publications(IActorRef carrier)
 {
-    /// <summary>So much may wait; then publishers are refused until some of it is on its way. One alone always fits.</summary>
+    /// <summary>
+    /// The maximum bytes that may accumulate; beyond that, publishing fails until the batch is sent. A single message always fits.
+    /// </summary>
     private const int BytesMax = 16 * 1024 * 1024;
     private const int CopiedBytesMax = 16 * 1024;
 
@@ -34,7 +36,8 @@ internal sealed class Publications(IActorRef carrier)
     private ArrayBufferWriter<byte> _gathered = new();
     private bool _isUnderWay;
 
-    /// <returns>False when too much waits already.</returns>
+    /// <summary>Adds a message to the next batch.</summary>
+    /// <returns>False if the batch is full.</returns>
     public bool TryAdd(PublicationKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {
         var bytes = 1 + sizeof(int) + channel.Length + sizeof(int) + content.Length;
@@ -42,7 +45,7 @@ internal sealed class Publications(IActorRef carrier)
         {
             if (_gathered.WrittenCount > 0 && _gathered.WrittenCount + bytes > BytesMax)
                 return false;
-            _gathered.GetSpan(bytes)[0] = (byte)kind; // Room for all of it: what is long is copied once.
+            _gathered.GetSpan(bytes)[0] = (byte)kind; // Reserves the full size, so large content is copied once.
             _gathered.Advance(1);
             Write(channel);
             Write(content);
@@ -52,7 +55,7 @@ internal sealed class Publications(IActorRef carrier)
         }
     }
 
-    /// <summary>Reads the next publication. The bytes come from another machine: false at the end, and when they are none.</summary>
+    /// <summary>Decodes the next publication from another server's bytes. Returns false at the end, or if they are malformed.</summary>
     public static bool TryRead(
         ref ReadOnlySpan<byte> bytes, out PublicationKind kind, out ReadOnlySpan<byte> channel, out ReadOnlySpan<byte> content)
     {

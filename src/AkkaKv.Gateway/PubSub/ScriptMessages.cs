@@ -4,10 +4,10 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>
-/// Gives this server's clients what scripts publish, in the order of the log, by the way on which messages of other servers come. Like
-/// those, it is not told when more of it waits than a server can keep.
+/// Delivers the messages that scripts publish to this server's clients, in log order and by the same path as messages from other servers.
+/// Like those, they are dropped when the backlog is full.
 /// </summary>
-/// <param name="channels">What clients listen to.</param>
+/// <param name="channels">The subscriptions of this server's clients.</param>
 /// <param name="publisher">A <see cref="PublicationActor"/>.</param>
 internal sealed class ScriptMessages(Channels channels, IActorRef publisher) : IScriptAudience
 {

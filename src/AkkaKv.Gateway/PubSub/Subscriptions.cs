@@ -2,7 +2,7 @@ using AkkaKv.Core.Access;
 
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>What a client may listen to. Shard channels come from Redis Cluster: here they are channels with names of their own.</summary>
+/// <summary>The kinds of subscriptions. Shard channels come from Redis Cluster; here they are channels in a separate namespace.</summary>
 internal enum ChannelKind : byte
 {
     Channel = 0,
@@ -10,25 +10,25 @@ internal enum ChannelKind : byte
     Shard,
 }
 
-/// <summary>What one client listens to. Its session's, but for the figures, which others read.</summary>
+/// <summary>The subscriptions of one client. Only its session changes them; other threads read the counts.</summary>
 internal sealed class Subscriptions(ClientSession session)
 {
     /// <summary>
-    /// Patterns of one client: each is compared with the name of every message that anybody publishes. So many take some 100 microseconds.
+    /// The maximum number of patterns per client. Every published message is matched against each; this many take about 100 microseconds.
     /// </summary>
     public const int PatternsMax = 4096;
 
-    /// <summary>What a subscription takes beside its name.</summary>
+    /// <summary>The estimated memory of a subscription, excluding its name.</summary>
     public const int EntryBytes = 256;
 
     private readonly Dictionary<byte[], Audience<ClientSession>>[] _audiences =
         [New(), New(), New()];
     private long _bytes;
 
-    /// <summary>Bytes that are held for the client.</summary>
+    /// <summary>The bytes that the subscriptions hold.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>What SUBSCRIBE and its kin count: patterns are counted with channels, shard channels by themselves.</summary>
+    /// <summary>Returns the count in a subscription confirmation: channels and patterns together, or shard channels alone.</summary>
     public int Heard(ChannelKind kind) =>
         kind == ChannelKind.Shard ? Count(kind) : Count(ChannelKind.Channel) + Count(ChannelKind.Pattern);
 
@@ -40,11 +40,11 @@ internal sealed class Subscriptions(ClientSession session)
 
     public byte[][] Names(ChannelKind kind) => [.. _audiences[(int)kind].Keys];
 
-    /// <summary>Whether a user may listen to all of it.</summary>
+    /// <summary>Returns true if a user's permissions allow all of the subscriptions.</summary>
     public bool AreAllowed(User user) => user.MayDoAll || Enum.GetValues<ChannelKind>().All(
         kind => _audiences[(int)kind].Keys.All(name => user.MayHear(name, isPattern: kind == ChannelKind.Pattern)));
 
-    /// <summary>Listens to a name. False when that would be too many.</summary>
+    /// <summary>Subscribes to a name. Returns false if that would exceed <see cref="PatternsMax"/>.</summary>
     public bool TryAdd(ChannelKind kind, ReadOnlySpan<byte> name)
     {
         var audiences = _audiences[(int)kind];
@@ -68,7 +68,7 @@ internal sealed class Subscriptions(ClientSession session)
         Volatile.Write(ref _bytes, _bytes - EntryBytes - name.Length);
     }
 
-    /// <summary>Listens to nothing any more.</summary>
+    /// <summary>Removes all subscriptions.</summary>
     public void Clear()
     {
         foreach (var kind in Enum.GetValues<ChannelKind>())

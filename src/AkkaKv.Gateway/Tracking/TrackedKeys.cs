@@ -8,30 +8,29 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Tracking;
 
 /// <summary>
-/// Tells clients when copies that they keep are no longer good. A key is remembered when it is read, told of once when it changes, and then
-/// forgotten until it is read again. Keys of all databases are one, as in Redis.
+/// The tracking table for client-side caching. A key is tracked when a client reads it, invalidated once when it changes, and then
+/// untracked until it is read again. As in Redis, all databases share one namespace.
 /// </summary>
 /// <remarks>
-/// Why no change is ever missed. A session remembers the key first and reads it then, from this server's map, to which this server's log
-/// brings every change. Take a change that the reply does not show: it is applied after the read, so the feed asks for it after the key was
-/// remembered (<see cref="ChangeFeed"/>), finds it, and the client is told. But an earlier change may be told just then, and the key be
-/// forgotten, before the read that shows that change: nobody remembers that the client has it. The client is told, all the same, and behind
-/// the reply: a session sends messages only when no command is under way. So it throws away what it has just got. What it is told too much
-/// costs it another read, and nothing else. With REDIRECT the message may overtake the reply: Redis's documentation tells clients what to
-/// do about that.
+/// No change is missed, because a session tracks a key before it reads the key from this server's state, to which the log applies every
+/// change. A change that the reply does not show is applied after the read, so the <see cref="ChangeFeed"/> finds the key tracked and the
+/// client is notified. The invalidation for an earlier change may untrack the key between those two steps. The client still receives that
+/// invalidation, after the reply, because a session sends messages only between commands; it then discards the value that it just read. A
+/// spurious invalidation costs only another read. With REDIRECT the invalidation may overtake the reply; Redis's documentation tells
+/// clients how to handle that.
 /// </remarks>
 internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) : ChangeRelay(publisher)
 {
-    /// <summary>Redis's tracking-table-max-keys: beyond that, somebody is told of a key that did not change, and it is forgotten.</summary>
+    /// <summary>Redis's tracking-table-max-keys. Beyond this limit an unchanged key is invalidated and removed.</summary>
     public const int KeysMax = 1_000_000;
 
-    /// <summary>The same for bytes, as keys may be long.</summary>
+    /// <summary>The memory limit of the table, which matters when keys are long.</summary>
     private const long BytesMax = 128 * 1024 * 1024;
 
-    /// <summary>Keys that make room for one, at most: it may be as long as many others.</summary>
+    /// <summary>The maximum number of keys evicted for one new key, which may be much longer than they are.</summary>
     private const int TriesMax = 16;
 
-    /// <summary>Stands for all keys there are.</summary>
+    /// <summary>The marker for an invalidation of all keys.</summary>
     private static readonly byte[][] Everything = [];
 
     private readonly AudienceTable<Tracker> _keys = new();
@@ -39,12 +38,12 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
     private IEnumerator<Audience<Tracker>>? _oldest;
     private int _trackers;
 
-    /// <summary>Clients that keep copies.</summary>
+    /// <summary>The number of clients with tracking enabled.</summary>
     public int Trackers => Volatile.Read(ref _trackers);
 
     public int Keys => _keys.Names;
 
-    /// <summary>Copies: each key as often as there are clients that have it.</summary>
+    /// <summary>The number of cached copies: each key counts once per client that tracks it.</summary>
     public int Copies => _keys.Members;
 
     public int Prefixes => _prefixes.Names;
@@ -58,7 +57,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
             _prefixes.Join(prefix, tracker);
     }
 
-    /// <summary>The client keeps no copies any more. What is remembered for it goes with the next change.</summary>
+    /// <summary>Stops tracking for a client. Its entries are removed lazily, when their keys next change.</summary>
     public void End(Tracker tracker)
     {
         tracker.Stop();
@@ -71,7 +70,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         Interlocked.Decrement(ref _trackers);
     }
 
-    /// <summary>A client is about to read these keys. It does so after this call. Scripts say themselves what they read.</summary>
+    /// <summary>Tracks the keys of a command. Must be called before the read. Scripts report their own reads.</summary>
     public void Remember(Tracker tracker, Operation operation, RequestArguments arguments)
     {
         if (!operation.Is(CommandFlags.ReadOnly) || operation is ScriptOperation || !operation.Accepts(arguments.Count))
@@ -87,7 +86,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         }
     }
 
-    /// <summary>Once for each change is enough: what else happened to the key by it was told already.</summary>
+    /// <summary>Selects one event per change. The new, overwritten and type-changed events always accompany another event.</summary>
     public override bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) =>
         (what.Kind & (KeyEvents.New | KeyEvents.Overwritten | KeyEvents.TypeChanged)) == 0
         && (_prefixes.Names > 0 || _keys.Find(key) is not null);
@@ -112,7 +111,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
             TellOfPrefixes(changes);
     }
 
-    /// <summary>Nothing that anybody has can be trusted.</summary>
+    /// <summary>Invalidates all keys of all clients.</summary>
     protected override void TellOfGap()
     {
         foreach (var audience in _keys.All)
@@ -124,10 +123,10 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         }
     }
 
-    /// <summary>None of its copies can be trusted. Callable from any thread.</summary>
+    /// <summary>Invalidates all keys of one client. Callable from any thread.</summary>
     public void TellOfEverything(Tracker tracker) => Tell([tracker], Everything, null);
 
-    /// <summary>What one client has changed together is one message.</summary>
+    /// <summary>Sends the BCAST invalidations. Consecutive changes by one client form one message.</summary>
     private void TellOfPrefixes(KeyChange[] changes)
     {
         var keys = new List<byte[]>();
@@ -149,7 +148,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         }
     }
 
-    /// <summary>Who has made the change, and wants to hear nothing of it, has a good copy still: it is remembered on.</summary>
+    /// <summary>Invalidates a key for all clients but the NOLOOP client that changed it, whose copy stays valid and tracked.</summary>
     private void ForgetOthers(in KeyChange change, Tracker[] members)
     {
         foreach (var tracker in members)
@@ -181,7 +180,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         }
     }
 
-    /// <summary>Where clients of RESP2 listen.</summary>
+    /// <summary>The channel on which RESP2 clients receive invalidations.</summary>
     private static ReadOnlySpan<byte> Channel => "__redis__:invalidate"u8;
 
     private static ClientMessage Invalidation(byte[][] keys, bool isPush)
@@ -212,10 +211,11 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         gateway.Channels.Send([session], new ClientMessage(writer));
     }
 
-    /// <returns>Those who have it; null when it was not remembered.</returns>
+    /// <summary>Stops tracking a key.</summary>
+    /// <returns>The clients that tracked it; null if there were none.</returns>
     private Tracker[]? Forget(ReadOnlySpan<byte> key) => _keys.Take(key)?.Members;
 
-    /// <summary>Forgets some key, as if it had changed. Callable from any thread.</summary>
+    /// <summary>Invalidates an arbitrary key to free space in the table. Callable from any thread.</summary>
     private void MakeRoom()
     {
         byte[] key;

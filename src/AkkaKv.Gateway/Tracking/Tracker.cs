@@ -4,55 +4,57 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tracking;
 
-/// <summary>A client that keeps copies of what it reads, and what it said about that by CLIENT TRACKING. Its session changes it.</summary>
+/// <summary>The CLIENT TRACKING options and state of one client. Its session changes them.</summary>
 internal sealed class Tracker(ClientSession session) : IReadObserver
 {
-    /// <summary>About so many keys are remembered that a script reads. Who reads more is told that none of his copies is good.</summary>
+    /// <summary>
+    /// The approximate maximum of keys tracked for one script or transaction. Beyond it, all of the client's keys are invalidated.
+    /// </summary>
     private const int KeysAtOnceMax = 16_384;
 
     private volatile ClientSession? _session = session;
     private int _keysInLog;
 
-    /// <summary>Null when it keeps none any more: keys may still be remembered for it.</summary>
+    /// <summary>The client's session; null after tracking is turned off, although the table may still refer to this tracker.</summary>
     public ClientSession? Session => _session;
 
-    /// <summary>BCAST: it is told of all keys that begin like its <see cref="Prefixes"/>, whether it has read them or not.</summary>
+    /// <summary>BCAST: the client is notified of all keys that match its <see cref="Prefixes"/>, whether or not it has read them.</summary>
     public bool IsBroadcast { get; init; }
 
-    /// <summary>OPTIN: what it reads is remembered if it said CLIENT CACHING YES before.</summary>
+    /// <summary>OPTIN: a read is tracked only after CLIENT CACHING YES.</summary>
     public bool IsOptIn { get; init; }
 
-    /// <summary>OPTOUT: what it reads is remembered unless it said CLIENT CACHING NO before.</summary>
+    /// <summary>OPTOUT: a read is tracked unless it follows CLIENT CACHING NO.</summary>
     public bool IsOptOut { get; init; }
 
-    /// <summary>NOLOOP: it knows of its own writes.</summary>
+    /// <summary>NOLOOP: the client is not notified of its own writes.</summary>
     public bool SkipsOwn { get; init; }
 
-    /// <summary>The client that is told in its place; 0 for itself.</summary>
+    /// <summary>The ID of the client that receives the invalidations instead; 0 for no redirection.</summary>
     public long Redirect { get; init; }
 
     public byte[][] Prefixes { get; init; } = [];
 
-    /// <summary>What CLIENT CACHING said of the next command.</summary>
+    /// <summary>The CLIENT CACHING setting for the next command; null if there is none.</summary>
     public bool? Caching { get; set; }
 
-    /// <summary>The other client is gone, and this one was told so.</summary>
+    /// <summary>True once the client has been notified that its redirection target is gone.</summary>
     public bool IsRedirectBroken { get; set; }
 
-    /// <summary>Whether the keys of the next read are remembered.</summary>
+    /// <summary>True if the keys of the next read are tracked.</summary>
     public bool Remembers => !IsBroadcast && (IsOptIn ? Caching == true : Caching != false);
 
-    /// <summary>It made this change itself, and does not want to be told.</summary>
+    /// <summary>Returns true if the client made this change itself and has set NOLOOP.</summary>
     public bool IsOwn(in KeyChange change) => SkipsOwn && _session?.IsOrigin(change.Origin) == true;
 
-    /// <summary>The command that it was about is done, or on its way.</summary>
+    /// <summary>Resets the per-command state, after a command has completed or been submitted.</summary>
     public void EndCommand()
     {
         Caching = null;
         _keysInLog = 0;
     }
 
-    /// <summary>What scripts and transactions read is remembered on the thread that runs them, and the log waits for it.</summary>
+    /// <summary>Tracks a read by a script or transaction. Runs on the thread that executes it, so it delays applying the log.</summary>
     public void OnRead(Operation operation, RequestArguments arguments)
     {
         if (_session?.Gateway.TrackedKeys is not { } keys || _keysInLog > KeysAtOnceMax)

@@ -25,7 +25,7 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
     public void Add(WatchedKey key)
     {
         key.Registration = _keys.Join(key.Key, key);
-        Interlocked.MemoryBarrier(); // Pairs with the barrier that precedes the replica's look at IsListening.
+        Interlocked.MemoryBarrier(); // Pairs with the barrier before the replica reads IsListening.
     }
 
     public void Remove(WatchedKey key)

@@ -20,11 +20,11 @@ internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
     /// <summary>True if this server already knows that EXEC must abort.</summary>
     public bool IsViolated => _keys.Exists(key => ConditionOf(key) == WatchCondition.Violated);
 
-    /// <summary>Watches a key as of some moment of this call.</summary>
+    /// <summary>Watches a key as of some instant during this call.</summary>
     /// <param name="name">The key; it is copied.</param>
     /// <param name="database">The key's database.</param>
     /// <param name="state">The state, when called on the replica's thread; null to read under the lease.</param>
-    /// <returns>False if the replica must be asked. The caller then truncates the list.</returns>
+    /// <returns>False if the read must go to the replica. The caller then truncates the list.</returns>
     public bool TryAdd(ReadOnlySpan<byte> name, int database, KeyValueState? state)
     {
         var level = view.State.Level;
