@@ -28,8 +28,8 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
         ("LPUSH", $"LPUSH {KeyPrefix}-list:# value", "", false, CollectionCommands.ElementsUsual),
         ("LRANGE", $"LPUSH {KeyPrefix}-list:# value", $"LRANGE {KeyPrefix}-list:# 0 99", true, CollectionCommands.ElementsUsual),
         ("SADD", $"SADD {KeyPrefix}-set:# key", "", false, CollectionCommands.ElementsUsual),
-        ("ZADD", $"ZADD {KeyPrefix}-ranking:# score key", "", false, CollectionCommands.ElementsUsual),
-        ("ZRANGE", $"ZADD {KeyPrefix}-ranking:# score key", $"ZRANGE {KeyPrefix}-ranking:# 0 99", true, CollectionCommands.ElementsUsual),
+        ("ZADD", $"ZADD {KeyPrefix}-zset:# score key", "", false, CollectionCommands.ElementsUsual),
+        ("ZRANGE", $"ZADD {KeyPrefix}-zset:# score key", $"ZRANGE {KeyPrefix}-zset:# 0 99", true, CollectionCommands.ElementsUsual),
     ];
 
     /// <summary>The names of the built-in workloads, which all run by default.</summary>
@@ -45,7 +45,7 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
             throw new IOException("`bench` runs only on Linux. The servers that it measures may run on any system.");
         using var connection = Terminal.Connect(servers);
         connection.EnsureConnected();
-        output.WriteLine($"{"",-12}{"ops/s",12}{"p50",10}{"p99",10}{"p99.9",10}{"max",10}  milliseconds");
+        output.WriteLine($"{"",-12}{"ops/s",12}{"p50",10}{"p99",10}{"p99.9",10}{"max",10}  (latency in ms)");
         var succeeded = true;
         try
         {
@@ -90,7 +90,7 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
         {
             var page = connection.Ask("SCAN", cursor, "MATCH", $"{KeyPrefix}*", "COUNT", "10000");
             if (page.IsError)
-                throw new IOException($"What was written could not be removed: {page.Text}");
+                throw new IOException($"Cannot delete the benchmark keys ({KeyPrefix}*): {page.Text}");
             cursor = page.Items[0].Text;
             foreach (var batch in page.Items[1].Items.Select(static key => key.Text).Chunk(KeysPerDelete))
                 connection.Ask(["UNLINK", .. batch]);

@@ -70,18 +70,18 @@ internal static class ClusterCommand
                 // A restart cannot fix damaged data or a bad configuration. The other servers continue.
                 if (code == ExitCode.DamagedData || (code == ExitCode.BadConfiguration && child.Ready.IsCompleted))
                 {
-                    output.WriteLine($"{name} ended with exit code {code} and is not started again");
+                    output.WriteLine($"{name} exited with code {code} and will not be restarted");
                     return code;
                 }
 
                 if (code is ExitCode.RuntimeFailure or ExitCode.BadConfiguration && !child.Ready.IsCompleted)
                 {
-                    output.WriteLine($"{name} failed before it was ready; all servers are stopped");
+                    output.WriteLine($"{name} failed before it was ready; stopping all servers");
                     await stop.CancelAsync().ConfigureAwait(false);
                     return code;
                 }
 
-                output.WriteLine($"{name} ended with exit code {code}; it is started again");
+                output.WriteLine($"{name} exited with code {code}; restarting it");
                 await Task.Delay(RestartDelay, stop.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
@@ -132,7 +132,7 @@ internal static class ClusterCommand
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
             {
-                return $"{server.Place(port)} is in use; does another cluster run on this machine?";
+                return $"{server.Place(port)} is in use; is another cluster running on this machine?";
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressNotAvailable)
             {

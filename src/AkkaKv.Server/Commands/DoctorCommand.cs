@@ -35,7 +35,7 @@ internal static class DoctorCommand
 
         var options = ReadOptions(config, out var problem);
         if (config is not null)
-            Print([problem ?? new Finding(Severity.Good, $"{config} can be used: {options!.Servers.Length} servers")]);
+            Print([problem ?? new Finding(Severity.Good, $"{config} is valid: {options!.Servers.Length} servers")]);
         if (options is not null)
         {
             Print(CheckCertificate(options.Tls.CertificateFile));
@@ -65,14 +65,14 @@ internal static class DoctorCommand
             yield return report switch
             {
                 { Problem: { } problem } => new(
-                    Severity.Problem, $"{report.Server} does not answer: {problem}", "Start it, or check its log and the network."),
+                    Severity.Problem, $"{report.Server} is unreachable: {problem}", "Start it, or check its log and the network."),
                 { IsDiverged: true } => new(Severity.Problem, $"{report.Server}: its data differs from the majority's", DivergedAdvice),
                 { IsChecksumDisputed: true } => new(
                     Severity.Problem, $"{report.Server}: the servers' data differs, and no majority agrees",
                     "Take a backup from each server, then start any server that is down. See docs/operations.md."),
                 { IsReady: false } => new(
                     Severity.Problem, $"{report.Server} is not ready",
-                    "It is catching up, or does not reach a majority: see its log, and whether the cluster and stream ports are open."),
+                    "It is catching up, or cannot reach a majority. Check its log, and that the cluster and stream ports are open."),
                 _ when report.Text("aof_last_write_status") == "err" => new(
                     Severity.Problem, $"{report.Server}: the disk is full", "Delete keys, or add disk space."),
                 _ => new(Severity.Good, $"{report.Server} serves reads and writes"),
@@ -88,7 +88,7 @@ internal static class DoctorCommand
             if (max > 0 && used > max * 0.9)
             {
                 yield return new(
-                    Severity.Warning, $"{report.Server}: the data takes {TextTable.FormatBytes(used)} of {TextTable.FormatBytes(max)}",
+                    Severity.Warning, $"{report.Server}: the data uses {TextTable.FormatBytes(used)} of {TextTable.FormatBytes(max)}",
                     "Delete keys, raise max-memory, or enable eviction with max-memory-policy.");
             }
         }
@@ -98,7 +98,7 @@ internal static class DoctorCommand
         if (versions.Count > 1)
         {
             yield return new(
-                Severity.Warning, $"The servers run the versions {string.Join(" and ", versions)}",
+                Severity.Warning, $"The servers run different versions: {string.Join(" and ", versions)}",
                 "This is normal during an upgrade. New commands work once all servers run the new version.");
         }
     }
@@ -118,7 +118,7 @@ internal static class DoctorCommand
             yield break;
         using var certificate = X509Certificate2.CreateFromPem(File.ReadAllText(file));
         var remaining = certificate.NotAfter.ToUniversalTime() - DateTime.UtcNow;
-        var text = string.Create(CultureInfo.InvariantCulture, $"{file} is good until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}");
+        var text = string.Create(CultureInfo.InvariantCulture, $"{file} is valid until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}");
         const string renew = "Replace the certificate and its key. Servers reload them automatically.";
         yield return remaining < TimeSpan.Zero ? new(Severity.Problem, text, renew)
             : remaining < CertificateWarningPeriod ? new(Severity.Warning, text, renew)

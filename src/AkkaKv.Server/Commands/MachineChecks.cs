@@ -54,7 +54,7 @@ internal static partial class MachineChecks
 
         times.Sort();
         var (median, worst) = (times[SyncSamples / 2], times[^1]);
-        var text = string.Create(CultureInfo.InvariantCulture, $"fsync in {directory} takes {median:0.00} ms, {worst:0.0} at worst");
+        var text = string.Create(CultureInfo.InvariantCulture, $"fsync in {directory} takes {median:0.00} ms (p50), {worst:0.0} ms (max)");
         return median switch
         {
             < 0.02 => new(Severity.Warning, text, "That is too fast for a real disk: data written here may not survive a power failure."),
@@ -66,7 +66,7 @@ internal static partial class MachineChecks
     private static Finding CheckDiskSpace(string directory)
     {
         var free = new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace;
-        var text = $"{TextTable.FormatBytes(free)} are free in {directory}";
+        var text = $"{TextTable.FormatBytes(free)} of disk space is free in {directory}";
         return free < FreeBytesMin
             ? new(Severity.Problem, text, "A server needs four times the size of its largest snapshot, plus 300 MB.")
             : new(Severity.Good, text);

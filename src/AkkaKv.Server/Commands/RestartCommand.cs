@@ -31,7 +31,7 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
                 : await RestartAsync(next).ConfigureAwait(false);
             if (problem is not null)
             {
-                output.WriteLine($"{problem} The rest is left as it is; when this is mended, begin again.");
+                output.WriteLine($"{problem} No further server was restarted. Fix the problem, then run `restart` again.");
                 return ExitCode.RuntimeFailure;
             }
 
@@ -51,18 +51,18 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
         var (server, started) = (before.Server, Stopwatch.GetTimestamp());
         var code = await RunCommandAsync(before).ConfigureAwait(false);
         if (code != 0)
-            return $"{server}: the command ended with exit code {code}.";
+            return $"{server}: the restart command failed with exit code {code}.";
 
         var after = await WaitAsync(
             async () => (await ServerReport.QueryAllAsync([server]).ConfigureAwait(false))[0],
             report => report.IsReady && report.Text("run_id") != before.Text("run_id") ? [] : [$"{server}"]).ConfigureAwait(false);
         if (after is null)
-            return $"{server} was not restarted, or does not serve after {timeout.TotalSeconds:0} s: see its log.";
+            return $"{server} was not restarted, or is not ready after {timeout.TotalSeconds:0} s (--timeout): see its log.";
 
         var (old, version) = (before.Text("akkakv_version"), after.Text("akkakv_version"));
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{server} serves again after {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s"
+            $"{server} is ready again after {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s"
             + $"{(old == version ? "" : $", with version {version} instead of {old}")}."));
         return null;
     }
@@ -81,7 +81,7 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
         }
         catch (Win32Exception problem)
         {
-            throw new IOException($"Nothing was restarted: {problem.Message}", problem);
+            throw new IOException($"Cannot run the restart command: {problem.Message}", problem);
         }
     }
 
@@ -109,7 +109,7 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
             if (!hasReported && elapsed > ReportDelay)
             {
                 hasReported = true;
-                output.WriteLine($"Waits for {string.Join(" and ", names)}, {timeout.TotalSeconds:0} s at most.");
+                output.WriteLine($"Waiting for {string.Join(" and ", names)} (up to {timeout.TotalSeconds:0} s).");
             }
 
             await Task.Delay(PollInterval).ConfigureAwait(false);

@@ -76,9 +76,9 @@ internal static class ServerCommandLine
     }
 
     private static RootCommand CreateRoot() => new(
-        "AkkaKv: a replicated, strongly consistent key-value store that speaks Redis's protocol.\n\n"
-        + "Without a verb it is the console: akkakv [OPTION ...] [COMMAND [ARG ...]], for example akkakv GET color. More: akkakv -h.\n"
-        + "Exit codes: 0 as asked, 1 failed while running, 2 bad arguments or configuration, 3 damaged data.")
+        "AkkaKv: a replicated, strongly consistent key-value store that uses the Redis protocol.\n\n"
+        + "Without a subcommand, akkakv is a console like redis-cli, for example: akkakv GET color. For its options, run akkakv -h.\n"
+        + "Exit codes: 0 success, 1 runtime failure, 2 invalid arguments or configuration, 3 damaged data.")
     {
         CreateCluster(), CreateServe(), CreateStatus(), CreateRestart(), CreateBackup(), CreateRestore(), CreateImport(), CreateExport(),
         CreateDoctor(), CreateVerify(), CreateBench(),
@@ -137,7 +137,7 @@ internal static class ServerCommandLine
         };
         var command = new Command(
             "restart",
-            "Restarts all servers one after the other, while clients go on: akkakv restart -- ssh {host} systemctl restart akkakv")
+            "Restarts the servers one at a time, without downtime. Example: akkakv restart -- ssh {host} systemctl restart akkakv")
         {
             timeout, restartCommand,
         };
@@ -169,7 +169,7 @@ internal static class ServerCommandLine
         command.Validators.Add(parsed =>
         {
             if (parsed.GetResult(data) is null && (parsed.GetResult(until) ?? parsed.GetResult(from)) is { } orphan)
-                parsed.AddError($"{orphan.Option.Name} needs --data: running servers give what they have now");
+                parsed.AddError($"{orphan.Option.Name} requires --data: running servers can back up only their current data");
         });
         command.SetAction((parsed, _) => Task.Run(() => parsed.GetValue(data) is { } directory
             ? PointInTimeBackup.Run(directory, parsed.GetValue(from), parsed.GetValue(until), parsed.GetValue(file)!, Console.Out)
@@ -223,7 +223,7 @@ internal static class ServerCommandLine
     private static Command CreateExport()
     {
         var servers = new ServersOption();
-        var file = File("The file to write, or - for standard output. One that exists is left alone.");
+        var file = File("The file to write, or - for standard output. An existing file is never overwritten.");
         var backup = new Option<string?>("--from")
         {
             Description = "Export a backup file instead of running servers.",
@@ -274,7 +274,7 @@ internal static class ServerCommandLine
         var seconds = Number("--seconds", 3, "The duration for each command.");
         var workloads = new Argument<string[]>("COMMAND")
         {
-            Description = $"Some of {string.Join(", ", BenchCommand.Names)}, or one of your own like 'SETEX name:# 60 value'.",
+            Description = $"Any of {string.Join(", ", BenchCommand.Names)}, or a template such as 'SETEX name:# 60 value'.",
             Arity = ArgumentArity.ZeroOrMore,
         };
         workloads.Validators.Add(static parsed =>
@@ -282,7 +282,7 @@ internal static class ServerCommandLine
             foreach (var workload in parsed.Tokens.Select(static token => token.Value))
             {
                 if (!workload.Contains(' ', StringComparison.Ordinal) && !BenchCommand.Names.Contains(workload.ToUpperInvariant()))
-                    parsed.AddError($"'{workload}' is none of {string.Join(", ", BenchCommand.Names)}");
+                    parsed.AddError($"Unknown workload '{workload}'. Use one of {string.Join(", ", BenchCommand.Names)}");
             }
         });
         var command = new Command("bench", "Measures the throughput and latency of running servers.")
@@ -311,7 +311,7 @@ internal static class ServerCommandLine
         option.Validators.Add(parsed =>
         {
             if (parsed.Tokens.Count > 0 && parsed.GetValueOrDefault<int>() < minimum)
-                parsed.AddError($"{name} must be {minimum} or more");
+                parsed.AddError($"{name} must be at least {minimum}");
         });
         return option;
     }

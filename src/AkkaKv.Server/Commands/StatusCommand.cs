@@ -30,12 +30,12 @@ internal static class StatusCommand
             .. cluster.Unreached.Select(static server => (string[])[server.Member.ShortName, server.Summary]),
         ];
         var notes = cluster.Servers.Where(report => report.Problem is not null)
-            .Select(report => $"{report.Server} does not answer: {report.Problem}\n")
+            .Select(report => $"{report.Server} is unreachable: {report.Problem}\n")
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"));
         if (cluster.IsChecksumDisputed)
             notes = notes.Append("The servers' data differs, and no majority agrees.\n");
         var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
-        return $"{new TextTable(rows)}\n{string.Concat(notes)}{serving} serve reads and writes.\n";
+        return $"{new TextTable(rows)}\n{string.Concat(notes)}{serving} servers serve reads and writes.\n";
     }
 
     private static string[] FormatRow(ServerReport report, long index)

@@ -33,7 +33,7 @@ internal sealed record UnreachedServer(ClusterMember Member, string Reason, Unre
         UnreachedState.Replicating => $"{Member} is up to date according to the leader, but cannot be queried from here: {Reason}",
         UnreachedState.CatchingUp => $"{Member} is catching up according to the leader, and cannot be queried from here: {Reason}",
         UnreachedState.Diverged => $"{Member} has diverged according to the leader, and cannot be queried from here: {Reason}",
-        UnreachedState.Down => $"{Member} does not answer: {Reason}; the leader does not reach it either",
-        _ => $"{Member} does not answer: {Reason}",
+        UnreachedState.Down => $"{Member} is unreachable: {Reason}; the leader cannot reach it either",
+        _ => $"{Member} is unreachable: {Reason}",
     };
 }

@@ -38,15 +38,15 @@ internal static class VerifyCommand
 
         var refused = workload.Refusals.Values.Sum();
         output.WriteLine(
-            $"{workload.Done} commands were carried out in {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s, {refused} were refused, "
+            $"{workload.Done} commands completed in {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s, {refused} were refused, "
             + $"and {workload.Unknown} have an unknown outcome.");
         var violations = await HistoryCheck.CheckAsync(targets, workload, isAlone: false).ConfigureAwait(false);
         DeleteKeys(servers, [.. workload.Histories.Select(key => key.Name), .. workload.Acknowledged.Keys]);
         foreach (var violation in violations)
             output.WriteLine(violation);
         output.WriteLine(violations.Count == 0
-            ? "Linearizable: for every key there is an order that explains each reply, and nothing that was acknowledged is missing."
-            : "NOT linearizable, or not everything could be looked at: see above.");
+            ? "Linearizable: for every key a sequential order explains all replies, and no acknowledged write is missing."
+            : "NOT linearizable, or the check was incomplete: see above.");
         return violations.Count == 0 ? ExitCode.Success : ExitCode.RuntimeFailure;
     }
 

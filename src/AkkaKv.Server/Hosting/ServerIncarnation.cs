@@ -27,7 +27,7 @@ internal static class ServerIncarnation
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = ShutdownTimeout);
         builder.Services.AddSingleton<IHostLifetime, NoSignalLifetime>();
         builder.Services.AddAkka(SystemName, akka => akka
-            .AddHocon("akka.stdout-logger-class = \"AkkaKv.Server.Hosting.NoOutput, AkkaKv.Server\"", HoconAddMode.Prepend)
+            .AddHocon("akka.stdout-logger-class = \"AkkaKv.Server.Hosting.SilentLogger, AkkaKv.Server\"", HoconAddMode.Prepend)
             .ConfigureLoggers(log =>
             {
                 log.ClearLoggers();

@@ -93,13 +93,13 @@ internal sealed class ServerRunner
         var (code, text) = reason switch
         {
             DamagedDataException damaged => (
-                ExitCode.DamagedData, $"{damaged.Message} (start with --discard-damaged to be filled again by the other servers)"),
+                ExitCode.DamagedData, $"{damaged.Message} (start with --discard-damaged to resynchronize from the other servers)"),
             SoftwareTooOldException old => (ExitCode.BadConfiguration, old.Message),
             StoreRefusedException refused => (ExitCode.BadConfiguration, refused.Message),
             ConfigurationProblemException problem => (ExitCode.BadConfiguration, problem.Message),
             IOException problem => (ExitCode.RuntimeFailure, problem.Message),
             StorageFailureException failure => (ExitCode.RuntimeFailure, $"The disk failed: {failure.Message}"),
-            InvariantException broken => (ExitCode.RuntimeFailure, $"An invariant does not hold: {broken}"),
+            InvariantException broken => (ExitCode.RuntimeFailure, $"Invariant violated: {broken}"),
             _ => (ExitCode.RuntimeFailure, reason.ToString()),
         };
         Console.Error.WriteLine(text);

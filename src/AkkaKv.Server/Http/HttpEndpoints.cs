@@ -82,11 +82,11 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
             case "/readyz":
                 return (
                     StatusCodes.Status503ServiceUnavailable, Plain,
-                    "not ready: no leader was heard from, or this server is catching up or stopping\n");
+                    "not ready: this server has no leader, or is catching up, diverged or stopping\n");
             case "/metrics":
                 return (StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8", PrometheusWriter.Write(store));
             case var _ when !HttpLogin.Allows(store.Users, request.Headers.Authorization):
-                return (StatusCodes.Status401Unauthorized, Plain, "this page is for users: give your name and password\n");
+                return (StatusCodes.Status401Unauthorized, Plain, "authentication required: log in with a user name and password\n");
             case "/":
                 return (StatusCodes.Status200OK, "text/html; charset=utf-8", ReadResource("page.html"));
             case "/page.css":
@@ -101,7 +101,7 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
                 var (status, body) = await keys.HandleAsync(request).ConfigureAwait(false);
                 return (status, Json, body);
             default:
-                return (StatusCodes.Status404NotFound, Plain, "there is no such page\n");
+                return (StatusCodes.Status404NotFound, Plain, "not found\n");
         }
     }
 

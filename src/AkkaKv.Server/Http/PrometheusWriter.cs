@@ -19,7 +19,7 @@ internal static class PrometheusWriter
             ("read", statistics.Gateway.Times(ofWrites: false)), ("write", statistics.Gateway.Times(ofWrites: true)));
         WriteHistograms(
             text, "akkakv_write_seconds",
-            "Where the time of writes goes, for each entry of the log: it waits for others and goes to the servers (at the leader), is "
+            "Write latency by stage, for each log entry: queue and replicate (on the leader), "
             + "sync and apply (on every server).",
             "part", ("queue", store.WriteTimes.Queue), ("replicate", store.WriteTimes.Replicate),
             ("sync", statistics.Disk.Times ?? new Histogram()), ("apply", store.WriteTimes.Apply));

@@ -28,9 +28,9 @@ public sealed class ClusterReportTests
 
     [Theory]
     [InlineData(UpToDate, UpToDate, "seen by leader", "All servers serve")]
-    [InlineData(UpToDate, "match=100,reachable=0", "the leader cannot reach it either", "2 of 3 serve")]
-    [InlineData("match=100,reachable=0", "match=100,reachable=0", "c:1 (server 3) does not answer", "2 of 3 serve")]
-    [InlineData("match=5,reachable=1", "match=9,reachable=1", "c:1 (server 3) is catching up", "2 of 3 serve")]
+    [InlineData(UpToDate, "match=100,reachable=0", "the leader cannot reach it either", "2 of 3 servers serve")]
+    [InlineData("match=100,reachable=0", "match=100,reachable=0", "c:1 (server 3) is unreachable", "2 of 3 servers serve")]
+    [InlineData("match=5,reachable=1", "match=9,reachable=1", "c:1 (server 3) is catching up", "2 of 3 servers serve")]
     public async Task Unreachable_servers_are_judged_by_the_leaders_view(string first, string later, string note, string summary)
     {
         SetReplies("tunnel", Info(1, first), Info(1, later));
@@ -50,7 +50,7 @@ public sealed class ClusterReportTests
         var cluster = await CollectAsync("a");
 
         Assert.Matches(
-            "(?s)b:1 +follower, diverged.*c:1 \\(server 3\\) has diverged.*no majority agrees.*1 of 3 serve",
+            "(?s)b:1 +follower, diverged.*c:1 \\(server 3\\) has diverged.*no majority agrees.*1 of 3 servers serve",
             StatusCommand.Format(cluster));
         Assert.Equal(
             ["a:1: the servers' data differs, and no majority agrees", "b:1: its data differs from the majority's"],

@@ -17,8 +17,8 @@ public sealed class DoctorTests
         ]).ToList();
 
         Assert.Equal(
-            ["a:1 serves reads and writes", "a:1: the data takes 95 B of 100 B", "b:2: the disk is full", "c:3 is not ready",
-                "d:4 does not answer: Connection refused", "The servers run the versions 1.0.0 and 1.1.0"],
+            ["a:1 serves reads and writes", "a:1: the data uses 95 B of 100 B", "b:2: the disk is full", "c:3 is not ready",
+                "d:4 is unreachable: Connection refused", "The servers run different versions: 1.0.0 and 1.1.0"],
             findings.Select(finding => finding.Message));
         Assert.All(findings, finding => Assert.Equal(finding.Severity == Severity.Good, finding.Advice.Length == 0));
     }

@@ -25,8 +25,8 @@ public sealed class StatusCommandTests
             b:2     follower, not ready      2  12,340       5  via leader     4      0 B      0 B        0               ?
             c:3     unreachable
 
-            c:3 does not answer: Connection refused
-            1 of 3 serve reads and writes.
+            c:3 is unreachable: Connection refused
+            1 of 3 servers serve reads and writes.
 
             """, text);
     }

@@ -23,7 +23,7 @@ public sealed class AkkaLoggerTests
         using var system = ActorSystem.Create("AkkaKv", ActorSystemSetup.Create(
             new LoggerFactorySetup(loggers),
             BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString(
-                "akka.stdout-loglevel = OFF, akka.loggers = [\"AkkaKv.Server.Hosting.EngineLog, AkkaKv.Server\"]"))));
+                "akka.stdout-loglevel = OFF, akka.loggers = [\"AkkaKv.Server.Hosting.AkkaLogger, AkkaKv.Server\"]"))));
 
         for (var i = 0; i < 1000; i++)
             system.EventStream.Publish(new Error(null, "", typeof(RemoteSettings), "nonsense"));

@@ -148,7 +148,7 @@ public sealed class ClusterCommandTests : IDisposable
 
         Assert.InRange(lost, 0, 1);
         Assert.True(await exited == ExitCode.Success, restart.Output);
-        Assert.All(clientPorts, port => Assert.Contains($"127.0.0.1:{port} serves again", restart.Output, StringComparison.Ordinal));
+        Assert.All(clientPorts, port => Assert.Contains($"127.0.0.1:{port} is ready again", restart.Output, StringComparison.Ordinal));
     }
 
     /// <summary>Kills the one process that was started with this data directory.</summary>

@@ -54,10 +54,10 @@ internal static partial class HttpChecks
             }
 
             var sample = Value().Match(line);
-            Assert.True(sample.Success, $"No line of Prometheus text: {line}");
+            Assert.True(sample.Success, $"Invalid Prometheus line: {line}");
             var name = sample.Groups[1].Value;
             Assert.Contains(HistogramSuffix().Replace(name, ""), described);
-            Assert.True(values.TryAdd(name, double.Parse(sample.Groups[2].Value, CultureInfo.InvariantCulture)), $"{name} is there twice.");
+            Assert.True(values.TryAdd(name, double.Parse(sample.Groups[2].Value, CultureInfo.InvariantCulture)), $"{name} appears twice.");
         }
 
         Assert.Equal(1, values["akkakv_ready"]);

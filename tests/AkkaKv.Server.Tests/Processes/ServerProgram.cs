@@ -76,8 +76,8 @@ internal sealed partial class ServerProgram : IAsyncDisposable
         var deadline = Environment.TickCount64 + (long)WaitTimeout.TotalMilliseconds;
         while (!await condition())
         {
-            Assert.False(_process.HasExited, $"It ended before: {description}\n{Output}");
-            Assert.True(Environment.TickCount64 < deadline, $"It did not come about in time: {description}\n{Output}");
+            Assert.False(_process.HasExited, $"The process exited while waiting for: {description}\n{Output}");
+            Assert.True(Environment.TickCount64 < deadline, $"Timed out waiting for: {description}\n{Output}");
             await Task.Delay(50);
         }
     }

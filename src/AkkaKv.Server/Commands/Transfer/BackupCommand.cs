@@ -16,7 +16,7 @@ internal static class BackupCommand
         var progress = new ProgressReporter(output, "Backing up", ProgressReporter.Bytes);
         var state = BackupFile.Write(file, sink => Download(connection, sink, progress));
         var size = TextTable.FormatBytes(new FileInfo(file).Length);
-        output.WriteLine($"{file}: all data of {connection.Server} as of entry {state.AppliedIndex}, {size}, read back from the disk.");
+        output.WriteLine($"{file}: all data of {connection.Server} as of entry {state.AppliedIndex}, {size}, read back and verified.");
         return ExitCode.Success;
     }
 

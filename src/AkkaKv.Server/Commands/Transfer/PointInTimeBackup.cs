@@ -33,7 +33,7 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
         if (!end.Includes(state.AppliedIndex, state.Stamp))
         {
             throw new IOException(
-                $"That is before {backup ?? "the server's snapshot"}, which ends with {Describe(state.AppliedIndex, state.Stamp)}. "
+                $"--until is before {backup ?? "the server's snapshot"}, which ends with {Describe(state.AppliedIndex, state.Stamp)}. "
                 + "Start from an earlier backup (--from), or try another server, whose snapshot may be older.");
         }
 
@@ -41,9 +41,9 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
         if (state.AppliedIndex == LogIndex.Zero)
             throw new IOException($"{directory} held no data yet at that time.");
         var written = BackupFile.Write(file, sink => WriteSnapshot(state, sink));
-        output.WriteLine($"{file}: all data as of {Describe(written.AppliedIndex, written.Stamp)}, read back from the disk.");
+        output.WriteLine($"{file}: all data as of {Describe(written.AppliedIndex, written.Stamp)}, read back and verified.");
         output.WriteLine(
-            next is null ? "This is the server's last entry." : $"Left out: {Describe(next.Index, next.Stamp)}, and those after it.");
+            next is null ? "This is the server's last entry." : $"Excluded: {Describe(next.Index, next.Stamp)} and all later ones.");
         return ExitCode.Success;
     }
 
@@ -65,7 +65,7 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
         var state = BackupFile.Read(backup, new SnapshotReader());
         return state.Cluster == store.Identity.ClusterId
             ? state
-            : throw new IOException($"{backup} is not of the cluster that {directory} belongs to.");
+            : throw new IOException($"{backup} and {directory} belong to different clusters.");
     }
 
     /// <summary>Applies the log up to the recovery point.</summary>
@@ -116,7 +116,7 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
                 return new RecoveryPoint(index, long.MaxValue);
             return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
                 ? new RecoveryPoint(long.MaxValue, time.ToUnixTimeMilliseconds())
-                : throw new IOException($"--until: '{text}' is neither a time, like 2030-01-31T14:30:00Z or 14:30, nor an entry's index.");
+                : throw new IOException($"--until: '{text}' is neither a time (2030-01-31T14:30:00Z, 14:30) nor a log index.");
         }
 
         public bool Includes(LogIndex index, long timestamp) => index.Value <= Index && timestamp <= Timestamp;

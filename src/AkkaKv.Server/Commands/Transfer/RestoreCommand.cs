@@ -42,7 +42,7 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
         staging.SetScriptLimit(hasLongLimit);
 
         var keys = restoresUsers && backup.Users is { } users ? staging.Commit(users) : staging.Commit();
-        output.WriteLine($"{keys} keys were restored, as they were at entry {backup.AppliedIndex.Value}.");
+        output.WriteLine($"Restored {keys} keys as of entry {backup.AppliedIndex.Value}.");
         if (backup.Users is not null)
             output.WriteLine(restoresUsers ? "The users were restored too." : "The backup's users were left out; --users restores them.");
         else if (restoresUsers)
