@@ -31,24 +31,3 @@ public sealed class DamagedDataException : Exception
 
     public long Offset { get; }
 }
-
-/// <summary>
-/// The data directory is intact but this server cannot use it: another process has locked it, it belongs to another server, its format
-/// version is unsupported, or access is denied. Nothing was modified.
-/// </summary>
-public sealed class StoreRefusedException : Exception
-{
-    public StoreRefusedException()
-    {
-    }
-
-    public StoreRefusedException(string message)
-        : base(message)
-    {
-    }
-
-    public StoreRefusedException(string message, Exception innerException)
-        : base(message, innerException)
-    {
-    }
-}

@@ -6,40 +6,6 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Callbacks from the <see cref="LogWriter"/>'s threads. They must return quickly and must not throw. An actor turns each into a message to
-/// itself.
-/// </summary>
-public interface ILogWriterListener
-{
-    /// <summary>
-    /// Reports that every record up to <paramref name="ticket"/> is durable, or was cancelled by a durable record up to that ticket.
-    /// </summary>
-    void OnPersisted(long ticket);
-
-    /// <summary>Reports that a snapshot passed to <see cref="LogWriter.Checkpoint"/> has become current.</summary>
-    void OnCheckpoint(LogPosition position);
-
-    /// <summary>
-    /// Reports a change in free disk space. While the disk is full, entries wait, but promises and truncations are still written. A
-    /// truncation from the first waiting entry cancels all waiting entries, so the records after it can become durable at once.
-    /// </summary>
-    void OnDiskSpaceChanged(DiskRoom space);
-
-    /// <summary>Reports a disk failure or a broken invariant. Nothing more is written, and the process must stop (rule R13).</summary>
-    void OnFailed(Exception failure);
-}
-
-/// <summary>The log writer's counters since startup.</summary>
-/// <param name="Syncs">The number of batches, each with one fdatasync.</param>
-/// <param name="Records">The number of records written.</param>
-/// <param name="SyncTime">The total time spent writing and syncing.</param>
-/// <param name="SlowSyncs">The number of batches that took longer than <see cref="LogWriter.SlowSync"/>.</param>
-/// <param name="Waiting">The number of queued records that are not durable yet.</param>
-/// <param name="Times">The distribution of batch durations; null if there is no writer.</param>
-public readonly record struct LogWriterCounters(
-    long Syncs, long Records, TimeSpan SyncTime, long SlowSyncs, int Waiting, Histogram? Times);
-
-/// <summary>
 /// Group commit: one thread writes all records that were queued during the previous fdatasync as one batch. A single record is written
 /// immediately, and batches grow with the load. Steady traffic does not allocate.
 /// </summary>

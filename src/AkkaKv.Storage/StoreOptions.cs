@@ -39,5 +39,6 @@ public sealed record StoreOptions
 
     /// <summary>The maximum encoded length of an entry that fits in a segment.</summary>
     public int EntryBytesMax =>
-        SegmentBytes - ReserveBytes - (2 * LogFormat.BlockBytes) - LogFormat.BatchHeaderBytes - LogFormat.RecordHeaderBytes - SegmentHeader.Bytes;
+        SegmentBytes - ReserveBytes - (2 * LogFormat.BlockBytes) - LogFormat.BatchHeaderBytes
+        - LogFormat.RecordHeaderBytes - SegmentHeader.Bytes;
 }

@@ -1,0 +1,22 @@
+namespace AkkaKv.Storage;
+
+/// <summary>
+/// The data directory is intact but this server cannot use it: another process has locked it, it belongs to another server, its format
+/// version is unsupported, or access is denied. Nothing was modified.
+/// </summary>
+public sealed class StoreRefusedException : Exception
+{
+    public StoreRefusedException()
+    {
+    }
+
+    public StoreRefusedException(string message)
+        : base(message)
+    {
+    }
+
+    public StoreRefusedException(string message, Exception innerException)
+        : base(message, innerException)
+    {
+    }
+}
