@@ -2,6 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Actors;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using AkkaKv.Core.Replication;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Actors;
 

@@ -2,6 +2,10 @@ using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
+using AkkaKv.Storage.FileSystem;
+using AkkaKv.Storage.Recovery;
+using AkkaKv.Storage.Snapshots;
+using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Storage;
 

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage;
 

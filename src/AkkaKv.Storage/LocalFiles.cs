@@ -1,3 +1,5 @@
+using AkkaKv.Storage.FileSystem;
+
 namespace AkkaKv.Storage;
 
 /// <summary>Selects the <see cref="IFileSystem"/> implementation for this operating system.</summary>

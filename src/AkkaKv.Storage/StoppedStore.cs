@@ -1,4 +1,8 @@
 using AkkaKv.Core;
+using AkkaKv.Storage.FileSystem;
+using AkkaKv.Storage.Recovery;
+using AkkaKv.Storage.Snapshots;
+using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Storage;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using AkkaKv.Core;
+using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage;
 

@@ -1,4 +1,5 @@
 using AkkaKv.SimulatedStorage;
+using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Tests;
 

@@ -1,4 +1,6 @@
 using AkkaKv.SimulatedStorage;
+using AkkaKv.Storage.FileSystem;
+using AkkaKv.Storage.Snapshots;
 
 namespace AkkaKv.Storage.Tests;
 

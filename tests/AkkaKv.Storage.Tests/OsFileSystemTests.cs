@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using AkkaKv.Storage.FileSystem;
+using AkkaKv.Storage.Wal;
 using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage.Tests;

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.State;
+using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Tests;
 

@@ -3,6 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Snapshots;
 
 namespace AkkaKv.Actors;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using AkkaKv.Core;
-using AkkaKv.Storage;
+using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Actors;
 

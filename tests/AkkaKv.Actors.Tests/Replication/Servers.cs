@@ -9,6 +9,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.FileSystem;
 using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Replication;

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Storage;
+using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Actors.Tests.Replication;
 

@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Storage;
+using AkkaKv.Storage.FileSystem;
 using BenchmarkDotNet.Attributes;
 
 namespace AkkaKv.Benchmarks.Micro;

@@ -6,6 +6,7 @@ using AkkaKv.Core.State;
 using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Snapshots;
 
 namespace AkkaKv.Simulation.World;
 

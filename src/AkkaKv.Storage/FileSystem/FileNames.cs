@@ -1,0 +1,62 @@
+using System.Globalization;
+using AkkaKv.Core;
+
+namespace AkkaKv.Storage.FileSystem;
+
+/// <summary>The file names in a data directory. Numbers are zero-padded so that names sort in numeric order.</summary>
+internal static class FileNames
+{
+    public const string Identity = "identity";
+    public const string Lock = "lock";
+    public const string Distrusted = "distrusted";
+
+    /// <summary>See <see cref="InsecureClusterExemption"/>.</summary>
+    public const string InsecureCluster = "insecure-cluster";
+
+    /// <summary>See <see cref="DiskReserve"/>.</summary>
+    public const string Reserve = "reserve";
+
+    /// <summary>
+    /// The preallocated, zero-filled next segment. It keeps this name until its header, which fixes its first index, is durable.
+    /// </summary>
+    public const string NextSegment = "log-next.wal";
+
+    private const string Temporary = ".tmp";
+    private const string LogPrefix = "log-";
+    private const string LogSuffix = ".wal";
+    private const string SnapshotPrefix = "snapshot-";
+    private const string SnapshotSuffix = ".kv";
+
+    /// <summary>
+    /// Returns a segment's name, which contains the first index it may hold. That index is unique among the segments in use.
+    /// </summary>
+    public static string Segment(LogIndex first) => $"{LogPrefix}{Padded(first.Value)}{LogSuffix}";
+
+    public static string Snapshot(long index) => $"{SnapshotPrefix}{Padded(index)}{SnapshotSuffix}";
+
+    /// <summary>Returns the name that a file has until it is complete. Files with such names are deleted at startup.</summary>
+    public static string TemporaryFor(string name) => name + Temporary;
+
+    public static bool IsTemporary(string name) => name.EndsWith(Temporary, StringComparison.Ordinal);
+
+    public static bool IsSegment(string name, out LogIndex first)
+    {
+        var isSegment = TryParse(name, LogPrefix, LogSuffix, out var index);
+        first = new LogIndex(index);
+        return isSegment;
+    }
+
+    public static bool IsSnapshot(string name, out long index) => TryParse(name, SnapshotPrefix, SnapshotSuffix, out index);
+
+    private static string Padded(long number) => number.ToString("D16", CultureInfo.InvariantCulture);
+
+    private static bool TryParse(string name, string prefix, string suffix, out long number)
+    {
+        number = 0;
+        return name.StartsWith(prefix, StringComparison.Ordinal)
+            && name.EndsWith(suffix, StringComparison.Ordinal)
+            && long.TryParse(
+                name.AsSpan(prefix.Length, name.Length - prefix.Length - suffix.Length),
+                NumberStyles.None, CultureInfo.InvariantCulture, out number);
+    }
+}

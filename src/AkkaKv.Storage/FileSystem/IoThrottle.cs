@@ -1,0 +1,37 @@
+using System.Diagnostics;
+
+namespace AkkaKv.Storage.FileSystem;
+
+/// <summary>
+/// Throttles background I/O so that it leaves CPU and disk time for client requests. The work is done in chunks, and each is followed by a
+/// pause three times as long, so it uses about a quarter of the time on a machine of any speed.
+/// </summary>
+/// <remarks>
+/// Unthrottled snapshots raise request latency mainly by competing for CPU. The write method (chunk size, preallocation, O_DIRECT) makes
+/// little difference.
+/// </remarks>
+internal sealed class IoThrottle
+{
+    /// <summary>The maximum number of bytes written between two syncs, and thus between two pauses.</summary>
+    public const int ChunkBytes = 512 * 1024;
+
+    private const int PauseFactor = 3;
+
+    /// <summary>The longest pause. A chunk may have been slow only because the whole process was stalled.</summary>
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(250);
+
+    private readonly Action<TimeSpan>? _pause;
+    private long _chunkStart = Stopwatch.GetTimestamp();
+
+    /// <param name="pause">Sleeps for the given time, or less if the work becomes urgent. Null disables throttling.</param>
+    public IoThrottle(Action<TimeSpan>? pause) => _pause = pause;
+
+    /// <summary>Pauses after a completed chunk.</summary>
+    public void Pause()
+    {
+        if (_pause is null) return;
+        var pause = PauseFactor * Stopwatch.GetElapsedTime(_chunkStart);
+        _pause(pause < PauseMax ? pause : PauseMax);
+        _chunkStart = Stopwatch.GetTimestamp();
+    }
+}

@@ -1,0 +1,185 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+
+namespace AkkaKv.Storage.FileSystem;
+
+/// <summary>The data directory on Linux, accessed through system calls.</summary>
+public sealed class OsFileSystem : IFileSystem
+{
+    private const int TruncateStepBytes = 4 * 1024 * 1024;
+
+    private readonly string _root;
+
+    /// <summary>Opens <paramref name="directory"/>, creating it if needed.</summary>
+    /// <exception cref="StoreRefusedException">The path cannot be created, is not a directory, or is inaccessible.</exception>
+    public OsFileSystem(string directory)
+    {
+        _root = Path.GetFullPath(directory);
+        try
+        {
+            Directory.CreateDirectory(_root);
+            SyncPath(Path.GetDirectoryName(_root) ?? _root);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or StorageFailureException)
+        {
+            throw new StoreRefusedException($"the data directory {_root} cannot be used: {exception.Message}", exception);
+        }
+    }
+
+    public string Root => _root;
+
+    public IDisposable Lock(string name)
+    {
+        SafeFileHandle handle;
+        try
+        {
+            handle = NativeFile.OpenHandle(PathOf(name), NativeFile.ReadWrite | NativeFile.CreateFile);
+        }
+        catch (StorageFailureException exception)
+        {
+            throw new StoreRefusedException($"the data directory {_root} cannot be used: {exception.Message}", exception);
+        }
+
+        while (NativeFile.Lock(handle, NativeFile.LockExclusive | NativeFile.LockNonBlocking) != 0)
+        {
+            var error = Marshal.GetLastPInvokeError();
+            if (error == NativeFile.Interrupted) continue;
+            handle.Dispose();
+            if (error != NativeFile.WouldBlock) throw new StorageFailureException("flock", PathOf(name), error);
+            throw new StoreRefusedException($"the data directory {_root} is in use by another process");
+        }
+
+        WriteProcessId(handle);
+        return new HeldLock(handle);
+    }
+
+    public IReadOnlyList<string> List()
+    {
+        try
+        {
+            var names = Directory.EnumerateFiles(_root).Select(path => Path.GetFileName(path)).ToArray();
+            Array.Sort(names, StringComparer.Ordinal);
+            return names;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw new StoreRefusedException($"the data directory {_root} cannot be read: {exception.Message}", exception);
+        }
+    }
+
+    public IFile Open(string name) => OpenFile(name);
+
+    public IFile Create(string name) =>
+        new OsFile(
+            PathOf(name), name, NativeFile.OpenHandle(PathOf(name), NativeFile.ReadWrite | NativeFile.CreateFile | NativeFile.Truncate));
+
+    public void Rename(string name, string newName)
+    {
+        while (NativeFile.Rename(PathOf(name), PathOf(newName)) != 0) NativeFile.ThrowUnlessInterrupted("rename", PathOf(name));
+    }
+
+    public void Delete(string name)
+    {
+        while (NativeFile.Delete(PathOf(name)) != 0) NativeFile.ThrowUnlessInterrupted("unlink", PathOf(name));
+    }
+
+    /// <remarks>
+    /// Freeing all blocks of a 64 MiB file at once delays concurrent fdatasync calls on ext4 severalfold. Truncating it in steps of 4 MiB
+    /// avoids that.
+    /// </remarks>
+    public void DeleteDurably(string name, Action<TimeSpan>? pause)
+    {
+        using var file = pause is null ? null : OpenFile(name);
+        Delete(name);
+        SyncDirectory();
+        if (file is null) return;
+
+        // The file is already unlinked, so the kernel frees the remaining blocks even if this process dies.
+        var throttle = new IoThrottle(pause);
+        for (var left = file.Length - TruncateStepBytes; left > 0; left -= TruncateStepBytes)
+        {
+            file.Truncate(left);
+            file.Sync();
+            throttle.Pause();
+        }
+    }
+
+    public void Preallocate(string name, long bytes)
+    {
+        using var file = new OsFile(PathOf(name), name, NativeFile.OpenHandle(PathOf(name), NativeFile.ReadWrite | NativeFile.CreateFile));
+        var before = file.Length;
+        if (bytes <= before)
+        {
+            file.Truncate(bytes);
+            return;
+        }
+
+        try
+        {
+            file.Allocate(bytes);
+        }
+        catch (StorageFailureException)
+        {
+            file.Truncate(before);
+            throw;
+        }
+    }
+
+    public void Quarantine(string name, string folder)
+    {
+        var target = PathOf(folder);
+        try
+        {
+            Directory.CreateDirectory(target);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw new StorageFailureException($"mkdir failed on {target}: {exception.Message}", exception);
+        }
+
+        Rename(name, Path.Combine(folder, name));
+        SyncPath(target);
+        SyncDirectory();
+    }
+
+    public void SyncDirectory() => SyncPath(_root);
+
+    private static void SyncPath(string path)
+    {
+        using var handle = NativeFile.OpenHandle(path, NativeFile.ReadOnly);
+        while (NativeFile.SyncAll(handle) != 0) NativeFile.ThrowUnlessInterrupted("fsync", path);
+    }
+
+    private OsFile OpenFile(string name) => new(PathOf(name), name, NativeFile.OpenHandle(PathOf(name), NativeFile.ReadWrite));
+
+    /// <summary>
+    /// Writes the process id to the lock file, for operators. A full disk must not prevent startup, so errors are ignored.
+    /// </summary>
+    private static void WriteProcessId(SafeFileHandle handle)
+    {
+        try
+        {
+            RandomAccess.SetLength(handle, 0);
+            RandomAccess.Write(handle, Encoding.ASCII.GetBytes($"{Environment.ProcessId}\n"), 0);
+        }
+        catch (IOException)
+        {
+            // The lock works without the process id.
+        }
+    }
+
+    private string PathOf(string name) => Path.Combine(_root, name);
+
+    /// <summary>
+    /// Releases the lock explicitly. Closing the handle is not enough, because a child process holds a copy between fork and exec.
+    /// </summary>
+    private sealed class HeldLock(SafeFileHandle handle) : IDisposable
+    {
+        public void Dispose()
+        {
+            if (!handle.IsClosed) _ = NativeFile.Lock(handle, NativeFile.Unlock);
+            handle.Dispose();
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using AkkaKv.Core;
+using AkkaKv.Storage.FileSystem;
+
+namespace AkkaKv.Storage.Snapshots;
+
+/// <summary>
+/// Reads a snapshot file and verifies its checksums. The file stays readable if it is deleted meanwhile. Not thread-safe.
+/// </summary>
+public sealed class SnapshotFileReader : IDisposable
+{
+    private readonly IFile _file;
+    private readonly string _path;
+    private readonly byte[] _frame = new byte[SnapshotFileFormat.FrameHeaderBytes + SnapshotFileFormat.FrameBytes];
+    private readonly Action? _onClosed;
+    private readonly uint _seed;
+    private readonly long _frames;
+    private long _loaded = -1;
+
+    /// <exception cref="DamagedDataException">The header or the file's length is invalid.</exception>
+    internal SnapshotFileReader(IFile file, string path, Action? onClosed = null)
+    {
+        _file = file;
+        _onClosed = onClosed;
+        _path = path;
+        Span<byte> header = stackalloc byte[SnapshotFileFormat.HeaderBytes];
+        if (ReadFile(0, header) < header.Length || !SnapshotFileFormat.TryReadHeader(header, out var cluster, out var position, out _seed))
+            throw new DamagedDataException(path, 0, "the snapshot's header is corrupt");
+
+        var body = file.Length - SnapshotFileFormat.HeaderBytes;
+        _frames = (body + _frame.Length - 1) / _frame.Length;
+        Length = body - (_frames * SnapshotFileFormat.FrameHeaderBytes);
+        if (_frames == 0 || body - ((_frames - 1) * _frame.Length) < SnapshotFileFormat.FrameHeaderBytes)
+            throw new DamagedDataException(path, file.Length, "the snapshot is truncated");
+        ClusterId = cluster;
+        Position = position;
+    }
+
+    /// <summary>The last position that the snapshot covers.</summary>
+    public LogPosition Position { get; }
+
+    public ClusterId ClusterId { get; }
+
+    /// <summary>The content's length in bytes.</summary>
+    public long Length { get; }
+
+    /// <summary>Reads content starting at <paramref name="offset"/>.</summary>
+    /// <returns>The number of bytes read, which is less than requested only at the end.</returns>
+    /// <exception cref="DamagedDataException">A frame is corrupt (rule R13: the process stops).</exception>
+    public int Read(long offset, Span<byte> destination)
+    {
+        var total = 0;
+        while (total < destination.Length && offset < Length)
+        {
+            var number = offset / SnapshotFileFormat.FrameBytes;
+            var content = Load(number)[(int)(offset % SnapshotFileFormat.FrameBytes)..];
+            var count = Math.Min(content.Length, destination.Length - total);
+            content[..count].CopyTo(destination[total..]);
+            total += count;
+            offset += count;
+        }
+
+        return total;
+    }
+
+    /// <summary>Reads the whole file to verify its checksums.</summary>
+    /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
+    public void Verify() => Verify(new IoThrottle(pause: null));
+
+    internal void Verify(IoThrottle throttle)
+    {
+        const int framesPerChunk = IoThrottle.ChunkBytes / SnapshotFileFormat.FrameBytes;
+        for (var number = 0L; number < _frames; number++)
+        {
+            Load(number);
+            if ((number + 1) % framesPerChunk == 0) throttle.Pause();
+        }
+    }
+
+    /// <summary>Returns the content as a stream. The reader must stay open while the stream is used.</summary>
+    public Stream OpenContent() => new SnapshotContentStream(this);
+
+    public void Dispose()
+    {
+        _file.Dispose();
+        _onClosed?.Invoke();
+    }
+
+    private ReadOnlySpan<byte> Load(long number)
+    {
+        var offset = SnapshotFileFormat.FrameOffset(number);
+        var frame = _frame.AsSpan(0, (int)Math.Min(_frame.Length, _file.Length - offset));
+        if (_loaded != number)
+        {
+            _loaded = -1;
+            if (ReadFile(offset, frame) < frame.Length || !SnapshotFileFormat.IsValidFrame(_seed, number, number == _frames - 1, frame))
+                throw new DamagedDataException(_path, offset, "a snapshot frame is corrupt");
+            _loaded = number;
+        }
+
+        return frame[SnapshotFileFormat.FrameHeaderBytes..];
+    }
+
+    private int ReadFile(long offset, Span<byte> destination)
+    {
+        try
+        {
+            return _file.Read(offset, destination);
+        }
+        catch (StorageFailureException exception) when (exception.IsUnreadable)
+        {
+            throw new DamagedDataException(_path, offset, "the read failed with an I/O error");
+        }
+    }
+}

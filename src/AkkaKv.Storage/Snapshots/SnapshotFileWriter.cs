@@ -1,0 +1,116 @@
+using System.Buffers;
+using AkkaKv.Core;
+using AkkaKv.Storage.FileSystem;
+
+namespace AkkaKv.Storage.Snapshots;
+
+/// <summary>
+/// Writes a snapshot file, under a temporary name until it is complete and durable. Not thread-safe. Disposing the writer before
+/// <see cref="Complete"/> deletes the file.
+/// </summary>
+public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
+{
+    private readonly SnapshotStore _store;
+    private readonly IFile _file;
+    private readonly IoThrottle _throttle;
+    private readonly byte[] _frame = new byte[SnapshotFileFormat.FrameHeaderBytes + SnapshotFileFormat.FrameBytes];
+    private readonly uint _seed;
+    private byte[] _scratch = [];
+    private int _fill;
+    private long _frames;
+    private long _unsynced;
+    private bool _isClosed;
+
+    internal SnapshotFileWriter(SnapshotStore store, IFile file, ClusterId cluster, LogPosition position, IoThrottle throttle)
+    {
+        _store = store;
+        _file = file;
+        _throttle = throttle;
+        Position = position;
+        Span<byte> header = stackalloc byte[SnapshotFileFormat.HeaderBytes];
+        _seed = SnapshotFileFormat.WriteHeader(cluster, position, header);
+        try
+        {
+            store.Reserve.WriteSnapshot(file, 0, header);
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>The last position that the snapshot covers.</summary>
+    public LogPosition Position { get; }
+
+    /// <summary>The number of content bytes written so far.</summary>
+    public long Length => (Volatile.Read(ref _frames) * SnapshotFileFormat.FrameBytes) + _fill;
+
+    internal string TemporaryName => _file.Name;
+
+    /// <summary>Appends content.</summary>
+    /// <exception cref="StorageFailureException">
+    /// The disk is full (dispose the writer and retry later) or has failed (stop the process).
+    /// </exception>
+    public void Append(ReadOnlySpan<byte> content)
+    {
+        while (!content.IsEmpty)
+        {
+            if (_fill == SnapshotFileFormat.FrameBytes) WriteFrame(isLast: false);
+            var count = Math.Min(content.Length, SnapshotFileFormat.FrameBytes - _fill);
+            content[..count].CopyTo(_frame.AsSpan(SnapshotFileFormat.FrameHeaderBytes + _fill));
+            _fill += count;
+            content = content[count..];
+        }
+    }
+
+    /// <summary>
+    /// Makes the snapshot durable under its final name. It becomes current only when a checkpoint or restart record refers to it.
+    /// </summary>
+    public void Complete()
+    {
+        Invariant.Holds(!_isClosed);
+        WriteFrame(isLast: true);
+        _file.Sync();
+        _file.Dispose();
+        _store.Publish(this, _throttle);
+        _isClosed = true;
+    }
+
+    public void Dispose()
+    {
+        if (_isClosed) return;
+        _isClosed = true;
+        _file.Dispose();
+        _store.Abandon(this);
+    }
+
+    /// <inheritdoc/>
+    public void Advance(int count) => Append(_scratch.AsSpan(0, count));
+
+    /// <inheritdoc/>
+    public Memory<byte> GetMemory(int sizeHint = 0)
+    {
+        if (_scratch.Length < Math.Max(sizeHint, 4096)) _scratch = new byte[Math.Max(sizeHint, 4096)];
+        return _scratch;
+    }
+
+    /// <inheritdoc/>
+    public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
+
+    private void WriteFrame(bool isLast)
+    {
+        var frame = _frame.AsSpan(0, SnapshotFileFormat.FrameHeaderBytes + _fill);
+        SnapshotFileFormat.SealFrame(_seed, _frames, isLast, frame);
+        _store.Reserve.WriteSnapshot(_file, SnapshotFileFormat.FrameOffset(_frames), frame);
+        _frames++;
+        _fill = 0;
+        _unsynced += frame.Length;
+        if (_unsynced < IoThrottle.ChunkBytes) return;
+
+        // Sync each chunk, so that the log's fdatasync never has to wait for the whole file.
+        _file.Sync();
+        _unsynced = 0;
+        _throttle.Pause();
+    }
+}

@@ -1,0 +1,112 @@
+using AkkaKv.Storage.FileSystem;
+
+namespace AkkaKv.Storage.Wal;
+
+/// <summary>Supplies the log with new segments.</summary>
+internal interface ISegmentSource : IDisposable
+{
+    /// <summary>Requests the next segment. The previous one must already have been renamed.</summary>
+    void Prepare();
+
+    /// <summary>
+    /// Returns the complete, durable file <see cref="FileNames.NextSegment"/>, or null while the disk is too full for it.
+    /// </summary>
+    IFile? Take();
+}
+
+/// <summary>
+/// Creates segments on the caller's thread. A segment is zero-filled and synced before it gets its name, so every segment file has its full
+/// length and later writes to it cannot run out of space.
+/// </summary>
+/// <remarks>
+/// Zero-filling gives lower fdatasync latency than fallocate, which leaves blocks marked as unwritten (so each first write still updates
+/// metadata) and does not guarantee space on every file system. But fallocate is instant, so it is used when large writes fill segments
+/// faster than throttled zero-filling can supply them.
+/// </remarks>
+internal sealed class SegmentFactory(IFileSystem files, DiskReserve reserve, int segmentBytes, bool hasSpare = false) : ISegmentSource
+{
+    /// <summary>The smallest segment size, which fits the header, the reserved tail and a few records.</summary>
+    public const int SegmentBytesMin = 16 * 1024;
+
+    private static readonly byte[] Zeroes = new byte[IoThrottle.ChunkBytes];
+
+    private bool _hasSpare = hasSpare;
+
+    public void Prepare()
+    {
+    }
+
+    public IFile? Take() => CreateOrReuse(new IoThrottle(pause: null), isWriterWaiting: static () => false);
+
+    /// <summary>Returns the spare segment from the previous run, or creates one. Returns null if the disk is full.</summary>
+    /// <param name="throttle">Throttles the zero-filling.</param>
+    /// <param name="isWriterWaiting">
+    /// Returns whether the log is blocked on this segment. The rest is then preallocated instead of zero-filled.
+    /// </param>
+    public IFile? CreateOrReuse(IoThrottle throttle, Func<bool> isWriterWaiting)
+    {
+        if (!_hasSpare) return Create(throttle, isWriterWaiting);
+
+        _hasSpare = false;
+        var spare = files.Open(FileNames.NextSegment);
+        if (spare.Length == segmentBytes) return spare;
+
+        spare.Dispose(); // The segment size setting has changed.
+        return Create(throttle, isWriterWaiting);
+    }
+
+    public void Dispose()
+    {
+    }
+
+    private IFile? Create(IoThrottle throttle, Func<bool> isWriterWaiting)
+    {
+        var temporary = FileNames.TemporaryFor(FileNames.NextSegment);
+        try
+        {
+            // The previous segment's rename must be durable before another file takes over its old name.
+            files.SyncDirectory();
+            using (var file = files.Create(temporary))
+            {
+                // Sync each chunk, so that the log's fdatasync never has to wait for the whole file.
+                for (var offset = 0; offset < segmentBytes; offset += IoThrottle.ChunkBytes)
+                {
+                    if (isWriterWaiting() && TryReserve(file)) break;
+                    reserve.WriteLog(file, offset, Zeroes.AsSpan(0, Math.Min(IoThrottle.ChunkBytes, segmentBytes - offset)));
+                    file.Sync();
+                    throttle.Pause();
+                }
+            }
+
+            files.Rename(temporary, FileNames.NextSegment);
+            files.SyncDirectory();
+            return files.Open(FileNames.NextSegment);
+        }
+        catch (StorageFailureException exception) when (exception.IsDiskFull)
+        {
+            // The partial file contains only zeros. Delete it to free the space.
+            foreach (var leftover in files.List())
+                if (leftover == temporary || leftover == FileNames.NextSegment) files.Delete(leftover);
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Preallocates the file's full length. Returns false if the disk is full, in which case zero-filling can still use the disk reserve.
+    /// </summary>
+    private bool TryReserve(IFile file)
+    {
+        try
+        {
+            files.Preallocate(file.Name, segmentBytes);
+        }
+        catch (StorageFailureException exception) when (exception.IsDiskFull)
+        {
+            return false;
+        }
+
+        if (file.Length != segmentBytes) return false;
+        file.Sync();
+        return true;
+    }
+}

@@ -1,0 +1,397 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Storage.FileSystem;
+using AkkaKv.Storage.Recovery;
+using AkkaKv.Storage.Snapshots;
+
+namespace AkkaKv.Storage.Wal;
+
+/// <summary>Log statistics for metrics.</summary>
+/// <param name="Segments">The number of segments in use.</param>
+/// <param name="Bytes">The total length of the segments.</param>
+/// <param name="First">The index of the oldest readable entry, or null if there is none.</param>
+/// <param name="Last">The index of the last durable entry.</param>
+/// <param name="Base">The last position that the current snapshot covers.</param>
+public readonly record struct LogSummary(int Segments, long Bytes, LogIndex? First, LogIndex Last, LogPosition Base);
+
+/// <summary>
+/// A replica's durable log. Entries, truncations, promises and the store's mode share one ordered stream (hazard H16);
+/// <see cref="LogFormat"/> describes the layout. All work runs on the caller's thread. Calls must not be concurrent unless a member is
+/// documented as callable from any thread.
+/// </summary>
+/// <remarks>
+/// A full disk can only prevent the creation of a segment, never interrupt a write. The last <see cref="StoreOptions.ReserveBytes"/> of
+/// each segment are reserved for promises, truncations and barriers, so the cluster can still elect a leader and serve reads on a full
+/// disk.
+/// </remarks>
+public sealed class WriteAheadLog : IDisposable, ILogView
+{
+    private readonly ISegmentSource _source;
+    private readonly LogState _content;
+    private readonly List<LogSegment> _segments;
+    private readonly Lock _segmentsLock = new();
+    private readonly IFileSystem _files;
+    private readonly SnapshotStore _snapshots;
+    private readonly BatchBuilder _builder = new();
+    private readonly List<long> _recordOffsets = [];
+    private readonly int _reserveBytes;
+    private readonly int _batchBytes;
+    private long _offset;
+    private long _written;
+    private long _sequence;
+    private uint _chain;
+    private LogAddress _durable;
+    private bool _failed;
+
+    internal WriteAheadLog(
+        IFileSystem files, StoreOptions options, RecoveredLog recovered, SnapshotStore snapshots, ISegmentSource source)
+    {
+        _files = files;
+        _snapshots = snapshots;
+        _source = source;
+        _content = recovered.Content;
+        _segments = [.. recovered.Segments];
+        _reserveBytes = options.ReserveBytes;
+        _batchBytes = Math.Min(BatchBytesTarget, options.SegmentBytes / 4);
+        (_offset, _sequence, _chain) = recovered.Tail;
+        _durable = new LogAddress(Current.Number, _offset);
+        _source.Prepare();
+    }
+
+    /// <summary>
+    /// The maximum payload of a batch, unless a single record is larger. Small segments lower it to a quarter of their size.
+    /// </summary>
+    public const int BatchBytesTarget = 4 * 1024 * 1024;
+
+    public StoreMode Mode => _content.Mode;
+
+    public ClusterId ClusterId => _content.ClusterId;
+
+    public Epoch Promised => _content.Promised;
+
+    /// <summary>The durable count of how often the store has been opened, including this time.</summary>
+    public long Incarnation => _content.Incarnation;
+
+    /// <summary>Index of the last durable entry.</summary>
+    public LogIndex Last => _content.Last;
+
+    /// <summary>The last position that the current snapshot covers.</summary>
+    public LogPosition Base => _content.Base;
+
+    /// <inheritdoc/>
+    public LogIndex? First => _content.Index.First;
+
+    public LogSummary Summary
+    {
+        get
+        {
+            lock (_segmentsLock)
+                return new(_segments.Count, _segments.Sum(segment => segment.Length), _content.Index.First, _content.Last, _content.Base);
+        }
+    }
+
+    /// <summary>The number of bytes that this process has written. Readable from any thread.</summary>
+    internal long Written => Volatile.Read(ref _written);
+
+    /// <summary>The size of the log after the snapshot, possibly slightly overestimated. Readable from any thread.</summary>
+    internal long BytesAfterSnapshot
+    {
+        get
+        {
+            if (_content.Index.Find(_content.Base.Index.Next, countMax: 1) is not [var first]) return 0;
+            lock (_segmentsLock)
+            {
+                var end = _segments.Where(segment => segment.Number >= first.Segment).Sum(segment => segment.Tail.Offset);
+                return end + (Current.Tail.Offset == 0 ? Volatile.Read(ref _offset) : 0) - first.BatchOffset;
+            }
+        }
+    }
+
+    internal LogState Content => _content;
+
+    private LogSegment Current => _segments[^1];
+
+    /// <summary>
+    /// Makes a prefix of <paramref name="records"/> durable as one batch. On a full disk, entries that a later truncation or restart record
+    /// cancels are skipped, so that the control records can still be written.
+    /// </summary>
+    /// <returns>The number of records handled; 0 if the disk is full and nothing changed.</returns>
+    /// <exception cref="StorageFailureException">The disk failed. This process cannot write to the log again.</exception>
+    public int Write(ReadOnlySpan<DurableRecord> records)
+    {
+        Invariant.Holds(!_failed);
+        Invariant.Holds(!records.IsEmpty);
+        var plan = Plan(records);
+        if (!Fits(plan))
+        {
+            if (TryBeginSegment())
+            {
+                plan = Plan(records);
+            }
+            else
+            {
+                plan = PlanForFullDisk(records);
+                if (plan.Count == 0 || !TryEnsureSpace(plan)) return 0;
+            }
+        }
+
+        // DurableStore.Open validates the segment size, so every batch must fit in a new segment.
+        Invariant.Holds(Fits(plan));
+        _failed = true; // Stays set if the write throws.
+        WriteBatch(records, plan);
+        _failed = false;
+        return plan.Count;
+    }
+
+    /// <summary>Durably increments the incarnation. The new batch also records that the previous run's last batch was synced.</summary>
+    /// <exception cref="StorageFailureException">The disk is full, including the reserved space.</exception>
+    internal void Start()
+    {
+        if (!TryEnsureSpace(BatchPlan.ForControlRecord(sizeof(long))))
+            throw new StorageFailureException("pwrite", _files.Root, StorageFailureException.NoSpace);
+
+        _failed = true;
+        BeginBatch();
+        _builder.AddStart(_content.Incarnation + 1);
+        FinishBatch();
+        _content.Start(_content.Incarnation + 1);
+        _failed = false;
+    }
+
+    /// <summary>Records that a durable local snapshot ends at <paramref name="position"/>, so that recovery starts from it.</summary>
+    /// <returns>False if the disk is full. The previous snapshot then stays current.</returns>
+    public bool TryCheckpoint(LogPosition position)
+    {
+        Invariant.Holds(!_failed);
+        if (!TryEnsureSpace(BatchPlan.ForControlRecord(LogRecord.PositionBytes))) return false;
+
+        _failed = true;
+        BeginBatch();
+        _builder.AddCheckpoint(position);
+        FinishBatch();
+        _content.Checkpoint(position);
+        _failed = false;
+        return true;
+    }
+
+    /// <summary>
+    /// Writes a durability marker without syncing it, so that after a process crash damage in the last batch is not mistaken for a torn
+    /// write. Called when the log is idle. The next batch overwrites the marker.
+    /// </summary>
+    public void MarkDurable()
+    {
+        Invariant.Holds(!_failed);
+        if (_offset + LogFormat.BlockBytes > Current.Length) return;
+
+        _failed = true;
+        _builder.Begin(Current.Seed, _offset);
+        _builder.Write(Current.File, _sequence, _durable, _chain, out _);
+        _failed = false;
+    }
+
+    /// <summary>
+    /// Deletes the segments that contain only entries up to <paramref name="index"/> and that recovery does not need. Concurrent reads end
+    /// as if those entries were already gone. Callable from any thread, but not concurrently.
+    /// </summary>
+    /// <param name="index">The last index that may be deleted.</param>
+    /// <param name="pause">See <see cref="IFileSystem.DeleteDurably"/>.</param>
+    /// <param name="retained">The number of deletable segments to retain.</param>
+    public void DropThrough(LogIndex index, Action<TimeSpan>? pause, int retained = 0)
+    {
+        while (true)
+        {
+            LogSegment dropped;
+            lock (_segmentsLock)
+            {
+                var bound = LogIndex.Min(index, _content.Base.Index);
+                if (_segments.Count < 2 + retained || _segments[1 + retained].LastBefore > bound) return;
+                dropped = _segments[0];
+                _content.Index.DropBefore(_segments[1].Number);
+                _segments.RemoveAt(0);
+            }
+
+            // Delete oldest first and sync each deletion, so that a crash leaves no gap.
+            dropped.File.Dispose();
+            _files.DeleteDurably(FileNames.Segment(dropped.First), pause);
+        }
+    }
+
+    /// <summary>
+    /// Reads and verifies entries starting at <paramref name="from"/>. Callable from any thread. Entries may be truncated concurrently, so
+    /// the caller must check their epochs.
+    /// </summary>
+    /// <param name="bytesMax">The size limit. The first entry is returned even if it is larger.</param>
+    /// <returns>
+    /// Consecutive entries; empty if <paramref name="from"/> is not on disk, for example because the snapshot replaced it.
+    /// </returns>
+    /// <exception cref="DamagedDataException">An entry is corrupt (rule R13: the process stops).</exception>
+    public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax) =>
+        new LogReader(_files, _content.Index, FindSegment).Read(from, bytesMax);
+
+    public void Dispose()
+    {
+        _source.Dispose();
+        lock (_segmentsLock)
+            foreach (var segment in _segments) segment.File.Dispose();
+    }
+
+    private LogSegment? FindSegment(long number)
+    {
+        lock (_segmentsLock) return _segments.Find(segment => segment.Number == number);
+    }
+
+    private BatchPlan Plan(ReadOnlySpan<DurableRecord> records)
+    {
+        var bytes = 0;
+        var count = 0;
+        var hasEntries = false;
+        var needsSegment = false;
+        var first = Current.First;
+        foreach (ref readonly var record in records)
+        {
+            var size = LogFormat.RecordHeaderBytes + LogRecord.ContentBytes(record);
+            if (count > 0 && bytes + size > _batchBytes) break;
+            if (record.Kind == DurableRecordKind.Append && record.Entry!.Index < first)
+            {
+                if (count > 0) break;
+                (needsSegment, first) = (true, record.Entry.Index);
+            }
+
+            bytes += size;
+            count++;
+            hasEntries |= record.Entry is { Kind: not EntryKind.Barrier };
+        }
+
+        return new BatchPlan(count, bytes, hasEntries, WithoutEntries: false, needsSegment);
+    }
+
+    /// <summary>Plans a batch for a full disk. It contains only control records, and skips any entries that they cancel.</summary>
+    private BatchPlan PlanForFullDisk(ReadOnlySpan<DurableRecord> records)
+    {
+        var count = 0;
+        while (count < records.Length && records[count].Kind != DurableRecordKind.Append) count++;
+        for (var i = records.Length - 1; i >= count; i--)
+        {
+            ref readonly var record = ref records[i];
+            var cancels = record.Kind == DurableRecordKind.Restart
+                || (record.Kind == DurableRecordKind.Truncate && record.From <= _content.Last.Next);
+            if (!cancels) continue;
+            count = i + 1;
+            break;
+        }
+
+        var bytes = 0;
+        foreach (ref readonly var record in records[..count])
+            if (record.Kind != DurableRecordKind.Append) bytes += LogFormat.RecordHeaderBytes + LogRecord.ContentBytes(record);
+        return new BatchPlan(count, bytes, HasEntries: false, WithoutEntries: true, NeedsSegment: false);
+    }
+
+    private bool TryEnsureSpace(BatchPlan plan) => Fits(plan) || TryBeginSegment();
+
+    private bool Fits(BatchPlan plan)
+    {
+        var limit = Current.Length - (plan.HasEntries ? _reserveBytes : 0);
+        return !plan.NeedsSegment && _offset + LogFormat.BatchBytes(plan.Bytes) <= limit;
+    }
+
+    /// <summary>
+    /// Rotates to a new segment. The header is synced as its own batch, which is cheap because rotation is rare, so no batch spans
+    /// segments.
+    /// </summary>
+    private bool TryBeginSegment()
+    {
+        if (_source.Take() is not { } file) return false;
+
+        _failed = true;
+        var number = Current.Number + 1;
+        var segment = new LogSegment(number, file, file.Length, _content.Last, LogFormat.Seed(_content.StoreId, number));
+        WriteSegmentHeader(segment);
+        ActivateSegment(segment);
+        _source.Prepare();
+        _failed = false;
+        return true;
+    }
+
+    private void WriteSegmentHeader(LogSegment segment)
+    {
+        LogAddress previous = default;
+        lock (_segmentsLock)
+        {
+            _segments[^1] = Current with { Tail = new LogTail(_offset, _sequence, _chain) };
+            if (_segments.FindLast(other => other.First < segment.First) is { } predecessor)
+            {
+                previous = new LogAddress(predecessor.Number, predecessor.Tail.Offset);
+                (_sequence, _chain) = (predecessor.Tail.Sequence, predecessor.Tail.Chain);
+            }
+        }
+
+        _offset = 0;
+        _builder.Begin(segment.Seed, _offset);
+        _builder.AddSegmentHeader(_content.CreateHeader(segment.Length, previous));
+        FinishBatch(segment);
+    }
+
+    /// <summary>
+    /// Renames a segment whose header is durable, adds it to the log, and deletes the segments it supersedes. The directory is not synced
+    /// here: that happens before the next segment is created, and recovery also finds the segment under its old name.
+    /// </summary>
+    private void ActivateSegment(LogSegment segment)
+    {
+        var name = FileNames.Segment(segment.First);
+        segment.File.Dispose();
+        _files.Rename(FileNames.NextSegment, name);
+        var named = segment with { File = _files.Open(name) };
+
+        List<LogSegment> superseded;
+        lock (_segmentsLock)
+        {
+            superseded = _segments.FindAll(other => other.First >= segment.First);
+            _segments.RemoveRange(_segments.Count - superseded.Count, superseded.Count);
+            _segments.Add(named);
+        }
+
+        foreach (var other in superseded)
+        {
+            other.File.Dispose();
+            if (other.First != segment.First) _files.Delete(FileNames.Segment(other.First));
+        }
+    }
+
+    private void WriteBatch(ReadOnlySpan<DurableRecord> records, BatchPlan plan)
+    {
+        BeginBatch();
+        _recordOffsets.Clear();
+        var last = _content.Last;
+        foreach (ref readonly var record in records[..plan.Count])
+        {
+            if (plan.Skips(record, last)) continue;
+            if (record.Kind == DurableRecordKind.Restart) Invariant.Holds(_snapshots.Has(record.Base.Index));
+            if (record.Kind == DurableRecordKind.Append) Invariant.Holds(record.Entry!.Index >= Current.First);
+            _recordOffsets.Add(_builder.Add(record));
+        }
+
+        var batch = new LogAddress(Current.Number, _offset);
+        if (_recordOffsets.Count > 0) FinishBatch();
+        var written = 0;
+        foreach (ref readonly var record in records[..plan.Count])
+        {
+            if (plan.Skips(record, last)) continue;
+            _content.Apply(record, batch, _recordOffsets[written++]);
+        }
+    }
+
+    private void BeginBatch() => _builder.Begin(Current.Seed, _offset);
+
+    private void FinishBatch() => FinishBatch(Current);
+
+    private void FinishBatch(LogSegment segment)
+    {
+        var bytes = _builder.Write(segment.File, _sequence, _durable, _chain, out var checksum);
+        segment.File.Sync();
+        _offset += bytes;
+        Volatile.Write(ref _written, _written + bytes);
+        _sequence++;
+        _chain = checksum;
+        _durable = new LogAddress(segment.Number, _offset);
+    }
+}
