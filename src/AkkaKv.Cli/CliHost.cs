@@ -55,7 +55,7 @@ internal sealed record CliHost(TextReader Input, TextWriter Output, TextWriter E
         BinaryOutput.Flush();
     }
 
-    public static CliHost OfProcess()
+    public static CliHost ForCurrentProcess()
     {
         var home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
         // A pipe may carry arbitrary bytes. Latin-1 maps each byte to one character and back.

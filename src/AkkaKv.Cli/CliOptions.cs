@@ -22,7 +22,7 @@ internal enum OutputStyle
 /// <summary>The parsed command line of the console.</summary>
 internal sealed record CliOptions
 {
-    private static readonly string[] WithValue =
+    private static readonly string[] OptionsWithValue =
         ["--servers", "-s", "-p", "-u", "-a", "--user", "-n", "-r", "-i", "--cacert", "--cert", "--key"];
 
     /// <summary>The servers to try, in order.</summary>
@@ -45,13 +45,13 @@ internal sealed record CliOptions
     public Tls? Tls { get; init; }
 
     /// <summary>The number of times to run the command; a negative number repeats it forever.</summary>
-    public int Times { get; init; } = 1;
+    public int RepeatCount { get; init; } = 1;
 
     /// <summary>The delay between two runs of the command.</summary>
     public TimeSpan Interval { get; init; }
 
     /// <summary>Whether all of standard input is appended to the command as its last argument.</summary>
-    public bool TakesInput { get; init; }
+    public bool ReadsLastArgumentFromInput { get; init; }
 
     public bool ShowsHelp { get; init; }
 
@@ -61,24 +61,27 @@ internal sealed record CliOptions
     public const string Usage = """
         Usage: akkakv [OPTION ...] [COMMAND [ARG ...]]
 
-        With a command: runs it, prints the reply, and ends with 0, 1 for an error reply, 2 if no server answers.
-        Without: an interactive console on a terminal, otherwise one command a line from standard input.
+        With a command, runs it and prints the reply. Exit code: 0 on success, 1 for an error reply, 2 if no server replies.
+        Without a command, starts an interactive console, or reads one command per line if standard input is not a terminal.
 
           --servers LIST   servers to try, in this order (default 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003)
           -h HOST, -p PORT one server (default 127.0.0.1 and 7001)
           -u URI           one server, as redis://[user:password@]host[:port][/database], or rediss:// for TLS
-          -a PASSWORD      the password; better in the variable AKKAKV_AUTH, where others do not see it
-          --tls            speaks TLS; --cacert FILE has who must have signed the server's certificate, otherwise this machine knows
-          --cert FILE      the client's own certificate, and --key FILE its private key: all files in PEM
-          --user NAME      whose password it is, where there are several users
-          -n DATABASE      the database to begin in
-          -x               the last argument comes from standard input, as it is
-          -r COUNT         run the command so often, -1 for ever; -i SECONDS waits in between
-          --raw            replies as they are, a line each (the default when the output is no terminal)
-          --json, --csv    replies as JSON or with commas, one a line
-          --no-color       no colors; the variable NO_COLOR does the same
+          -a PASSWORD      the password; prefer the variable AKKAKV_AUTH, which does not show in the process list
+          --tls            connect with TLS
+                    --cacert FILE    CA certificates to trust, in PEM (default: the system's trust store)
+          --cert FILE      client certificate, in PEM
+                    --key FILE       private key of the client certificate, in PEM (default: read from the --cert file)
+          --user NAME      the ACL user to authenticate as
+          -n DATABASE      the database to select
+          -x               read the last argument from standard input, unmodified
+          -r COUNT         run the command COUNT times (-1: forever)
+                    -i SECONDS       wait between repeated commands
+          --raw            print unformatted values, one per line (the default when output is not a terminal)
+          --json, --csv    print each reply as one line of JSON or CSV
+          --no-color       disable colors (or set the variable NO_COLOR)
 
-        Servers are looked after by verbs: akkakv --help.
+        For the subcommands that run and administer servers, see akkakv --help.
         """;
 
     /// <summary>Parses the command line. The command starts at the first argument that is not an option.</summary>
@@ -115,13 +118,13 @@ internal sealed record CliOptions
         "--no-color" => this with { NoColor = true },
         "--help" => this with { ShowsHelp = true },
         "--tls" => this with { Tls = Tls ?? new Tls() },
-        "-x" => this with { TakesInput = true },
+        "-x" => this with { ReadsLastArgumentFromInput = true },
         _ => null,
     };
 
     private CliOptions? With(string option, string value, out string error)
     {
-        error = value.Length == 0 ? $"{option} needs a value" : $"'{value}' does not suit {option}";
+        error = value.Length == 0 ? $"{option} needs a value" : $"{option}: invalid value '{value}'";
         var isNumber = int.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number);
         switch (option)
         {
@@ -142,7 +145,7 @@ internal sealed record CliOptions
             case "-a" when value.Length > 0:
                 return this with { Password = value };
             case "--cacert" when value.Length > 0:
-                return this with { Tls = (Tls ?? new Tls()) with { AuthorityFile = value } };
+                return this with { Tls = (Tls ?? new Tls()) with { CaFile = value } };
             case "--cert" when value.Length > 0:
                 return this with { Tls = (Tls ?? new Tls()) with { CertificateFile = value } };
             case "--key" when value.Length > 0:
@@ -152,19 +155,19 @@ internal sealed record CliOptions
             case "-n" when isNumber && number >= 0:
                 return this with { Database = value };
             case "-r" when isNumber:
-                return this with { Times = number };
+                return this with { RepeatCount = number };
             case "-i" when double.TryParse(value, CultureInfo.InvariantCulture, out var seconds) && seconds is >= 0 and < 1e6:
                 return this with { Interval = TimeSpan.FromSeconds(seconds) };
             default:
-                if (!WithValue.Contains(option))
-                    error = $"there is no option {option}";
+                if (!OptionsWithValue.Contains(option))
+                    error = $"unknown option {option}";
                 return null;
         }
     }
 
     private CliOptions With(Uri uri)
     {
-        var (server, user, password) = ServerAddress.Read(uri);
+        var (server, user, password) = ServerAddress.ParseUri(uri);
         return this with
         {
             Servers = [server],

@@ -31,28 +31,28 @@ internal static class CliProgram
 
         var credentials = Credentials.From(options.User, options.Password ?? host.Password);
         var servers = options.Servers.Select(server => server with { Tls = options.Tls, Credentials = credentials }).ToList();
-        using var connection = new Connection(servers) { Database = options.Database };
+        using var connection = new FailoverConnection(servers) { Database = options.Database };
         var style = options.Style ?? (host.OutputIsTerminal ? OutputStyle.Human : OutputStyle.Raw);
         var shell = new Shell(connection, host, style, hasColor: host.OutputIsTerminal && !options.NoColor && !host.NoColor);
         if (options.Command.Length > 0)
             return Repeat(shell, host, options);
 
-        return host.IsInteractive ? shell.Converse() : shell.ReadLines();
+        return host.IsInteractive ? shell.RunInteractive() : shell.RunPiped();
     }
 
     private static int Repeat(Shell shell, CliHost host, CliOptions options)
     {
-        var command = options.Command.Select(word => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(word)).ToList();
-        if (options.TakesInput)
+        var command = options.Command.Select(argument => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(argument)).ToList();
+        if (options.ReadsLastArgumentFromInput)
             command.Add(host.ReadAll());
-        var worst = Success;
-        for (var run = 0; run != options.Times && worst != NoServer; run++)
+        var exitCode = Success;
+        for (var run = 0; run != options.RepeatCount && exitCode != NoServer; run++)
         {
             if (run > 0)
                 Thread.Sleep(options.Interval);
-            worst = Math.Max(worst, shell.Execute(command));
+            exitCode = Math.Max(exitCode, shell.Execute(command));
         }
 
-        return worst;
+        return exitCode;
     }
 }

@@ -13,7 +13,7 @@ internal sealed class CommandReference
     /// <summary>
     /// Loads a COMMAND DOCS reply, and ignores any other reply. Subcommands are stored under names such as <c>xgroup create</c>.
     /// </summary>
-    public void Learn(RespValue docs)
+    public void Load(RespValue docs)
     {
         for (var i = 0; i + 1 < docs.Items.Count; i += 2)
         {
@@ -22,7 +22,7 @@ internal sealed class CommandReference
             _commands[docs.Items[i].Text.ToLowerInvariant().Replace('|', ' ')] =
                 (string.Join(' ', syntax), Field(fields, "summary")?.Text ?? "", Field(fields, "group")?.Text ?? "");
             if (Field(fields, "subcommands") is { } subcommands)
-                Learn(subcommands);
+                Load(subcommands);
         }
     }
 
@@ -42,14 +42,14 @@ internal sealed class CommandReference
     /// <summary>Returns the arguments that may follow the typed text; empty if the command is unknown or complete.</summary>
     public string Hint(string typed)
     {
-        var words = typed.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        if (words.Length == 0)
+        var tokens = typed.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        if (tokens.Length == 0)
             return "";
-        var length = words.Length > 1 && _commands.ContainsKey($"{words[0]} {words[1]}".ToLowerInvariant()) ? 2 : 1;
-        if (!_commands.TryGetValue(string.Join(' ', words.Take(length)).ToLowerInvariant(), out var command))
+        var length = tokens.Length > 1 && _commands.ContainsKey($"{tokens[0]} {tokens[1]}".ToLowerInvariant()) ? 2 : 1;
+        if (!_commands.TryGetValue(string.Join(' ', tokens.Take(length)).ToLowerInvariant(), out var command))
             return "";
 
-        var given = words.Length - length;
+        var given = tokens.Length - length;
         var expected = command.Syntax.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (given >= expected.Length)
             return "";
@@ -63,7 +63,7 @@ internal sealed class CommandReference
         {
             return _commands.TryGetValue(name.ToLowerInvariant(), out var command)
                 ? $"{name.ToUpperInvariant()} {command.Syntax}\n  {command.Summary}"
-                : $"There is no command {name}.";
+                : $"Unknown command '{name}'. Type 'help' for a list.";
         }
 
         var text = new StringBuilder();
@@ -75,7 +75,7 @@ internal sealed class CommandReference
         }
 
         text.Append("console:\n  help COMMAND  Shows a command's arguments.\n  :time         Shows or hides timings.\n");
-        return text.Append("  :server       Says which server is in use.\n  exit          Leaves.").ToString();
+        return text.Append("  :server       Shows the current server.\n  exit          Exits the console.").ToString();
     }
 
     private static RespValue? Field(RespValue map, string name)

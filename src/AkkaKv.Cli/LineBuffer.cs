@@ -5,7 +5,7 @@ namespace AkkaKv.Cli;
 /// <summary>The line being edited: its text, the cursor and the position in the history. Independent of any terminal.</summary>
 internal sealed class LineBuffer(IReadOnlyList<string> history)
 {
-    private int _place = history.Count;
+    private int _historyIndex = history.Count;
     private string _draft = "";
 
     public string Text { get; private set; } = "";
@@ -28,7 +28,7 @@ internal sealed class LineBuffer(IReadOnlyList<string> history)
     public void DeleteBefore()
     {
         var end = Cursor;
-        Left();
+        MoveLeft();
         Text = Text.Remove(Cursor, end - Cursor);
     }
 
@@ -53,7 +53,7 @@ internal sealed class LineBuffer(IReadOnlyList<string> history)
     }
 
     /// <summary>Moves the cursor left by one grapheme cluster, which may consist of several characters.</summary>
-    public void Left()
+    public void MoveLeft()
     {
         var start = 0;
         for (var next = 0; next < Cursor; next += StringInfo.GetNextTextElementLength(Text, next))
@@ -61,15 +61,15 @@ internal sealed class LineBuffer(IReadOnlyList<string> history)
         Cursor = start;
     }
 
-    public void Right() => Cursor += StringInfo.GetNextTextElementLength(Text, Cursor);
+    public void MoveRight() => Cursor += StringInfo.GetNextTextElementLength(Text, Cursor);
 
-    public void Home() => Cursor = 0;
+    public void MoveToStart() => Cursor = 0;
 
-    public void End() => Cursor = Text.Length;
+    public void MoveToEnd() => Cursor = Text.Length;
 
-    public void WordLeft() => Cursor = WordStart();
+    public void MoveWordLeft() => Cursor = WordStart();
 
-    public void WordRight()
+    public void MoveWordRight()
     {
         while (Cursor < Text.Length && Text[Cursor] == ' ')
             Cursor++;
@@ -77,22 +77,22 @@ internal sealed class LineBuffer(IReadOnlyList<string> history)
             Cursor++;
     }
 
-    /// <summary>Shows the previous history line. The unfinished line is saved, and <see cref="Newer"/> returns to it.</summary>
-    public void Older()
+    /// <summary>Shows the previous history line. The unfinished line is saved, and <see cref="ShowNewer"/> returns to it.</summary>
+    public void ShowOlder()
     {
-        if (_place == 0)
+        if (_historyIndex == 0)
             return;
-        if (_place == history.Count)
+        if (_historyIndex == history.Count)
             _draft = Text;
-        Replace(history[--_place]);
+        Replace(history[--_historyIndex]);
     }
 
-    public void Newer()
+    public void ShowNewer()
     {
-        if (_place == history.Count)
+        if (_historyIndex == history.Count)
             return;
-        _place++;
-        Replace(_place == history.Count ? _draft : history[_place]);
+        _historyIndex++;
+        Replace(_historyIndex == history.Count ? _draft : history[_historyIndex]);
     }
 
     private int WordStart()

@@ -6,10 +6,10 @@ namespace AkkaKv.Cli;
 /// Edits a line on a terminal, with history, completion and dimmed argument hints after the cursor. A line that is wider than the terminal
 /// scrolls horizontally with the cursor.
 /// </summary>
-internal sealed class LineEditor(History history, CommandReference reference, bool hasColor)
+internal sealed class LineEditor(CommandHistory history, CommandReference reference, bool hasColor)
 {
-    private IReadOnlyList<string> _choices = [];
-    private int _choice;
+    private IReadOnlyList<string> _completions = [];
+    private int _completionIndex;
 
     /// <summary>Reads a line. Returns null on Ctrl-D at an empty line.</summary>
     public string? ReadLine(string prompt)
@@ -53,7 +53,7 @@ internal sealed class LineEditor(History history, CommandReference reference, bo
             return;
         }
 
-        _choices = [];
+        _completions = [];
         if (key.Modifiers.HasFlag(ConsoleModifiers.Control))
             ApplyControl(buffer, key.Key);
         else
@@ -64,19 +64,19 @@ internal sealed class LineEditor(History history, CommandReference reference, bo
     {
         switch (key)
         {
-            case ConsoleKey.A: buffer.Home(); break;
-            case ConsoleKey.E: buffer.End(); break;
-            case ConsoleKey.B: buffer.Left(); break;
-            case ConsoleKey.F: buffer.Right(); break;
-            case ConsoleKey.P: buffer.Older(); break;
-            case ConsoleKey.N: buffer.Newer(); break;
+            case ConsoleKey.A: buffer.MoveToStart(); break;
+            case ConsoleKey.E: buffer.MoveToEnd(); break;
+            case ConsoleKey.B: buffer.MoveLeft(); break;
+            case ConsoleKey.F: buffer.MoveRight(); break;
+            case ConsoleKey.P: buffer.ShowOlder(); break;
+            case ConsoleKey.N: buffer.ShowNewer(); break;
             case ConsoleKey.D: buffer.DeleteAt(); break;
             case ConsoleKey.H: buffer.DeleteBefore(); break;
             case ConsoleKey.K: buffer.DeleteToEnd(); break;
             case ConsoleKey.U: buffer.DeleteToStart(); break;
             case ConsoleKey.W or ConsoleKey.Backspace: buffer.DeleteWordBefore(); break;
-            case ConsoleKey.LeftArrow: buffer.WordLeft(); break;
-            case ConsoleKey.RightArrow: buffer.WordRight(); break;
+            case ConsoleKey.LeftArrow: buffer.MoveWordLeft(); break;
+            case ConsoleKey.RightArrow: buffer.MoveWordRight(); break;
             case ConsoleKey.C: buffer.Replace(""); break;
             case ConsoleKey.L: Console.Write("\u001b[H\u001b[2J"); break;
         }
@@ -88,12 +88,12 @@ internal sealed class LineEditor(History history, CommandReference reference, bo
         {
             case ConsoleKey.Backspace: buffer.DeleteBefore(); break;
             case ConsoleKey.Delete: buffer.DeleteAt(); break;
-            case ConsoleKey.LeftArrow: buffer.Left(); break;
-            case ConsoleKey.RightArrow: buffer.Right(); break;
-            case ConsoleKey.Home: buffer.Home(); break;
-            case ConsoleKey.End: buffer.End(); break;
-            case ConsoleKey.UpArrow: buffer.Older(); break;
-            case ConsoleKey.DownArrow: buffer.Newer(); break;
+            case ConsoleKey.LeftArrow: buffer.MoveLeft(); break;
+            case ConsoleKey.RightArrow: buffer.MoveRight(); break;
+            case ConsoleKey.Home: buffer.MoveToStart(); break;
+            case ConsoleKey.End: buffer.MoveToEnd(); break;
+            case ConsoleKey.UpArrow: buffer.ShowOlder(); break;
+            case ConsoleKey.DownArrow: buffer.ShowNewer(); break;
             case ConsoleKey.Escape: buffer.Replace(""); break;
             default:
                 if (!char.IsControl(key.KeyChar))
@@ -105,32 +105,32 @@ internal sealed class LineEditor(History history, CommandReference reference, bo
     /// <summary>Completes the command name. Repeated calls cycle through the matches.</summary>
     private void Complete(LineBuffer buffer)
     {
-        if (_choices.Count == 0)
+        if (_completions.Count == 0)
         {
             if (buffer.Text.Contains(' ', StringComparison.Ordinal))
                 return;
-            _choices = reference.Complete(buffer.Text);
-            _choice = -1;
+            _completions = reference.Complete(buffer.Text);
+            _completionIndex = -1;
         }
 
-        if (_choices.Count == 0)
+        if (_completions.Count == 0)
             return;
-        _choice = (_choice + 1) % _choices.Count;
-        buffer.Replace(_choices[_choice] + (_choices.Count == 1 ? " " : ""));
+        _completionIndex = (_completionIndex + 1) % _completions.Count;
+        buffer.Replace(_completions[_completionIndex] + (_completions.Count == 1 ? " " : ""));
     }
 
     private void Draw(string prompt, LineBuffer buffer, bool withHint)
     {
         var width = Console.WindowWidth > 0 ? Math.Max(20, Console.WindowWidth - 1) : 80; // Some terminals report a width of 0.
-        var room = Math.Max(10, width - TextWidth.Of(prompt));
+        var columns = Math.Max(10, width - TextWidth.Of(prompt));
         var (first, end) = (0, buffer.Cursor);
-        while (TextWidth.Of(buffer.Text.AsSpan(first, buffer.Cursor - first)) >= room)
+        while (TextWidth.Of(buffer.Text.AsSpan(first, buffer.Cursor - first)) >= columns)
             first++;
-        while (end < buffer.Text.Length && TextWidth.Of(buffer.Text.AsSpan(first, end + 1 - first)) <= room)
+        while (end < buffer.Text.Length && TextWidth.Of(buffer.Text.AsSpan(first, end + 1 - first)) <= columns)
             end++;
         var shown = buffer.Text[first..end];
         var hint = withHint && hasColor && buffer.Cursor == buffer.Text.Length ? reference.Hint(buffer.Text) : "";
-        hint = hint[..Math.Clamp(room - TextWidth.Of(shown), 0, hint.Length)];
+        hint = hint[..Math.Clamp(columns - TextWidth.Of(shown), 0, hint.Length)];
 
         var line = new StringBuilder("\r").Append(prompt).Append(shown);
         if (hint.Length > 0)

@@ -22,12 +22,12 @@ internal static class ReplyPrinter
     /// <summary>Returns advice for the user about an error reply; null if the error needs no explanation.</summary>
     public static string? Explain(string error) => error.Split(' ')[0] switch
     {
-        "LOADING" => "Not executed. This server is starting or catching up; try again soon, or ask another one.",
-        "TRYAGAIN" => "Not executed. It is safe to send it again.",
-        "MISCONF" => "Not executed. Delete something, or give the disks of the servers more room.",
-        "NOREPLICAS" => "Not executed. A majority of the servers must be running and reach each other.",
-        "UNCERTAIN" => "Unknown whether it was executed. Read the key before you send it again.",
-        "NOAUTH" => "Not executed. This server wants a password: AUTH, or the variable AKKAKV_AUTH.",
+        "LOADING" => "Not executed. This server is starting or catching up; retry shortly, or use another server.",
+        "TRYAGAIN" => "Not executed. It is safe to retry.",
+        "MISCONF" => "Not executed. Delete keys, or add disk space to the servers.",
+        "NOREPLICAS" => "Not executed. A majority of the servers must be running and able to reach each other.",
+        "UNCERTAIN" => "Unknown whether the command was executed. Read the key before you retry.",
+        "NOAUTH" => "Not executed. This server requires a password: send AUTH, or set the variable AKKAKV_AUTH.",
         _ => null,
     };
 
@@ -158,9 +158,9 @@ internal static class ReplyPrinter
         }
 
         var quoted = new StringBuilder(text.Length + 2).Append('"');
-        foreach (var letter in text)
+        foreach (var character in text)
         {
-            _ = letter switch
+            _ = character switch
             {
                 '"' => quoted.Append("\\\""),
                 '\\' => quoted.Append("\\\\"),
@@ -169,9 +169,9 @@ internal static class ReplyPrinter
                 '\t' => quoted.Append("\\t"),
                 '\a' => quoted.Append("\\a"),
                 '\b' => quoted.Append("\\b"),
-                < ' ' or (>= '\x7f' and <= '\x9f') => quoted.Append(CultureInfo.InvariantCulture, $"\\x{(int)letter:x2}"),
-                > '\x7f' when !isText => quoted.Append(CultureInfo.InvariantCulture, $"\\x{(int)letter:x2}"),
-                _ => quoted.Append(letter),
+                < ' ' or (>= '\x7f' and <= '\x9f') => quoted.Append(CultureInfo.InvariantCulture, $"\\x{(int)character:x2}"),
+                > '\x7f' when !isText => quoted.Append(CultureInfo.InvariantCulture, $"\\x{(int)character:x2}"),
+                _ => quoted.Append(character),
             };
         }
 

@@ -43,13 +43,13 @@ public sealed record ServerAddress(string Host, int Port)
     /// <summary>
     /// Parses <c>redis://[[user]:password@]host[:port]</c>. A missing user or password is null, and the port defaults to 6379.
     /// </summary>
-    public static (ServerAddress Server, string? User, string? Password) Read(Uri uri)
+    public static (ServerAddress Server, string? User, string? Password) ParseUri(Uri uri)
     {
         var login = uri.UserInfo.Split(':', 2);
         var server = new ServerAddress(uri.Host.Trim('[', ']'), uri.Port > 0 ? uri.Port : 6379);
-        return (server, login.Length == 2 ? Said(login[0]) : null, Said(login[^1]));
+        return (server, login.Length == 2 ? Unescape(login[0]) : null, Unescape(login[^1]));
 
-        static string? Said(string word) => word.Length == 0 ? null : Uri.UnescapeDataString(word);
+        static string? Unescape(string part) => part.Length == 0 ? null : Uri.UnescapeDataString(part);
     }
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");

@@ -8,20 +8,20 @@ namespace AkkaKv.Cli;
 /// <summary>Runs commands and prints their replies: a single command, lines from a pipe, or an interactive session.</summary>
 internal sealed class Shell
 {
-    private readonly Connection _connection;
+    private readonly FailoverConnection _connection;
     private readonly CliHost _host;
     private readonly OutputStyle _style;
     private readonly bool _hasColor;
     private readonly CommandReference _reference = new();
-    private bool _showsTimes;
+    private bool _showsTimings;
 
-    public Shell(Connection connection, CliHost host, OutputStyle style, bool hasColor)
+    public Shell(FailoverConnection connection, CliHost host, OutputStyle style, bool hasColor)
     {
         _connection = connection;
         _host = host;
         _style = style;
         _hasColor = hasColor;
-        _connection.Notify = text => _host.Error.WriteLine(Dim(text));
+        _connection.OnFailover = text => _host.Error.WriteLine(Dim(text));
     }
 
     /// <summary>Runs one command, and returns the exit code for its reply.</summary>
@@ -30,13 +30,13 @@ internal sealed class Shell
         try
         {
             if (Encoding.Latin1.GetString(command[0].Span).ToUpperInvariant() is "SUBSCRIBE" or "PSUBSCRIBE" or "SSUBSCRIBE" or "MONITOR")
-                return Listen(command);
+                return Subscribe(command);
 
             var started = Stopwatch.GetTimestamp();
-            var reply = _connection.Ask(command);
+            var reply = _connection.Execute(command);
             var elapsed = Stopwatch.GetElapsedTime(started);
             Show(reply);
-            if (_showsTimes)
+            if (_showsTimings)
                 _host.Output.WriteLine(Dim(string.Create(CultureInfo.InvariantCulture, $"({elapsed.TotalMilliseconds:0.00} ms)")));
             return reply.IsError ? CliProgram.ErrorReply : CliProgram.Success;
         }
@@ -50,22 +50,22 @@ internal sealed class Shell
     /// <summary>
     /// Prints messages as they arrive. Ctrl-C returns to the prompt in an interactive session, and otherwise ends the program.
     /// </summary>
-    private int Listen(IReadOnlyList<ReadOnlyMemory<byte>> command)
+    private int Subscribe(IReadOnlyList<ReadOnlyMemory<byte>> command)
     {
         ConsoleCancelEventHandler stop = (_, e) =>
         {
             e.Cancel = true;
-            _connection.StopListening();
+            _connection.StopSubscription();
         };
         var isRefused = false;
         if (_host.IsInteractive)
             Console.CancelKeyPress += stop;
         try
         {
-            _connection.Listen(command, said =>
+            _connection.Subscribe(command, message =>
             {
-                isRefused = said.IsError;
-                Show(said);
+                isRefused = message.IsError;
+                Show(message);
             });
             return isRefused ? CliProgram.ErrorReply : CliProgram.Success;
         }
@@ -77,29 +77,29 @@ internal sealed class Shell
     }
 
     /// <summary>Runs one command per line until the input ends. Returns the highest exit code of any command.</summary>
-    public int ReadLines()
+    public int RunPiped()
     {
-        var worst = CliProgram.Success;
+        var exitCode = CliProgram.Success;
         while (_host.Input.ReadLine() is { } line)
         {
             if (!TrySplit(line, out var command))
-                worst = Math.Max(worst, CliProgram.ErrorReply);
+                exitCode = Math.Max(exitCode, CliProgram.ErrorReply);
             else if (command.Count > 0)
-                worst = Math.Max(worst, Execute(command));
-            if (worst == CliProgram.NoServer)
+                exitCode = Math.Max(exitCode, Execute(command));
+            if (exitCode == CliProgram.NoServer)
                 break; // Later commands may depend on the one that failed.
         }
 
-        return worst;
+        return exitCode;
     }
 
     /// <summary>Runs an interactive session until the user exits.</summary>
-    public int Converse()
+    public int RunInteractive()
     {
-        var history = new History(_host.HistoryFile);
+        var history = new CommandHistory(_host.HistoryFile);
         var editor = new LineEditor(history, _reference, _hasColor);
-        TryLearn();
-        _host.Output.WriteLine(Dim("TAB completes, 'help' lists commands, ':time' shows timings, Ctrl-D leaves."));
+        LoadCommandDocs();
+        _host.Output.WriteLine(Dim("TAB completes, 'help' lists commands, ':time' shows timings, Ctrl-D exits."));
         while (editor.ReadLine(Prompt()) is { } line)
         {
             if (line.Length == 0)
@@ -108,7 +108,7 @@ internal sealed class Shell
             history.Add(line);
             if (line is "exit" or "quit")
                 break;
-            if (!RunOwnWord(line) && TrySplit(line, out var command) && command.Count > 0)
+            if (!TryRunBuiltIn(line) && TrySplit(line, out var command) && command.Count > 0)
                 Execute(command);
         }
 
@@ -118,23 +118,23 @@ internal sealed class Shell
     /// <summary>
     /// Runs the line if it is a built-in command of the console, which is never sent to a server. Returns whether it was one.
     /// </summary>
-    public bool RunOwnWord(string line)
+    public bool TryRunBuiltIn(string line)
     {
-        var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        switch (words.Length == 0 ? "" : words[0].ToLowerInvariant())
+        var tokens = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        switch (tokens.Length == 0 ? "" : tokens[0].ToLowerInvariant())
         {
             case ":time":
-                _showsTimes = !_showsTimes;
-                _host.Output.WriteLine(Dim(_showsTimes ? "Timings are shown." : "Timings are hidden."));
+                _showsTimings = !_showsTimings;
+                _host.Output.WriteLine(Dim(_showsTimings ? "Timings are shown." : "Timings are hidden."));
                 return true;
             case ":server":
-                _host.Output.WriteLine(Dim(_connection.Server is { } server ? $"On {server}." : "Not connected."));
+                _host.Output.WriteLine(Dim(_connection.Server is { } server ? $"Connected to {server}." : "Not connected."));
                 return true;
             case "help" or "?":
-                TryLearn();
-                _host.Output.WriteLine(_reference.Help(words.Length > 1 ? string.Join(' ', words[1..]) : null));
+                LoadCommandDocs();
+                _host.Output.WriteLine(_reference.Help(tokens.Length > 1 ? string.Join(' ', tokens[1..]) : null));
                 return true;
-            case "clear" when words.Length == 1:
+            case "clear" when tokens.Length == 1:
                 _host.Output.Write("\u001b[H\u001b[2J");
                 return true;
             default:
@@ -148,12 +148,12 @@ internal sealed class Shell
         return _connection.Server is { } server ? $"{server}{database}> " : "(not connected)> ";
     }
 
-    private void TryLearn()
+    private void LoadCommandDocs()
     {
         try
         {
             if (_reference.IsEmpty)
-                _reference.Learn(_connection.Ask(["COMMAND"u8.ToArray(), "DOCS"u8.ToArray()]));
+                _reference.Load(_connection.Execute(["COMMAND"u8.ToArray(), "DOCS"u8.ToArray()]));
         }
         catch (ServerLostException failure)
         {
@@ -166,12 +166,12 @@ internal sealed class Shell
         var bytes = _host.InputEncoding.GetBytes(line);
         var output = new byte[bytes.Length];
         var splitter = new InlineSplitter(bytes, output);
-        var words = new List<ReadOnlyMemory<byte>>();
+        var tokens = new List<ReadOnlyMemory<byte>>();
         while (splitter.TryNext(out var start, out var length))
-            words.Add(output.AsMemory(start, length));
-        command = words;
+            tokens.Add(output.AsMemory(start, length));
+        command = tokens;
         if (splitter.IsUnbalanced)
-            _host.Error.WriteLine(Red("A quote is not closed, or something follows a closing quote. Not executed."));
+            _host.Error.WriteLine(Red("Unbalanced quotes, or no space after a closing quote. Not executed."));
         return !splitter.IsUnbalanced;
     }
 

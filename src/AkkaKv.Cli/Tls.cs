@@ -9,7 +9,7 @@ namespace AkkaKv.Cli;
 public sealed record Tls
 {
     /// <summary>The PEM file with the CA certificates to trust; null to use the system's trust store.</summary>
-    public string? AuthorityFile { get; init; }
+    public string? CaFile { get; init; }
 
     /// <summary>The PEM file with the client certificate, for servers that require one; null for none.</summary>
     public string? CertificateFile { get; init; }
@@ -24,24 +24,24 @@ public sealed record Tls
     /// <exception cref="IOException">
     /// The server's certificate is invalid, the server rejected the client, or a file cannot be loaded.
     /// </exception>
-    public async Task<Stream> GreetAsync(Stream connection, string host, CancellationToken cancellation)
+    public async Task<Stream> AuthenticateAsync(Stream connection, string host, CancellationToken cancellation)
     {
-        var (secure, wrong) = (new SslStream(connection), SslPolicyErrors.None);
+        var (secure, policyErrors) = (new SslStream(connection), SslPolicyErrors.None);
         try
         {
             var options = OptionsFor(host);
-            options.RemoteCertificateValidationCallback = (_, _, _, errors) => (wrong = errors) == SslPolicyErrors.None;
+            options.RemoteCertificateValidationCallback = (_, _, _, errors) => (policyErrors = errors) == SslPolicyErrors.None;
             await secure.AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
             return secure;
         }
-        catch (AuthenticationException) when (wrong.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
+        catch (AuthenticationException) when (policyErrors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
         {
-            var authority = AuthorityFile ?? "whom this machine trusts (--cacert)";
-            throw new IOException($"its certificate has expired, or was not signed by {authority}");
+            var authority = CaFile ?? "a CA that this machine trusts (use --cacert)";
+            throw new IOException($"the server's certificate has expired, or was not signed by {authority}");
         }
-        catch (AuthenticationException) when (wrong.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
+        catch (AuthenticationException) when (policyErrors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
         {
-            throw new IOException($"its certificate is not for {host}");
+            throw new IOException($"the server's certificate is not valid for {host}");
         }
         catch (Exception failure) when (failure is AuthenticationException or CryptographicException or UnauthorizedAccessException)
         {
@@ -52,16 +52,16 @@ public sealed record Tls
     private SslClientAuthenticationOptions OptionsFor(string host)
     {
         var options = new SslClientAuthenticationOptions { TargetHost = host };
-        if (AuthorityFile is not null)
+        if (CaFile is not null)
         {
             options.CertificateChainPolicy = new X509ChainPolicy
             {
                 TrustMode = X509ChainTrustMode.CustomRootTrust,
                 RevocationMode = X509RevocationMode.NoCheck,
             };
-            options.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(AuthorityFile);
+            options.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(CaFile);
             if (options.CertificateChainPolicy.CustomTrustStore.Count == 0)
-                throw new IOException($"--cacert {AuthorityFile} contains no PEM certificate (expected -----BEGIN CERTIFICATE-----)");
+                throw new IOException($"--cacert {CaFile} contains no PEM certificate (expected -----BEGIN CERTIFICATE-----)");
         }
 
         if (CertificateFile is null)

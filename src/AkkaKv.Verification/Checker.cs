@@ -24,7 +24,7 @@ public static class Checker
     public const int ConfigurationsMax = 2_000_000;
 
     /// <summary>Checks the operations on one key. Their order in the list does not matter.</summary>
-    public static Verdict Check(IReadOnlyList<Operation> operations, int configurationsMax = ConfigurationsMax)
+    public static Verdict Check(IReadOnlyList<RecordedOperation> operations, int configurationsMax = ConfigurationsMax)
     {
         // A read without a reply constrains nothing.
         var relevant = operations.Where(operation => !(operation.IsUnknown && operation.Kind == OperationKind.Get)).ToList();
@@ -32,37 +32,37 @@ public static class Checker
     }
 
     /// <summary>Checks every key of a history, and returns the keys whose verdict is not <see cref="Verdict.Ok"/>.</summary>
-    public static IReadOnlyList<(string Key, Verdict Verdict, IReadOnlyList<Operation> Operations)> CheckKeys(
-        IEnumerable<Operation> history, int configurationsMax = ConfigurationsMax)
+    public static IReadOnlyList<(string Key, Verdict Verdict, IReadOnlyList<RecordedOperation> Operations)> CheckKeys(
+        IEnumerable<RecordedOperation> history, int configurationsMax = ConfigurationsMax)
     {
-        var findings = new List<(string, Verdict, IReadOnlyList<Operation>)>();
+        var failures = new List<(string, Verdict, IReadOnlyList<RecordedOperation>)>();
         foreach (var group in history.GroupBy(operation => operation.Key).OrderBy(group => group.Key, StringComparer.Ordinal))
         {
             var operations = group.ToList();
             var verdict = Check(operations, configurationsMax);
             if (verdict != Verdict.Ok)
-                findings.Add((group.Key, verdict, operations));
+                failures.Add((group.Key, verdict, operations));
         }
 
-        return findings;
+        return failures;
     }
 
     private sealed class Search
     {
-        private readonly List<Operation> _operations;
+        private readonly List<RecordedOperation> _operations;
         private readonly int _configurationsMax;
         private readonly Event _head = new(-1, false);
         private readonly HashSet<Configuration> _seen = [];
-        private readonly Stack<(Event Call, string? Value)> _done = new();
-        private readonly ulong[] _happened;
-        private int _open;
+        private readonly Stack<(Event Call, string? Value)> _choices = new();
+        private readonly ulong[] _linearized;
+        private int _pendingCount;
 
-        public Search(List<Operation> operations, int configurationsMax)
+        public Search(List<RecordedOperation> operations, int configurationsMax)
         {
             _operations = operations;
             _configurationsMax = configurationsMax;
-            _happened = new ulong[(operations.Count + 63) / 64];
-            _open = operations.Count(operation => !operation.IsUnknown);
+            _linearized = new ulong[(operations.Count + 63) / 64];
+            _pendingCount = operations.Count(operation => !operation.IsUnknown);
             LinkEvents();
         }
 
@@ -73,56 +73,56 @@ public static class Checker
         public Verdict Run()
         {
             string? value = null;
-            var at = _head.Next;
-            while (_open > 0)
+            var current = _head.Next;
+            while (_pendingCount > 0)
             {
-                if (at is { IsReturn: false })
+                if (current is { IsReturn: false })
                 {
-                    if (TryHappen(at, ref value))
-                        at = _head.Next;
+                    if (TryLinearize(current, ref value))
+                        current = _head.Next;
                     else
-                        at = at.Next;
+                        current = current.Next;
                     if (_seen.Count > _configurationsMax)
                         return Verdict.Unknown;
                     continue;
                 }
 
-                if (_done.Count == 0)
+                if (_choices.Count == 0)
                     return Verdict.Illegal;
-                at = TakeBack(ref value);
+                current = Backtrack(ref value);
             }
 
             return Verdict.Ok;
         }
 
-        private bool TryHappen(Event call, ref string? value)
+        private bool TryLinearize(Event call, ref string? value)
         {
-            if (!RegisterModel.TryStep(value, _operations[call.Operation], out var next))
+            if (!RegisterModel.TryStep(value, _operations[call.OperationIndex], out var next))
                 return false;
 
-            _happened[call.Operation / 64] |= 1UL << (call.Operation % 64);
-            if (!_seen.Add(new Configuration((ulong[])_happened.Clone(), next)))
+            _linearized[call.OperationIndex / 64] |= 1UL << (call.OperationIndex % 64);
+            if (!_seen.Add(new Configuration((ulong[])_linearized.Clone(), next)))
             {
-                _happened[call.Operation / 64] &= ~(1UL << (call.Operation % 64));
+                _linearized[call.OperationIndex / 64] &= ~(1UL << (call.OperationIndex % 64));
                 return false;
             }
 
-            _done.Push((call, value));
+            _choices.Push((call, value));
             value = next;
             call.Lift();
-            if (!_operations[call.Operation].IsUnknown)
-                _open--;
+            if (!_operations[call.OperationIndex].IsUnknown)
+                _pendingCount--;
             return true;
         }
 
-        private Event? TakeBack(ref string? value)
+        private Event? Backtrack(ref string? value)
         {
-            var (call, before) = _done.Pop();
+            var (call, before) = _choices.Pop();
             value = before;
-            _happened[call.Operation / 64] &= ~(1UL << (call.Operation % 64));
+            _linearized[call.OperationIndex / 64] &= ~(1UL << (call.OperationIndex % 64));
             call.Unlift();
-            if (!_operations[call.Operation].IsUnknown)
-                _open++;
+            if (!_operations[call.OperationIndex].IsUnknown)
+                _pendingCount++;
             return call.Next;
         }
 
@@ -142,7 +142,7 @@ public static class Checker
             }
 
             var last = _head;
-            foreach (var (_, next) in events.OrderBy(e => e.Time).ThenBy(e => e.Event.IsReturn).ThenBy(e => e.Event.Operation))
+            foreach (var (_, next) in events.OrderBy(e => e.Time).ThenBy(e => e.Event.IsReturn).ThenBy(e => e.Event.OperationIndex))
             {
                 last.Next = next;
                 next.Previous = last;
@@ -152,9 +152,9 @@ public static class Checker
     }
 
     /// <summary>A call or a return in the linked list of events that are not yet linearized.</summary>
-    private sealed class Event(int operation, bool isReturn)
+    private sealed class Event(int operationIndex, bool isReturn)
     {
-        public int Operation { get; } = operation;
+        public int OperationIndex { get; } = operationIndex;
 
         public bool IsReturn { get; } = isReturn;
 
@@ -191,19 +191,19 @@ public static class Checker
     }
 
     /// <summary>A search state: the set of linearized operations and the resulting value.</summary>
-    private readonly struct Configuration(ulong[] happened, string? value) : IEquatable<Configuration>
+    private readonly struct Configuration(ulong[] linearized, string? value) : IEquatable<Configuration>
     {
-        private readonly ulong[] _happened = happened;
+        private readonly ulong[] _linearized = linearized;
         private readonly string? _value = value;
 
-        public bool Equals(Configuration other) => _value == other._value && _happened.AsSpan().SequenceEqual(other._happened);
+        public bool Equals(Configuration other) => _value == other._value && _linearized.AsSpan().SequenceEqual(other._linearized);
 
         public override bool Equals(object? obj) => obj is Configuration other && Equals(other);
 
         public override int GetHashCode()
         {
             var hash = new HashCode();
-            foreach (var word in _happened)
+            foreach (var word in _linearized)
                 hash.Add(word);
             hash.Add(_value);
             return hash.ToHashCode();

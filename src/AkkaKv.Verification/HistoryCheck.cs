@@ -8,73 +8,77 @@ namespace AkkaKv.Verification;
 /// </summary>
 public static class HistoryCheck
 {
-    private const int LastReader = 1_000;
-    private const int KeysAtOnce = 100;
+    private const int FinalReaderIdBase = 1_000;
+    private const int KeysPerBatch = 100;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>Runs the check.</summary>
     /// <param name="servers">All servers, which must be healthy.</param>
     /// <param name="workload">The workload, which must have stopped.</param>
-    /// <param name="isAlone">Whether the workload was the only writer, in which case the servers must agree on the number of keys.</param>
+    /// <param name="isOnlyWriter">
+    /// Whether the workload was the only writer, in which case the servers must agree on the number of keys.
+    /// </param>
     /// <returns>A description of each violation; empty if there is none.</returns>
-    public static async Task<IReadOnlyList<string>> CheckAsync(IReadOnlyList<Target> servers, Workload workload, bool isAlone = true)
+    public static async Task<IReadOnlyList<string>> CheckAsync(
+        IReadOnlyList<ClientEndpoint> servers, RegisterWorkload workload, bool isOnlyWriter = true)
     {
         var violations = new List<string>();
         var sizes = new List<string>();
         foreach (var server in servers)
         {
-            using var client = new KvClient(server, Timeout);
-            await ReadHistoriesAsync(client, server, workload, violations);
-            await FindLostAsync(client, server, workload, violations);
+            using var client = new KvClient(server, CommandTimeout);
+            await AddFinalReadsAsync(client, server, workload, violations);
+            await FindLostWritesAsync(client, server, workload, violations);
             sizes.Add((await ReadAsync(client, "DBSIZE")).Outcome.ToString());
         }
 
-        if (isAlone && sizes.Distinct().Count() > 1)
-            violations.Add($"The servers differ in their number of keys: {string.Join(", ", sizes)}.");
+        if (isOnlyWriter && sizes.Distinct().Count() > 1)
+            violations.Add($"The servers report different key counts: {string.Join(", ", sizes)}.");
         foreach (var (key, verdict, operations) in Checker.CheckKeys(workload.Histories.SelectMany(history => history.Operations)))
         {
             if (verdict == Verdict.Illegal)
-                violations.Add($"{key}: {Story.Tell(operations)}");
+                violations.Add($"{key}: {Counterexample.Describe(operations)}");
         }
 
         return violations;
     }
 
-    private static async Task ReadHistoriesAsync(
-        KvClient client, Target server, Workload workload, List<string> violations)
+    private static async Task AddFinalReadsAsync(
+        KvClient client, ClientEndpoint server, RegisterWorkload workload, List<string> violations)
     {
         foreach (var key in workload.Histories)
         {
-            var read = new Operation(LastReader + server.Id, OperationKind.Get, key.Name, null, null, null, 0, 0);
-            var (outcome, invoked) = await ReadAsync(client, key.Form.Command(read));
+            var read = new RecordedOperation(FinalReaderIdBase + server.Id, OperationKind.Get, key.Name, null, null, null, 0, 0);
+            var (outcome, invoked) = await ReadAsync(client, key.Type.Command(read));
             if (!outcome.IsDone)
             {
-                violations.Add($"A read of {key.Name} at server {server.Id} of a healed cluster: {outcome}");
+                violations.Add($"The final read of {key.Name} failed at server {server.Id}: {outcome}");
                 continue;
             }
 
-            var value = key.Form.Output(OperationKind.Get, outcome.Reply!);
+            var value = key.Type.Output(OperationKind.Get, outcome.Reply!);
             key.Add(read with { Output = value, Invoked = invoked, Returned = Stopwatch.GetTimestamp() });
         }
     }
 
-    private static async Task FindLostAsync(KvClient client, Target server, Workload workload, List<string> violations)
+    private static async Task FindLostWritesAsync(
+        KvClient client, ClientEndpoint server, RegisterWorkload workload, List<string> violations)
     {
-        foreach (var chunk in workload.Acknowledged.Chunk(KeysAtOnce))
+        foreach (var chunk in workload.Acknowledged.Chunk(KeysPerBatch))
         {
             var (outcome, _) = await ReadAsync(client, ["MGET", .. chunk.Select(pair => pair.Key)]);
             if (!outcome.IsDone)
             {
-                violations.Add($"MGET at server {server.Id} of a healed cluster: {outcome}");
+                violations.Add($"The final MGET failed at server {server.Id}: {outcome}");
                 continue;
             }
 
             foreach (var ((key, value), found) in chunk.Zip(outcome.Reply!.Items))
             {
                 if (found.IsNull || found.Text != value)
-                    violations.Add($"Lost: {key} = {value} was acknowledged; server {server.Id} has {found}.");
+                    violations.Add($"Lost write: {key} = {value} was acknowledged; server {server.Id} has {found}.");
             }
         }
     }
@@ -89,8 +93,8 @@ public static class HistoryCheck
         while (true)
         {
             var invoked = Stopwatch.GetTimestamp();
-            var outcome = await client.AskAsync(command);
-            if (outcome.IsDone || Stopwatch.GetElapsedTime(start) > Patience) return (outcome, invoked);
+            var outcome = await client.ExecuteAsync(command);
+            if (outcome.IsDone || Stopwatch.GetElapsedTime(start) > RetryTimeout) return (outcome, invoked);
             await Task.Delay(50);
         }
     }

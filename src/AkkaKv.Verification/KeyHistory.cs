@@ -5,21 +5,21 @@ namespace AkkaKv.Verification;
 /// The operations that clients ran on one key. A key is retired before its history becomes too expensive to check, because an operation
 /// with an unknown outcome stays concurrent with every later operation.
 /// </summary>
-public sealed class KeyHistory(string name, KeyForm form)
+public sealed class KeyHistory(string name, ContestedKeyType type)
 {
     private const int OperationsMax = 400;
     private const int UnknownWritesMax = 6;
 
     private readonly Lock _lock = new();
-    private readonly List<Operation> _operations = [];
+    private readonly List<RecordedOperation> _operations = [];
     private int _unknownWrites;
     private string? _lastSeen;
 
     public string Name { get; } = name;
 
-    public KeyForm Form { get; } = form;
+    public ContestedKeyType Type { get; } = type;
 
-    public bool IsSpent
+    public bool IsFull
     {
         get
         {
@@ -38,7 +38,7 @@ public sealed class KeyHistory(string name, KeyForm form)
         }
     }
 
-    public void Add(Operation operation)
+    public void Add(RecordedOperation operation)
     {
         lock (_lock)
         {
@@ -51,5 +51,5 @@ public sealed class KeyHistory(string name, KeyForm form)
     }
 
     /// <summary>The recorded operations. Read them only after all clients have stopped.</summary>
-    public IReadOnlyList<Operation> Operations => _operations;
+    public IReadOnlyList<RecordedOperation> Operations => _operations;
 }

@@ -38,7 +38,7 @@ public sealed record Outcome(OutcomeKind Kind, RespValue? Reply, string Reason)
 /// A client of one server, with one command in flight at a time. It never retries, because the checks need the outcome of each attempt.
 /// After a lost connection, the next command reconnects.
 /// </summary>
-public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
+public sealed class KvClient(ClientEndpoint server, TimeSpan timeout) : IDisposable
 {
     private readonly ArrayBufferWriter<byte> _request = new();
     private readonly ArrayBufferWriter<byte> _input = new();
@@ -48,16 +48,16 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
 
     /// <summary>Creates a client that uses neither TLS nor authentication.</summary>
     public KvClient(string host, int port, TimeSpan timeout)
-        : this(new Target(0, host, port), timeout)
+        : this(new ClientEndpoint(0, host, port), timeout)
     {
     }
 
-    public async Task<Outcome> AskAsync(params string[] command)
+    public async Task<Outcome> ExecuteAsync(params string[] command)
     {
-        using var limit = new CancellationTokenSource(timeout);
+        using var deadline = new CancellationTokenSource(timeout);
         try
         {
-            await EnsureConnectedAsync(limit.Token);
+            await EnsureConnectedAsync(deadline.Token);
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or IOException)
         {
@@ -67,24 +67,24 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
 
         try
         {
-            var reply = await ExchangeAsync(command, limit.Token);
-            return reply.IsError ? Judge(reply) : new Outcome(OutcomeKind.Done, reply, "");
+            var reply = await ExchangeAsync(command, deadline.Token);
+            return reply.IsError ? ClassifyError(reply) : new Outcome(OutcomeKind.Done, reply, "");
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or IOException)
         {
             Close();
-            return new Outcome(OutcomeKind.Unknown, null, e is OperationCanceledException ? "no reply in time" : e.Message);
+            return new Outcome(OutcomeKind.Unknown, null, e is OperationCanceledException ? "timed out waiting for a reply" : e.Message);
         }
     }
 
     /// <summary>Waits until the server closes the connection. No command may be in flight.</summary>
     /// <exception cref="OperationCanceledException">The connection is still open after the timeout.</exception>
-    public async Task WaitUntilClosedAsync(TimeSpan patience)
+    public async Task WaitUntilClosedAsync(TimeSpan closeTimeout)
     {
-        using var limit = new CancellationTokenSource(patience);
+        using var deadline = new CancellationTokenSource(closeTimeout);
         try
         {
-            while (_stream is not null && await _stream.ReadAsync(_input.GetMemory(4096), limit.Token) > 0)
+            while (_stream is not null && await _stream.ReadAsync(_input.GetMemory(4096), deadline.Token) > 0)
             {
                 // Discard any remaining data.
             }
@@ -99,14 +99,14 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
 
     public void Dispose() => Close();
 
-    private static Outcome Judge(RespValue error)
+    private static Outcome ClassifyError(RespValue error)
     {
         var isUncertain = error.Text.StartsWith("UNCERTAIN", StringComparison.Ordinal);
         return new Outcome(isUncertain ? OutcomeKind.Unknown : OutcomeKind.Refused, error, error.Text);
     }
 
     // A server that has stopped has closed the connection. Detecting that before sending avoids an unknown outcome.
-    private async Task EnsureConnectedAsync(CancellationToken limit)
+    private async Task EnsureConnectedAsync(CancellationToken deadline)
     {
         if (_socket is not null && _socket.Poll(0, SelectMode.SelectRead) && _socket.Available == 0)
             Close();
@@ -114,26 +114,26 @@ public sealed class KvClient(Target server, TimeSpan timeout) : IDisposable
             return;
 
         _socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await _socket.ConnectAsync(server.Host, server.ClientPort, limit);
+        await _socket.ConnectAsync(server.Host, server.ClientPort, deadline);
         _stream = new NetworkStream(_socket);
-        if (server.Secure is not null)
-            _stream = await server.Secure(_stream, server.Host, limit);
+        if (server.StartTls is not null)
+            _stream = await server.StartTls(_stream, server.Host, deadline);
         if (server.AuthCommand is not null)
-            await ExchangeAsync(server.AuthCommand, limit); // If AUTH fails, later commands report NOAUTH.
+            await ExchangeAsync(server.AuthCommand, deadline); // If AUTH fails, later commands report NOAUTH.
     }
 
-    private async Task<RespValue> ExchangeAsync(string[] command, CancellationToken limit)
+    private async Task<RespValue> ExchangeAsync(string[] command, CancellationToken deadline)
     {
         _request.ResetWrittenCount();
         RequestWriter.Write(_request, command);
-        await _stream!.WriteAsync(_request.WrittenMemory, limit);
+        await _stream!.WriteAsync(_request.WrittenMemory, deadline);
 
         _input.ResetWrittenCount();
         while (true)
         {
-            var received = await _stream.ReadAsync(_input.GetMemory(4096), limit);
+            var received = await _stream.ReadAsync(_input.GetMemory(4096), deadline);
             if (received == 0)
-                throw new EndOfStreamException("the server hung up");
+                throw new EndOfStreamException("the server closed the connection");
             _input.Advance(received);
             switch (_reader.Read(_input.WrittenSpan, out var reply, out _))
             {

@@ -11,15 +11,15 @@ public static class RegisterModel
     /// <summary>The separator of list elements. A list is modeled as one joined string.</summary>
     public const char Separator = ',';
 
-    /// <summary>Returns whether operations of this kind have an <see cref="Operation.Input"/>.</summary>
-    public static bool Writes(OperationKind kind) =>
+    /// <summary>Returns whether operations of this kind have an <see cref="RecordedOperation.Input"/>.</summary>
+    public static bool HasInput(OperationKind kind) =>
         kind is OperationKind.Set or OperationKind.SetIfAbsent or OperationKind.SetIfEqual or OperationKind.Push;
 
     /// <summary>
     /// Returns whether the output of <paramref name="operation"/> is possible when the key holds <paramref name="value"/> (null if absent),
     /// and computes the key's next value. An operation with an unknown outcome is possible for every value.
     /// </summary>
-    public static bool TryStep(string? value, Operation operation, out string? next)
+    public static bool TryStep(string? value, RecordedOperation operation, out string? next)
     {
         next = value;
         switch (operation.Kind)
@@ -51,21 +51,21 @@ public static class RegisterModel
         }
     }
 
-    private static bool TryPop(string? value, Operation operation, out string? next)
+    private static bool TryPop(string? value, RecordedOperation operation, out string? next)
     {
         var end = value?.IndexOf(Separator, StringComparison.Ordinal) ?? -1;
         next = end < 0 ? null : value![(end + 1)..];
         return operation.IsUnknown || operation.Output == (end < 0 ? value : value![..end]);
     }
 
-    private static bool TryConditional(bool holds, Operation operation, ref string? next)
+    private static bool TryConditional(bool isConditionMet, RecordedOperation operation, ref string? next)
     {
-        if (holds)
+        if (isConditionMet)
             next = operation.Input;
-        return operation.IsUnknown || (operation.Output == "OK") == holds;
+        return operation.IsUnknown || (operation.Output == "OK") == isConditionMet;
     }
 
-    private static bool TryIncrement(string? value, Operation operation, out string? next)
+    private static bool TryIncrement(string? value, RecordedOperation operation, out string? next)
     {
         next = value;
         if (!long.TryParse(value ?? "0", NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))

@@ -5,7 +5,7 @@ namespace AkkaKv.Cli.Tests;
 public sealed class CliTests
 {
     [Fact]
-    public void Arguments_are_read_up_to_the_command()
+    public void Options_are_parsed_up_to_the_command()
     {
         var options = CliOptions.Parse(["--servers", "a:1,[::1]:2", "--json", "--no-color", "SET", "--raw", "x"], out _);
         Assert.NotNull(options);
@@ -27,7 +27,7 @@ public sealed class CliTests
     [InlineData("--servers", "a:70000")]
     [InlineData("--servers", ",")]
     [InlineData("--unknown")]
-    public void Wrong_arguments_end_with_2_and_the_usage(params string[] arguments)
+    public void Invalid_arguments_print_the_usage_and_exit_with_2(params string[] arguments)
     {
         var (code, _, error) = Run(arguments);
         Assert.Equal(2, code);
@@ -45,28 +45,28 @@ public sealed class CliTests
     }
 
     [Fact]
-    public void An_error_reply_ends_with_1_and_says_in_plain_words_what_happened()
+    public void Error_reply_is_explained_and_exits_with_1()
     {
         using var server = new ScriptedServer("-UNCERTAIN the outcome could not be learned in time\r\n");
         var (code, output, _) = Run(["--servers", server.Address, "SET", "a", "b"], isTerminal: true);
         Assert.Equal(1, code);
         Assert.Contains("(error) UNCERTAIN", output, StringComparison.Ordinal);
-        Assert.Contains("Unknown whether it was executed.", output, StringComparison.Ordinal);
+        Assert.Contains("Unknown whether the command was executed.", output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void No_server_ends_with_2()
+    public void Exit_code_is_2_when_no_server_is_reachable()
     {
         string address;
         using (var server = new ScriptedServer("+OK\r\n"))
             address = server.Address;
         var (code, _, error) = Run(["--servers", address, "GET", "a"]);
         Assert.Equal(2, code);
-        Assert.StartsWith("No server answers:", error, StringComparison.Ordinal);
+        Assert.StartsWith("Could not connect to any server:", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_next_server_is_used_when_the_first_is_away()
+    public void Next_server_is_used_when_the_first_is_down()
     {
         string gone;
         using (var server = new ScriptedServer("+OK\r\n"))
@@ -75,11 +75,11 @@ public sealed class CliTests
         var (code, output, error) = Run(["--servers", $"{gone},{next.Address}", "SET", "a", "b"]);
         Assert.Equal(0, code);
         Assert.Equal("OK\n", output);
-        Assert.Contains($"now on {next.Address}", error, StringComparison.Ordinal);
+        Assert.Contains($"Connected to {next.Address}", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_write_whose_server_goes_away_is_not_sent_again()
+    public void Write_is_not_retried_when_its_connection_is_lost()
     {
         using var dying = new ScriptedServer("");
         using var next = new ScriptedServer("+OK\r\n");
@@ -90,18 +90,18 @@ public sealed class CliTests
     }
 
     [Fact]
-    public void A_read_whose_server_goes_away_is_asked_of_another()
+    public void Read_is_retried_on_another_server_when_its_connection_is_lost()
     {
         using var dying = new ScriptedServer("");
         using var next = new ScriptedServer("$1\r\n1\r\n");
         var (code, output, error) = Run(["--servers", $"{dying.Address},{next.Address}", "GET", "a"]);
         Assert.Equal(0, code);
         Assert.Equal("1\n", output);
-        Assert.Contains("went away", error, StringComparison.Ordinal);
+        Assert.Contains("Lost the connection", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_database_that_was_chosen_is_chosen_at_the_next_server()
+    public void Selected_database_is_restored_after_failover()
     {
         using var dying = new ScriptedServer("+OK\r\n", "");
         using var next = new ScriptedServer("+OK\r\n", "$1\r\n1\r\n");
@@ -113,18 +113,18 @@ public sealed class CliTests
     [Theory]
     [InlineData("MULTI", "GET a")]
     [InlineData("WATCH a", "SET a 1")]
-    public void A_transaction_does_not_go_on_at_another_server(string begin, string command)
+    public void Transaction_does_not_continue_after_failover(string begin, string command)
     {
         using var dying = new ScriptedServer("+OK\r\n", "");
         using var next = new ScriptedServer("+OK\r\n");
         var (code, _, error) = Run(["--servers", $"{dying.Address},{next.Address}"], $"{begin}\n{command}\nSET b 1\n");
         Assert.Equal(2, code);
-        Assert.Contains("went away", error, StringComparison.Ordinal);
+        Assert.Contains("Lost the connection", error, StringComparison.Ordinal);
         Assert.Empty(next.Received);
     }
 
     [Fact]
-    public void A_pipe_gives_one_command_a_line()
+    public void Piped_input_runs_one_command_per_line()
     {
         using var server = new ScriptedServer("+OK\r\n", "_\r\n", "-ERR no\r\n");
         var (code, output, _) = Run(["--servers", server.Address], "SET a \"two words\"\n\nGET b\nFOO\n");
@@ -134,19 +134,19 @@ public sealed class CliTests
     }
 
     [Fact]
-    public void The_habits_of_redis_cli_work()
+    public void Options_of_redis_cli_are_accepted()
     {
         var options = CliOptions.Parse(["-h", "a", "-p", "5", "-n", "3", "-a", "secret", "-r", "2", "--csv", "-x", "SET", "k"], out _)!;
         Assert.Equal(["a:5"], options.Servers.Select(server => server.ToString()));
-        Assert.Equal(("3", "secret", 2), (options.Database, options.Password, options.Times));
-        Assert.Equal((OutputStyle.Csv, true), (options.Style, options.TakesInput));
+        Assert.Equal(("3", "secret", 2), (options.Database, options.Password, options.RepeatCount));
+        Assert.Equal((OutputStyle.Csv, true), (options.Style, options.ReadsLastArgumentFromInput));
         options = CliOptions.Parse(["-u", "redis://me:p%40ss@b:6/2"], out _)!;
         Assert.Equal(("b:6", "p@ss", "2"), (options.Servers.Single().ToString(), options.Password, options.Database));
         Assert.True(CliOptions.Parse(["-h"], out _)!.ShowsHelp);
     }
 
     [Fact]
-    public void Bytes_that_are_no_text_go_in_and_out_as_they_are()
+    public void Binary_input_and_output_are_unmodified()
     {
         using var server = new ScriptedServer("+OK\r\n", "*2\r\n$1\r\na\r\n:7\r\n");
         using var output = new MemoryStream();
@@ -159,7 +159,7 @@ public sealed class CliTests
     }
 
     [Fact]
-    public void Who_subscribes_sees_what_comes_until_it_ends()
+    public void Subscriber_prints_messages_until_an_error_arrives()
     {
         using var server = new ScriptedServer(
             ">3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n>3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$2\r\nhi\r\n-ERR over\r\n");
@@ -178,7 +178,7 @@ public sealed class CliTests
     }
 
     [Fact]
-    public void Help_and_timings_are_words_of_the_console()
+    public void Help_and_timings_are_built_in_commands()
     {
         using var server = new ScriptedServer(
             "%1\r\n$3\r\nget\r\n%3\r\n$7\r\nsummary\r\n$5\r\nReads\r\n$5\r\ngroup\r\n$6\r\nstring\r\n"
@@ -186,13 +186,13 @@ public sealed class CliTests
             "+OK\r\n");
         var output = new StringWriter { NewLine = "\n" };
         var host = new CliHost(TextReader.Null, output, TextWriter.Null);
-        using var connection = new Connection([server.Parsed]);
+        using var connection = new FailoverConnection([server.Parsed]);
         var shell = new Shell(connection, host, OutputStyle.Human, hasColor: false);
 
-        Assert.True(shell.RunOwnWord("help get"));
+        Assert.True(shell.TryRunBuiltIn("help get"));
         Assert.Equal("GET key\n  Reads\n", output.ToString());
-        Assert.True(shell.RunOwnWord(":time"));
-        Assert.False(shell.RunOwnWord("GET a"));
+        Assert.True(shell.TryRunBuiltIn(":time"));
+        Assert.False(shell.TryRunBuiltIn("GET a"));
         shell.Execute([Encoding.UTF8.GetBytes("PING")]);
         Assert.Matches(@"OK\n\(\d+\.\d\d ms\)\n$", output.ToString());
     }

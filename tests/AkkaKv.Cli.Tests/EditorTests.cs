@@ -12,38 +12,38 @@ public sealed class EditorTests
     {
         new ReplyReader().Read(Encoding.UTF8.GetBytes(Docs), out var docs, out _);
         var reference = new CommandReference();
-        reference.Learn(docs!);
+        reference.Load(docs!);
         return reference;
     }
 
     [Fact]
-    public void A_line_is_edited()
+    public void Editing_commands_change_the_text_and_the_cursor()
     {
         var line = new LineBuffer([]);
         line.Insert("SET key value");
         line.DeleteWordBefore();
         Assert.Equal("SET key ", line.Text);
-        line.WordLeft();
+        line.MoveWordLeft();
         line.Insert("my");
         Assert.Equal("SET mykey ", line.Text);
-        line.Home();
+        line.MoveToStart();
         line.DeleteAt();
-        line.WordRight();
+        line.MoveWordRight();
         line.DeleteToEnd();
         Assert.Equal("ET", line.Text);
-        line.Left();
+        line.MoveLeft();
         line.DeleteToStart();
         line.DeleteBefore();
-        line.End();
+        line.MoveToEnd();
         line.DeleteBefore();
         Assert.Equal("", line.Text);
         line.DeleteBefore();
-        line.Right();
+        line.MoveRight();
         Assert.Equal(0, line.Cursor);
     }
 
     [Fact]
-    public void Letters_stay_whole_and_wide_ones_take_two_cells()
+    public void Grapheme_clusters_are_edited_as_units_and_wide_characters_take_two_cells()
     {
         var line = new LineBuffer([]);
         line.Insert("a漢👩‍🚀e\u0301");
@@ -52,39 +52,39 @@ public sealed class EditorTests
         line.DeleteBefore();
         line.DeleteBefore();
         Assert.Equal("a漢", line.Text);
-        line.Left();
+        line.MoveLeft();
         line.DeleteAt();
         Assert.Equal("a", line.Text);
     }
 
     [Fact]
-    public void History_is_walked_and_the_draft_comes_back()
+    public void History_navigation_restores_the_unfinished_line()
     {
         var line = new LineBuffer(["first", "second"]);
         line.Insert("draft");
-        line.Older();
-        line.Older();
-        line.Older();
+        line.ShowOlder();
+        line.ShowOlder();
+        line.ShowOlder();
         Assert.Equal("first", line.Text);
-        line.Newer();
+        line.ShowNewer();
         Assert.Equal("second", line.Text);
-        line.Newer();
-        line.Newer();
+        line.ShowNewer();
+        line.ShowNewer();
         Assert.Equal("draft", line.Text);
     }
 
     [Fact]
-    public void History_lasts_and_keeps_no_password()
+    public void History_is_persisted_without_passwords()
     {
         var file = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
         try
         {
-            var history = new History(file);
+            var history = new CommandHistory(file);
             history.Add("GET a");
             history.Add("GET a");
             history.Add("AUTH secret");
             history.Add("GET b");
-            Assert.Equal(["GET a", "GET b"], new History(file).Lines);
+            Assert.Equal(["GET a", "GET b"], new CommandHistory(file).Lines);
         }
         finally
         {
@@ -93,17 +93,17 @@ public sealed class EditorTests
     }
 
     [Fact]
-    public void A_history_that_cannot_be_written_harms_nobody()
+    public void History_works_in_memory_when_its_file_is_not_writable()
     {
-        var history = new History("/proc/akkakv/history");
+        var history = new CommandHistory("/proc/akkakv/history");
         history.Add("GET a");
         Assert.Equal(["GET a"], history.Lines);
     }
 
     [Fact]
-    public void Tab_goes_through_what_fits()
+    public void Tab_cycles_through_completions()
     {
-        var editor = new LineEditor(new History(null), Reference(), hasColor: false);
+        var editor = new LineEditor(new CommandHistory(null), Reference(), hasColor: false);
         var line = new LineBuffer([]);
         line.Insert("GE");
         var tab = new ConsoleKeyInfo('\t', ConsoleKey.Tab, false, false, false);
@@ -123,5 +123,5 @@ public sealed class EditorTests
     [InlineData("GET a", "")]
     [InlineData("foo", "")]
     [InlineData("", "")]
-    public void A_hint_shows_what_may_follow(string typed, string hint) => Assert.Equal(hint, Reference().Hint(typed));
+    public void Hint_shows_the_remaining_arguments(string typed, string hint) => Assert.Equal(hint, Reference().Hint(typed));
 }

@@ -12,8 +12,8 @@ public sealed class LoginTests
     public void Server_without_HELLO_receives_AUTH(string user, string reply, string expected)
     {
         using var server = new ScriptedServer(reply, "+PONG\r\n") { HelloReply = UnknownHello };
-        using var connection = new Connection([server.Parsed with { Credentials = new(user, "secret") }]);
-        Assert.Equal("PONG", connection.Ask("PING").Text);
+        using var connection = new FailoverConnection([server.Parsed with { Credentials = new(user, "secret") }]);
+        Assert.Equal("PONG", connection.Execute("PING").Text);
         Assert.Equal([$"HELLO 3 AUTH {user} secret", expected, "PING"], server.Received);
     }
 
@@ -23,7 +23,7 @@ public sealed class LoginTests
     public void Failed_login_is_reported_without_the_password(string reply, string expected)
     {
         using var server = new ScriptedServer(reply) { HelloReply = UnknownHello };
-        using var connection = new Connection([server.Parsed with { Credentials = new("default", "secret") }]);
+        using var connection = new FailoverConnection([server.Parsed with { Credentials = new("default", "secret") }]);
         var message = Assert.Throws<ServerLostException>(connection.EnsureConnected).Message;
         Assert.Contains(expected, message, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", message, StringComparison.Ordinal);
@@ -40,10 +40,10 @@ public sealed class LoginTests
         using var dying = new ScriptedServer(reply is null ? [] : [reply]);
         using var next = new ScriptedServer("$1\r\n1\r\n");
         var credentials = new Credentials("ops", "secret");
-        using var connection = new Connection(
+        using var connection = new FailoverConnection(
             [dying.Parsed with { Credentials = credentials }, next.Parsed with { Credentials = credentials }]);
-        connection.Ask(command.Split(' '));
-        Assert.Equal("1", connection.Ask("GET", "a").Text);
+        connection.Execute(command.Split(' '));
+        Assert.Equal("1", connection.Execute("GET", "a").Text);
         Assert.Equal([$"HELLO 3 AUTH {expected}", "GET a"], next.Received);
     }
 

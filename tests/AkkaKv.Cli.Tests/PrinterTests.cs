@@ -19,7 +19,7 @@ public sealed class PrinterTests
     [InlineData(",1.5\r\n", "(double) 1.5", "1.5", "1.5")]
     [InlineData("#t\r\n", "(true)", "true", "true")]
     [InlineData("=8\r\ntxt:abc\n\r\n", "abc", "abc", "\"abc\\n\"")]
-    public void Replies_are_shown_for_people_for_pipes_and_as_json(string wire, string human, string raw, string json)
+    public void Replies_are_formatted_as_human_raw_and_json(string wire, string human, string raw, string json)
     {
         var reply = Read(Encoding.Latin1.GetBytes(wire));
         Assert.Equal(human, ReplyPrinter.Format(reply, OutputStyle.Human));
@@ -28,7 +28,7 @@ public sealed class PrinterTests
     }
 
     [Fact]
-    public void Bytes_that_are_no_text_are_shown_by_number() =>
+    public void Invalid_UTF8_is_escaped_as_hex() =>
         Assert.Equal("\"\\xff\\x00a\"", ReplyPrinter.Format(Read([.. "$3\r\n"u8, 0xff, 0, .. "a\r\n"u8]), OutputStyle.Human));
 
     [Theory]
@@ -37,8 +37,8 @@ public sealed class PrinterTests
     [InlineData("MISCONF x", "Not executed")]
     [InlineData("NOREPLICAS x", "Not executed")]
     [InlineData("UNCERTAIN x", "Unknown")]
-    public void Errors_are_explained(string error, string words) =>
-        Assert.StartsWith(words, ReplyPrinter.Explain(error), StringComparison.Ordinal);
+    public void Errors_are_explained(string error, string prefix) =>
+        Assert.StartsWith(prefix, ReplyPrinter.Explain(error), StringComparison.Ordinal);
 
     private static RespValue Read(byte[] wire)
     {

@@ -66,14 +66,14 @@ internal sealed class ScriptedServer : IDisposable
             input = [.. input, .. chunk.AsSpan(0, received)];
             while (parser.Read(input, out var consumed) == RequestStatus.Complete)
             {
-                var words = new List<string>();
+                var arguments = new List<string>();
                 for (var i = 0; i < parser.Arguments(input).Count; i++)
-                    words.Add(Encoding.UTF8.GetString(parser.Arguments(input)[i]));
+                    arguments.Add(Encoding.UTF8.GetString(parser.Arguments(input)[i]));
                 lock (_received)
-                    _received.Add(string.Join(' ', words));
+                    _received.Add(string.Join(' ', arguments));
                 input = input[consumed..];
 
-                var reply = words[0] == "HELLO" ? HelloReply : _replies.Count > 0 ? _replies.Dequeue() : "";
+                var reply = arguments[0] == "HELLO" ? HelloReply : _replies.Count > 0 ? _replies.Dequeue() : "";
                 if (reply.Length == 0)
                     return;
                 await socket.SendAsync(Encoding.UTF8.GetBytes(reply));

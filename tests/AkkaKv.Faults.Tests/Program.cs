@@ -6,10 +6,12 @@ using AkkaKv.Faults.Tests.Processes;
 const string usage = """
     usage: AkkaKv.Faults.Tests [--minutes N] [--seed N] [--clients N] [--only FAULT,...] [--strikes N]
                                  [--setting LINE] [--keep true]
-      runs three servers under load, does faults to them, and checks every reply. --only does the named faults in turn,
-      --strikes ends after so many, --setting is a line more in the servers' configuration, --keep keeps the folder with
-      data and logs, which otherwise goes when all is well.
-      A report comes at the end, or after Ctrl-C. Exit code 1: something was violated.
+      Runs three servers under load, injects faults, and checks every reply.
+        --only      inject only these faults, in rotation
+        --strikes   stop after N faults
+        --setting   add a line to the servers' configuration
+        --keep      keep the data and logs even if the run succeeds
+      Prints a report at the end or on Ctrl-C. Exits with 1 if it found a violation.
     """;
 
 var options = new Dictionary<string, string>
@@ -36,18 +38,18 @@ if (options.Keys.Except(["--minutes", "--seed", "--clients", "--only", "--strike
 
 var seed = ulong.Parse(options["--seed"], CultureInfo.InvariantCulture);
 var minutes = double.Parse(options["--minutes"], CultureInfo.InvariantCulture);
-var strikes = int.Parse(options.GetValueOrDefault("--strikes", $"{int.MaxValue}"), CultureInfo.InvariantCulture);
-var only = options.TryGetValue("--only", out var names) ? names.Split(',').Select(Enum.Parse<FaultKind>).ToList() : null;
-await using var cluster = await TestCluster.StartAsync(
-    new TestClusterOptions(Network: true, SmallDisks: TestCluster.ServerCount, Setting: options["--setting"]));
+var faultsMax = int.Parse(options.GetValueOrDefault("--strikes", $"{int.MaxValue}"), CultureInfo.InvariantCulture);
+var only = options.TryGetValue("--only", out var names) ? names.Split(',').Select(Enum.Parse<ClusterFault>).ToList() : null;
+await using var cluster = await ProcessCluster.StartAsync(
+    new ProcessClusterOptions(Network: true, SmallDisks: ProcessCluster.ServerCount, Setting: options["--setting"]));
 cluster.HasFailed = options.ContainsKey("--keep");
 Console.WriteLine($"seed {seed}; data and logs of the servers are in {cluster.Folder}");
 if (cluster.Network is null)
-    Console.WriteLine($"no faults of the network: {cluster.NoNetworkBecause}");
+    Console.WriteLine($"network faults are disabled: {cluster.NoNetworkReason}");
 if (!cluster.HasSmallDisks)
-    Console.WriteLine($"no full disks: {cluster.NoSmallDisksBecause}");
+    Console.WriteLine($"full-disk faults are disabled: {cluster.NoSmallDisksReason}");
 
-var run = new MixedRun(cluster, seed, int.Parse(options["--clients"], CultureInfo.InvariantCulture), Console.WriteLine);
+var run = new FaultRun(cluster, seed, int.Parse(options["--clients"], CultureInfo.InvariantCulture), Console.WriteLine);
 
 // Environment.Exit raises ProcessExit, where the cluster removes its processes, network namespaces and mounts.
 void OnSignal(PosixSignalContext signal)
@@ -60,7 +62,7 @@ void OnSignal(PosixSignalContext signal)
 
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
-await run.RunAsync(TimeSpan.FromMinutes(minutes), only, strikes);
+await run.RunAsync(TimeSpan.FromMinutes(minutes), only, faultsMax);
 Console.WriteLine(run.Report());
 cluster.HasFailed |= run.Violations.Count > 0;
 return run.Violations.Count > 0 ? 1 : 0;

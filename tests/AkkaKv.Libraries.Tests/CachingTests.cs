@@ -14,17 +14,17 @@ public sealed class CachingTests(ClusterFixture fixture, ITestOutputHelper outpu
         await using var application = Application();
         await using var another = Application();
         var (cache, otherCache) = (application.GetRequiredService<IDistributedCache>(), another.GetRequiredService<IDistributedCache>());
-        var (kept, sliding) = (NewName(), NewName());
+        var (permanent, sliding) = (NewName(), NewName());
 
-        await cache.SetStringAsync(kept, "for ever");
+        await cache.SetStringAsync(permanent, "for ever");
         await cache.SetStringAsync(sliding, "for an hour", new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromHours(1) });
         Assert.Equal("for an hour", await otherCache.GetStringAsync(sliding));
         await KillServerAsync();
 
-        await UntilAsync(async () => await cache.GetStringAsync(kept) == "for ever");
+        await UntilAsync(async () => await cache.GetStringAsync(permanent) == "for ever");
         await UntilDoneAsync(() => otherCache.RefreshAsync(sliding));
-        await UntilDoneAsync(() => otherCache.RemoveAsync(kept));
-        Assert.Null(await cache.GetStringAsync(kept));
+        await UntilDoneAsync(() => otherCache.RemoveAsync(permanent));
+        Assert.Null(await cache.GetStringAsync(permanent));
         Assert.Equal("for an hour", await cache.GetStringAsync(sliding));
     });
 

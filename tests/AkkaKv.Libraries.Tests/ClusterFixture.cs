@@ -13,18 +13,19 @@ namespace AkkaKv.Libraries.Tests;
 public sealed class ClusterFixture : IAsyncLifetime
 {
     /// <summary>The variable that names a Redis server to use instead of the cluster, to validate the tests themselves.</summary>
-    private const string InsteadVariable = "AKKAKV_TESTS_REDIS";
+    private const string ExternalRedisVariable = "AKKAKV_TESTS_REDIS";
 
-    private static readonly string? Instead = Environment.GetEnvironmentVariable(InsteadVariable);
+    private static readonly string? ExternalRedis = Environment.GetEnvironmentVariable(ExternalRedisVariable);
 
     /// <summary>Has one participant per test class. All servers run in even phases, and one server is down in odd phases.</summary>
-    private static readonly Barrier Classes = new(0, static classes => Task.Run(AllLive(classes) ? KillAsync : StartAgainAsync).Wait());
+    private static readonly Barrier ClassBarrier = new(
+        0, static barrier => Task.Run(AreAllRunning(barrier) ? KillAsync : RestartAsync).Wait());
 
-    private static readonly SemaphoreSlim Entrance = new(1);
+    private static readonly SemaphoreSlim SetupLock = new(1);
 
-    private static TestCluster? _cluster;
+    private static ProcessCluster? _cluster;
 
-    private bool _isDead;
+    private bool _isServerKilled;
 
     /// <summary>
     /// The HOST:PORT of each server. The first is the leader and the one to be killed, because clients that are given several equivalent
@@ -34,76 +35,76 @@ public sealed class ClusterFixture : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Classes.AddParticipant();
-        await Entrance.WaitAsync();
+        ClassBarrier.AddParticipant();
+        await SetupLock.WaitAsync();
         try
         {
             if (Servers.Count == 0)
             {
-                _cluster = Instead is null ? await TestCluster.StartAsync() : null;
+                _cluster = ExternalRedis is null ? await ProcessCluster.StartAsync() : null;
                 await FindServersAsync();
             }
         }
         finally
         {
-            Entrance.Release();
+            SetupLock.Release();
         }
 
-        if (!AllLive(Classes))
-            await ForAllClassesAsync();
+        if (!AreAllRunning(ClassBarrier))
+            await WaitForOtherClassesAsync();
     }
 
     public async Task DisposeAsync()
     {
-        await Task.Run(Classes.RemoveParticipant);
-        await Entrance.WaitAsync();
-        if (Classes.ParticipantCount == 0 && _cluster is not null)
+        await Task.Run(ClassBarrier.RemoveParticipant);
+        await SetupLock.WaitAsync();
+        if (ClassBarrier.ParticipantCount == 0 && _cluster is not null)
         {
             await _cluster.DisposeAsync();
             Servers = [];
         }
 
-        Entrance.Release();
+        SetupLock.Release();
     }
 
     /// <summary>Waits for the other test classes, then kills the first of <see cref="Servers"/> with SIGKILL.</summary>
     public Task KillServerAsync()
     {
-        _isDead = true;
-        return ForAllClassesAsync();
+        _isServerKilled = true;
+        return WaitForOtherClassesAsync();
     }
 
     /// <summary>Waits for the other test classes, then restarts the killed server, if any. Does not wait until it is ready.</summary>
-    public Task StartServerAgainAsync()
+    public Task RestartServerAsync()
     {
-        if (!_isDead)
+        if (!_isServerKilled)
             return Task.CompletedTask;
-        _isDead = false;
-        return ForAllClassesAsync();
+        _isServerKilled = false;
+        return WaitForOtherClassesAsync();
     }
 
     /// <summary>Waits until all servers are ready.</summary>
     public static Task WaitForAllAsync() => _cluster?.WaitUntilReadyAsync() ?? Task.CompletedTask;
 
     /// <summary>Retains the servers' logs, and returns a message with their location.</summary>
-    public static string KeepLogs()
+    public static string RetainLogs()
     {
         if (_cluster is null)
-            return $"{Instead} was tested.";
+            return $"{ExternalRedis} was tested.";
         _cluster.HasFailed = true;
         return $"The logs of the servers are in {_cluster.Folder}";
     }
 
-    private static bool AllLive(Barrier classes) => classes.CurrentPhaseNumber % 2 == 0;
+    private static bool AreAllRunning(Barrier barrier) => barrier.CurrentPhaseNumber % 2 == 0;
 
-    private static Task ForAllClassesAsync() => Task.Factory.StartNew(
-        Classes.SignalAndWait, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    private static Task WaitForOtherClassesAsync() => Task.Factory.StartNew(
+        ClassBarrier.SignalAndWait, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private static async Task KillAsync()
     {
         if (_cluster is null)
         {
-            await HangUpAsync();
+            await DisconnectClientsAsync();
             return;
         }
 
@@ -111,7 +112,7 @@ public sealed class ClusterFixture : IAsyncLifetime
         _cluster.Servers.Single(static server => Address(server) == Servers[0]).Kill();
     }
 
-    private static Task StartAgainAsync()
+    private static Task RestartAsync()
     {
         foreach (var server in _cluster?.Servers.Where(static server => !server.IsRunning) ?? [])
             server.Start();
@@ -122,7 +123,7 @@ public sealed class ClusterFixture : IAsyncLifetime
     {
         if (_cluster is null)
         {
-            Servers = [Instead!];
+            Servers = [ExternalRedis!];
             return;
         }
 
@@ -130,12 +131,12 @@ public sealed class ClusterFixture : IAsyncLifetime
         Servers = [Address(leader), .. _cluster.Others(leader).Select(Address)];
     }
 
-    private static string Address(ServerProcess server) => $"{server.Host}:{server.ClientPort}";
+    private static string Address(ServerUnderTest server) => $"{server.Host}:{server.ClientPort}";
 
     /// <summary>Disconnects all clients. This replaces the kill for a single Redis server, which cannot fail over.</summary>
-    private static async Task HangUpAsync()
+    private static async Task DisconnectClientsAsync()
     {
-        await using var redis = await ConnectionMultiplexer.ConnectAsync($"{Instead},allowAdmin=true");
+        await using var redis = await ConnectionMultiplexer.ConnectAsync($"{ExternalRedis},allowAdmin=true");
         await redis.GetServers()[0].ExecuteAsync("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
     }
 }

@@ -8,16 +8,16 @@ namespace AkkaKv.Libraries.Tests;
 public sealed class DataProtectionTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task Applications_read_each_other_s_letters() => PlayAsync(async () =>
+    public Task Applications_unprotect_each_others_payloads() => PlayAsync(async () =>
     {
         await using var redis = await ConnectAsync();
         var key = NewName("keys");
 
-        var letter = Protector().Protect("for your eyes only");
-        Assert.Equal("for your eyes only", Protector().Unprotect(letter));
+        var payload = Protector().Protect("for your eyes only");
+        Assert.Equal("for your eyes only", Protector().Unprotect(payload));
         await KillServerAsync();
 
-        await UntilDoneAsync(() => Task.Run(() => Assert.Equal("for your eyes only", Protector().Unprotect(letter))));
+        await UntilDoneAsync(() => Task.Run(() => Assert.Equal("for your eyes only", Protector().Unprotect(payload))));
 
         // Each call creates a new application, which must load the key ring from the store.
         IDataProtector Protector()

@@ -9,7 +9,7 @@ namespace AkkaKv.Libraries.Tests;
 public sealed class FreeRedisTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task All_kinds_of_values() => PlayAsync(() =>
+    public Task Basic_commands_work_on_each_data_type() => PlayAsync(() =>
     {
         using var redis = new RedisClient($"{Servers[0]},protocol=RESP3");
         var (text, hash, list, set, sorted) = (NewName(), NewName(), NewName(), NewName(), NewName());
@@ -38,12 +38,12 @@ public sealed class FreeRedisTests(ClusterFixture fixture, ITestOutputHelper out
     });
 
     [Fact]
-    public Task No_count_is_lost_or_doubled_when_the_server_dies_and_returns() => PlayAsync(async () =>
+    public Task No_increment_is_lost_or_duplicated_when_the_server_is_killed_and_restarted() => PlayAsync(async () =>
     {
         using var redis = new RedisClient(Servers[0]);
         var key = NewName("count");
 
-        await CountThroughKillAsync(() => Task.Run(Increment), () => Task.Run(() => redis.Get<long>(key)), isStartedAgain: true);
+        await CountThroughKillAsync(() => Task.Run(Increment), () => Task.Run(() => redis.Get<long>(key)), restartsServer: true);
 
         // FreeRedis returns 0 when the connection closes before the reply.
         long Increment() => redis.Incr(key) is > 0 and var count ? count : throw new IOException("The connection ended.");

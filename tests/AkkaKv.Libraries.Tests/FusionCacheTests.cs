@@ -10,7 +10,7 @@ namespace AkkaKv.Libraries.Tests;
 public sealed class FusionCacheTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task An_application_forgets_what_another_one_changes() => PlayAsync(async () =>
+    public Task Backplane_invalidates_the_local_cache_of_another_application() => PlayAsync(async () =>
     {
         await using var application = Application();
         await using var another = Application();

@@ -11,7 +11,7 @@ public sealed class HangfireTests(ClusterFixture fixture, ITestOutputHelper outp
     public Task Each_job_runs() => PlayAsync(async () =>
     {
         const int jobs = 40;
-        const int underWayMax = 3;
+        const int inFlightMax = 3;
         var second = TimeSpan.FromSeconds(1);
         await using var redis = await ConnectAsync();
         var storage = new RedisStorage(redis, new() { Prefix = $"{{{NewName("hangfire")}}}:", FetchTimeout = second });
@@ -34,7 +34,7 @@ public sealed class HangfireTests(ClusterFixture fixture, ITestOutputHelper outp
         await UntilAsync(() => Task.Run(() =>
         {
             var left = Enumerable.Range(0, jobs + 1).Except(Job.Done.Keys).ToList();
-            return left.Count <= underWayMax
+            return left.Count <= inFlightMax
                 && !left.Except(monitor.FetchedJobs("default", 0, jobs).Select(static job => (int)job.Value.Job.Args[0])).Any();
         }));
     });

@@ -11,7 +11,7 @@ namespace AkkaKv.Libraries.Tests;
 /// </summary>
 public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper output) : IClassFixture<ClusterFixture>
 {
-    private protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private protected static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private static int _names;
 
@@ -28,48 +28,48 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
         }
         catch
         {
-            output.WriteLine(ClusterFixture.KeepLogs());
+            output.WriteLine(ClusterFixture.RetainLogs());
             throw;
         }
         finally
         {
-            Note("done");
-            await fixture.StartServerAgainAsync();
+            Log("done");
+            await fixture.RestartServerAsync();
         }
     }
 
     /// <summary>Kills the server that the library is connected to, which is also the leader.</summary>
     private protected async Task KillServerAsync()
     {
-        Note("waits for the server to die");
+        Log("waits for the server to die");
         await fixture.KillServerAsync();
-        Note("the server is dead");
+        Log("the server is dead");
     }
 
     /// <summary>Logs a timestamped line. All tests wait for the slowest one, and these lines identify it.</summary>
-    private void Note(string what) => output.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {what}");
+    private void Log(string message) => output.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {message}");
 
-    private protected static async Task<ConnectionMultiplexer> ConnectAsync(string more = "") =>
-        await ConnectionMultiplexer.ConnectAsync(Configuration + more);
+    private protected static async Task<ConnectionMultiplexer> ConnectAsync(string extraOptions = "") =>
+        await ConnectionMultiplexer.ConnectAsync(Configuration + extraOptions);
 
     /// <summary>Returns a name that is unique across tests and test runs.</summary>
     private protected static string NewName(string prefix = "test") =>
         $"{prefix}-{Environment.ProcessId}-{Interlocked.Increment(ref _names)}";
 
     /// <summary>Retries while the condition is false or throws, as applications do during a failover.</summary>
-    /// <param name="ask">The condition.</param>
-    /// <param name="patience">The timeout; null for one minute.</param>
-    private protected static async Task UntilAsync(Func<Task<bool>> ask, TimeSpan? patience = null)
+    /// <param name="condition">The condition.</param>
+    /// <param name="timeout">The timeout; null for one minute.</param>
+    private protected static async Task UntilAsync(Func<Task<bool>> condition, TimeSpan? timeout = null)
     {
-        var limit = patience ?? Patience;
+        var limit = timeout ?? Timeout;
         var start = Stopwatch.GetTimestamp();
         while (true)
         {
             try
             {
-                if (await ask())
+                if (await condition())
                     return;
-                Assert.True(Stopwatch.GetElapsedTime(start) < limit, "It does not become true.");
+                Assert.True(Stopwatch.GetElapsedTime(start) < limit, "The condition did not become true in time.");
             }
             catch (Exception e) when (e is not Xunit.Sdk.XunitException && Stopwatch.GetElapsedTime(start) < limit)
             {
@@ -80,9 +80,9 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
         }
     }
 
-    private protected static Task UntilDoneAsync(Func<Task> ask) => UntilAsync(async () =>
+    private protected static Task UntilDoneAsync(Func<Task> action) => UntilAsync(async () =>
     {
-        await ask();
+        await action();
         return true;
     });
 
@@ -90,7 +90,7 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
     /// Increments a counter from several clients while their server is killed. Each acknowledged increment must count exactly once, and
     /// each failed one at most once.
     /// </summary>
-    private protected async Task CountThroughKillAsync(Func<Task<long>> increment, Func<Task<long>> read, bool isStartedAgain = false)
+    private protected async Task CountThroughKillAsync(Func<Task<long>> increment, Func<Task<long>> read, bool restartsServer = false)
     {
         const int clients = 8;
         const int countsAfterwards = 10;
@@ -100,8 +100,8 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
 
         var counting = Enumerable.Range(0, clients).Select(_ => Task.Run(CountAsync)).ToList();
         await KillServerAsync();
-        if (isStartedAgain)
-            await fixture.StartServerAgainAsync();
+        if (restartsServer)
+            await fixture.RestartServerAsync();
         Volatile.Write(ref isKilled, true);
         await Task.WhenAll(counting);
 
@@ -119,7 +119,7 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
                 {
                     Interlocked.Increment(ref failed);
                     var count = await increment();
-                    Assert.True(counted.TryAdd(count, true), $"Two were answered {count}.");
+                    Assert.True(counted.TryAdd(count, true), $"Two increments returned {count}.");
                     Interlocked.Decrement(ref failed);
                 });
                 if (isAfterwards)

@@ -20,7 +20,7 @@ public sealed class LockTests(ClusterFixture fixture, ITestOutputHelper output) 
     public Task DistributedLock_has_one_holder_at_a_time() => PlayAsync(async () =>
     {
         var name = NewName("lock");
-        await TakeTurnsThroughKillAsync(redis =>
+        await ContendThroughKillAsync(redis =>
         {
             var one = new RedisDistributedLock(name, redis.GetDatabase(), static options => options.Expiry(Expiry));
             return async () => await one.TryAcquireAsync();
@@ -31,13 +31,13 @@ public sealed class LockTests(ClusterFixture fixture, ITestOutputHelper output) 
     public Task RedLock_has_one_holder_at_a_time() => PlayAsync(async () =>
     {
         var name = NewName("lock");
-        await TakeTurnsThroughKillAsync(redis =>
+        await ContendThroughKillAsync(redis =>
         {
             var factory = RedLockFactory.Create([new RedLockMultiplexer(redis)], new RedLockRetryConfiguration(retryCount: 1));
             return async () =>
             {
-                var taken = await factory.CreateLockAsync(name, Expiry);
-                return taken.IsAcquired ? taken : null;
+                var handle = await factory.CreateLockAsync(name, Expiry);
+                return handle.IsAcquired ? handle : null;
             };
         });
     });
@@ -46,46 +46,46 @@ public sealed class LockTests(ClusterFixture fixture, ITestOutputHelper output) 
     /// One client per server repeatedly acquires a lock while the leader is killed. The intervals in which they hold it must not overlap,
     /// and all clients must make progress afterwards.
     /// </summary>
-    private async Task TakeTurnsThroughKillAsync(Func<ConnectionMultiplexer, Func<Task<IAsyncDisposable?>>> create)
+    private async Task ContendThroughKillAsync(Func<ConnectionMultiplexer, Func<Task<IAsyncDisposable?>>> create)
     {
-        const int turns = 5;
+        const int rounds = 5;
         var history = new ConcurrentQueue<(long From, long To, int Holder)>();
         var isKilled = false;
 
-        var holders = Servers.Select((_, holder) => Task.Run(() => TakeTurnsAsync(holder))).ToList();
-        await UntilAsync(() => Task.FromResult(history.Count >= turns));
+        var holders = Servers.Select((_, holder) => Task.Run(() => ContendAsync(holder))).ToList();
+        await UntilAsync(() => Task.FromResult(history.Count >= rounds));
         await KillServerAsync();
         Volatile.Write(ref isKilled, true);
         await Task.WhenAll(holders);
 
         var inOrder = history.Order().ToList();
-        _output.WriteLine(string.Join(' ', inOrder.Select(static turn => turn.Holder)));
+        _output.WriteLine(string.Join(' ', inOrder.Select(static hold => hold.Holder)));
         Assert.All(inOrder.Zip(inOrder.Skip(1)), static pair => Assert.True(pair.First.To <= pair.Second.From, $"{pair} held it at once."));
 
-        async Task TakeTurnsAsync(int holder)
+        async Task ContendAsync(int holder)
         {
             // A client uses the first server in its list.
             var servers = string.Join(',', Servers.Skip(holder).Concat(Servers.Take(holder)));
             await using var redis = await ConnectionMultiplexer.ConnectAsync($"{servers},connectTimeout=1000,abortConnect=false");
             var tryAcquire = create(redis);
-            for (var afterwards = 0; afterwards < turns;)
+            for (var afterwards = 0; afterwards < rounds;)
             {
                 var isAfterwards = Volatile.Read(ref isKilled);
-                var asked = 0L;
-                IAsyncDisposable? taken = null;
+                var requested = 0L;
+                IAsyncDisposable? handle = null;
                 await UntilAsync(async () =>
                 {
-                    asked = Stopwatch.GetTimestamp();
-                    return (taken = await tryAcquire()) is not null;
+                    requested = Stopwatch.GetTimestamp();
+                    return (handle = await tryAcquire()) is not null;
                 });
                 var from = Stopwatch.GetTimestamp();
                 await Task.Delay(5);
 
                 // The lock is guaranteed only until it expires, however slow this machine is.
-                var to = Math.Min(Stopwatch.GetTimestamp(), asked + (long)(Expiry.TotalSeconds * Stopwatch.Frequency));
+                var to = Math.Min(Stopwatch.GetTimestamp(), requested + (long)(Expiry.TotalSeconds * Stopwatch.Frequency));
                 if (from < to)
                     history.Enqueue((from, to, holder));
-                await UntilDoneAsync(async () => await taken!.DisposeAsync());
+                await UntilDoneAsync(async () => await handle!.DisposeAsync());
                 if (isAfterwards)
                     afterwards++;
             }

@@ -8,7 +8,7 @@ namespace AkkaKv.Libraries.Tests;
 public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     // A Redisson-style lock: it is reentrant, and releasing it publishes a message to the waiting clients.
-    private const string Take = """
+    private const string Acquire = """
         if redis.call('exists', KEYS[1]) == 1 and redis.call('hexists', KEYS[1], ARGV[1]) == 0 then return redis.call('pttl', KEYS[1]) end
         redis.call('hincrby', KEYS[1], ARGV[1], 1)
         redis.call('pexpire', KEYS[1], ARGV[2])
@@ -20,7 +20,7 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
         return 0
         """;
 
-    private const string GiveBack = """
+    private const string Release = """
         if redis.call('hexists', KEYS[1], ARGV[1]) == 0 then return nil end
         if redis.call('hincrby', KEYS[1], ARGV[1], -1) > 0 then return 0 end
         redis.call('del', KEYS[1])
@@ -35,10 +35,10 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
     {
         var applications = await ConnectToEachAsync(protocol);
         var channel = NewName();
-        var heard = applications.Select(_ => new ConcurrentQueue<int>()).ToArray();
+        var received = applications.Select(_ => new ConcurrentQueue<int>()).ToArray();
         for (var i = 0; i < applications.Length; i++)
         {
-            var mine = heard[i];
+            var mine = received[i];
             var messages = await applications[i].GetSubscriber().SubscribeAsync(RedisChannel.Literal(channel));
             messages.OnMessage(message => mine.Enqueue((int)message.Message)); // The queue preserves order; handlers run concurrently.
         }
@@ -48,20 +48,20 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
         await UntilAsync(async () =>
         {
             await publisher.PublishAsync(RedisChannel.Literal(channel), 0);
-            return heard.All(messages => !messages.IsEmpty);
+            return received.All(messages => !messages.IsEmpty);
         });
         for (var message = 1; message <= 1000; message++)
             _ = publisher.PublishAsync(RedisChannel.Literal(channel), message);
 
-        await UntilAsync(() => Task.FromResult(heard.All(messages => messages.Contains(1000))));
-        Assert.All(heard, messages => Assert.Equal(Enumerable.Range(1, 1000), messages.Where(message => message > 0)));
+        await UntilAsync(() => Task.FromResult(received.All(messages => messages.Contains(1000))));
+        Assert.All(received, messages => Assert.Equal(Enumerable.Range(1, 1000), messages.Where(message => message > 0)));
         await CloseAsync(applications);
     });
 
     [Fact]
-    public Task Who_waits_for_a_lock_is_woken_by_the_script_that_gives_it_back_at_another_server() => PlayAsync(async () =>
+    public Task Lock_waiter_is_woken_by_a_release_script_at_another_server() => PlayAsync(async () =>
     {
-        const int turns = 20;
+        const int rounds = 20;
         var applications = await ConnectToEachAsync("resp3");
         var channel = NewName("channel");
         RedisKey[] keys = [NewName("lock"), channel];
@@ -69,18 +69,18 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
         await Task.WhenAll(applications.Select((application, number) => Task.Run(async () =>
         {
             var database = application.GetDatabase();
-            var given = await application.GetSubscriber().SubscribeAsync(RedisChannel.Literal(channel));
-            for (var turn = 0; turn < turns; turn++)
+            var releases = await application.GetSubscriber().SubscribeAsync(RedisChannel.Literal(channel));
+            for (var round = 0; round < rounds; round++)
             {
                 // The lock does not expire during the test, so only the message signals that it is free.
-                while (!(await RunAsync(Take, 600_000)).IsNull)
-                    Assert.Equal("free", (await given.ReadAsync().AsTask().WaitAsync(Patience)).Message);
+                while (!(await RunAsync(Acquire, 600_000)).IsNull)
+                    Assert.Equal("free", (await releases.ReadAsync().AsTask().WaitAsync(Timeout)).Message);
                 Assert.Equal(1, Interlocked.Increment(ref holders));
-                Assert.True((await RunAsync(Take, 600_000)).IsNull);
+                Assert.True((await RunAsync(Acquire, 600_000)).IsNull);
                 Assert.Equal(1, (int)await RunAsync(Renew, 600_000));
-                Assert.Equal(0, (int)await RunAsync(GiveBack, "free"));
+                Assert.Equal(0, (int)await RunAsync(Release, "free"));
                 Interlocked.Decrement(ref holders);
-                Assert.Equal(1, (int)await RunAsync(GiveBack, "free"));
+                Assert.Equal(1, (int)await RunAsync(Release, "free"));
             }
 
             Task<RedisResult> RunAsync(string script, RedisValue argument) =>
@@ -90,24 +90,24 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
     });
 
     [Fact]
-    public Task Changes_of_keys_are_told_at_all_servers() => PlayAsync(async () =>
+    public Task Keyspace_notifications_arrive_at_all_servers() => PlayAsync(async () =>
     {
         var applications = await ConnectToEachAsync("resp3,allowAdmin=true");
         await applications[0].GetDatabase().ExecuteAsync("CONFIG", "SET", "notify-keyspace-events", "K$g");
         await UntilAsync(async () => (await Task.WhenAll(applications.Select(IsSetAsync))).All(static isSet => isSet));
-        var (key, heard) = (NewName(), new ConcurrentQueue<string>());
+        var (key, received) = (NewName(), new ConcurrentQueue<string>());
         foreach (var application in applications)
         {
             await application.GetSubscriber().SubscribeAsync(
-                RedisChannel.Literal($"__keyspace@0__:{key}"), (_, message) => heard.Enqueue(message.ToString()));
+                RedisChannel.Literal($"__keyspace@0__:{key}"), (_, message) => received.Enqueue(message.ToString()));
         }
 
         await applications[1].GetDatabase().StringSetAsync(key, "1");
         await applications[2].GetDatabase().KeyDeleteAsync(key);
 
-        await UntilAsync(() => Task.FromResult(heard.Count == 2 * applications.Length));
-        Assert.Equal(applications.Length, heard.Count(static what => what == "set"));
-        Assert.Equal(applications.Length, heard.Count(static what => what == "del"));
+        await UntilAsync(() => Task.FromResult(received.Count == 2 * applications.Length));
+        Assert.Equal(applications.Length, received.Count(static eventName => eventName == "set"));
+        Assert.Equal(applications.Length, received.Count(static eventName => eventName == "del"));
         await applications[0].GetDatabase().ExecuteAsync("CONFIG", "SET", "notify-keyspace-events", "");
         await CloseAsync(applications);
 

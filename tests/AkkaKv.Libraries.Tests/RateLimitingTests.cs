@@ -6,7 +6,7 @@ namespace AkkaKv.Libraries.Tests;
 public sealed class RateLimitingTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task RedisRateLimiting_lets_as_many_pass_as_it_should() => PlayAsync(async () =>
+    public Task RedisRateLimiting_enforces_its_permit_limit() => PlayAsync(async () =>
     {
         const int permits = 20;
         await using var redis = await ConnectAsync();

@@ -60,15 +60,15 @@ public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutpu
         var (from, to) = (NewName(), NewName());
         await database.StringSetAsync(from, 10);
 
-        Assert.True(await TransferAsync(ifThereAre: 10));
-        Assert.False(await TransferAsync(ifThereAre: 10));
+        Assert.True(await TransferAsync(expectedBalance: 10));
+        Assert.False(await TransferAsync(expectedBalance: 10));
 
         Assert.Equal([7, 3], await database.StringGetAsync([from, to]));
 
-        async Task<bool> TransferAsync(int ifThereAre)
+        async Task<bool> TransferAsync(int expectedBalance)
         {
             var transfer = database.CreateTransaction();
-            transfer.AddCondition(Condition.StringEqual(from, ifThereAre));
+            transfer.AddCondition(Condition.StringEqual(from, expectedBalance));
             var left = transfer.StringDecrementAsync(from, 3);
             var arrived = transfer.StringIncrementAsync(to, 3);
             var isDone = await transfer.ExecuteAsync();
@@ -85,18 +85,18 @@ public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutpu
         var database = redis.GetDatabase();
         var key = NewName("lock");
 
-        Assert.True(await database.LockTakeAsync(key, "me", Patience));
-        Assert.False(await database.LockTakeAsync(key, "you", Patience));
-        Assert.True(await database.LockExtendAsync(key, "me", Patience * 2));
-        Assert.False(await database.LockExtendAsync(key, "you", Patience * 2));
+        Assert.True(await database.LockTakeAsync(key, "me", Timeout));
+        Assert.False(await database.LockTakeAsync(key, "you", Timeout));
+        Assert.True(await database.LockExtendAsync(key, "me", Timeout * 2));
+        Assert.False(await database.LockExtendAsync(key, "you", Timeout * 2));
         Assert.False(await database.LockReleaseAsync(key, "you"));
         Assert.Equal("me", await database.LockQueryAsync(key));
         Assert.True(await database.LockReleaseAsync(key, "me"));
-        Assert.True(await database.LockTakeAsync(key, "you", Patience));
+        Assert.True(await database.LockTakeAsync(key, "you", Timeout));
     });
 
     [Fact]
-    public Task No_count_is_lost_or_doubled_when_the_server_dies() => PlayAsync(async () =>
+    public Task No_increment_is_lost_or_duplicated_when_the_server_is_killed() => PlayAsync(async () =>
     {
         await using var redis = await ConnectAsync(protocol);
         var database = redis.GetDatabase();
@@ -106,7 +106,7 @@ public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutpu
     });
 
     [Fact]
-    public Task Transactions_count_in_two_places_or_in_none_when_the_server_dies() => PlayAsync(async () =>
+    public Task Transactions_stay_atomic_when_the_server_is_killed() => PlayAsync(async () =>
     {
         await using var redis = await ConnectAsync(protocol);
         var database = redis.GetDatabase();

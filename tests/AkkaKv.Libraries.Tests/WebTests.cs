@@ -14,7 +14,7 @@ public sealed class WebTests(ClusterFixture fixture, ITestOutputHelper output) :
     [Fact]
     public Task Output_caching() => PlayAsync(async () =>
     {
-        var made = 0;
+        var rendered = 0;
         await using var application = await StartAsync(Add, Use);
         await using var another = await StartAsync(Add, Use);
         using var http = new HttpClient();
@@ -34,7 +34,7 @@ public sealed class WebTests(ClusterFixture fixture, ITestOutputHelper output) :
         // While the store is unavailable, each application renders its own pages.
         Task UntilSharedAsync() => UntilAsync(async () => await PageAsync(application) == await PageAsync(another));
 
-        Task<string> PageAsync(WebApplication of) => http.GetStringAsync(new Uri($"{of.Urls.First()}/news"));
+        Task<string> PageAsync(WebApplication host) => http.GetStringAsync(new Uri($"{host.Urls.First()}/news"));
 
         void Add(IServiceCollection services)
         {
@@ -45,33 +45,33 @@ public sealed class WebTests(ClusterFixture fixture, ITestOutputHelper output) :
         void Use(WebApplication web)
         {
             web.UseOutputCache();
-            web.MapGet("/news", () => $"page {Interlocked.Increment(ref made)}").CacheOutput("news");
+            web.MapGet("/news", () => $"page {Interlocked.Increment(ref rendered)}").CacheOutput("news");
         }
     });
 
     [Fact]
     public Task SignalR() => PlayAsync(async () =>
     {
-        await using var application = await StartAsync(Add, static web => web.MapHub<Room>("/room"));
-        await using var another = await StartAsync(Add, static web => web.MapHub<Room>("/room"));
-        await using var speaker = await EnterAsync(application);
-        await using var listener = await EnterAsync(another);
-        var heard = "";
-        using var hearing = listener.On<string>("heard", words => heard = words);
+        await using var application = await StartAsync(Add, static web => web.MapHub<ChatHub>("/chat"));
+        await using var another = await StartAsync(Add, static web => web.MapHub<ChatHub>("/chat"));
+        await using var sender = await JoinAsync(application);
+        await using var receiver = await JoinAsync(another);
+        var received = "";
+        using var subscription = receiver.On<string>("message", message => received = message);
 
-        await UntilHeardAsync("hello");
+        await UntilReceivedAsync("hello");
         await KillServerAsync();
-        await UntilHeardAsync("still there?");
+        await UntilReceivedAsync("still there?");
 
-        Task UntilHeardAsync(string words) => UntilAsync(async () =>
+        Task UntilReceivedAsync(string message) => UntilAsync(async () =>
         {
-            await speaker.InvokeAsync(nameof(Room.Say), words);
-            return heard == words;
+            await sender.InvokeAsync(nameof(ChatHub.Broadcast), message);
+            return received == message;
         });
 
         static void Add(IServiceCollection services) => services.AddSignalR().AddStackExchangeRedis(Configuration);
 
-        static async Task<HubConnection> EnterAsync(WebApplication application)
+        static async Task<HubConnection> JoinAsync(WebApplication application)
         {
             var connection = new HubConnectionBuilder().WithUrl($"{application.Urls.First()}/room").Build();
             await connection.StartAsync();
@@ -92,9 +92,9 @@ public sealed class WebTests(ClusterFixture fixture, ITestOutputHelper output) :
     }
 }
 
-public sealed class Room : Hub
+public sealed class ChatHub : Hub
 {
-    public override Task OnConnectedAsync() => Groups.AddToGroupAsync(Context.ConnectionId, nameof(Room));
+    public override Task OnConnectedAsync() => Groups.AddToGroupAsync(Context.ConnectionId, nameof(ChatHub));
 
-    public Task Say(string words) => Clients.Group(nameof(Room)).SendAsync("heard", words);
+    public Task Broadcast(string message) => Clients.Group(nameof(ChatHub)).SendAsync("message", message);
 }

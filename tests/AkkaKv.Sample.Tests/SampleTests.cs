@@ -6,14 +6,14 @@ namespace AkkaKv.Sample.Tests;
 /// <summary>Runs the sample application as a process, because users copy its code.</summary>
 public sealed class SampleTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-sample-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task The_sample_keeps_what_it_is_given_and_tells_of_changes()
+    public async Task Sample_stores_values_and_streams_changes()
     {
         var ports = FreePorts.Take(4);
         var config = Path.Combine(_folder, "sample.conf");
@@ -35,21 +35,21 @@ public sealed class SampleTests : IDisposable
         try
         {
             using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{ports[3]}") };
-            using var patience = new CancellationTokenSource(Patience);
+            using var timeout = new CancellationTokenSource(Timeout);
             while (!await IsHealthyAsync(http))
             {
                 Assert.False(sample.HasExited);
-                await Task.Delay(50, patience.Token);
+                await Task.Delay(50, timeout.Token);
             }
 
-            using var changes = new StreamReader(await http.GetStreamAsync(At("/color/changes"), patience.Token));
-            Assert.Equal("(none)", await changes.ReadLineAsync(patience.Token));
+            using var changes = new StreamReader(await http.GetStreamAsync(At("/color/changes"), timeout.Token));
+            Assert.Equal("(none)", await changes.ReadLineAsync(timeout.Token));
             using var blue = new StringContent("blue");
-            using var put = await http.PutAsync(At("/color"), blue, patience.Token);
+            using var put = await http.PutAsync(At("/color"), blue, timeout.Token);
             put.EnsureSuccessStatusCode();
 
-            Assert.Equal("blue", await http.GetStringAsync(At("/color"), patience.Token));
-            Assert.Equal("blue", await changes.ReadLineAsync(patience.Token));
+            Assert.Equal("blue", await http.GetStringAsync(At("/color"), timeout.Token));
+            Assert.Equal("blue", await changes.ReadLineAsync(timeout.Token));
         }
         finally
         {

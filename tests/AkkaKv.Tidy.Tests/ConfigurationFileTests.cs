@@ -30,7 +30,7 @@ public sealed class ConfigurationFileTests
     }
 
     [Fact]
-    public void The_version_of_the_build_tools_is_pinned()
+    public void Sdk_version_is_pinned()
     {
         using var json = JsonDocument.Parse(File.ReadAllText(Path.Combine(Repository.Root, "global.json")));
 
@@ -38,7 +38,7 @@ public sealed class ConfigurationFileTests
     }
 
     [Fact]
-    public void No_time_of_day_gets_into_the_build() => Findings.NoLine(
-        "The same commit makes the same bytes:", Repository.WithExtension(".csproj", ".props", ".targets"),
+    public void Build_files_do_not_use_the_current_time() => RuleAssert.NoLineMatches(
+        "Builds must be reproducible, so these lines may not use DateTime:", Repository.WithExtension(".csproj", ".props", ".targets"),
         static line => line.Contains("DateTime", StringComparison.Ordinal));
 }

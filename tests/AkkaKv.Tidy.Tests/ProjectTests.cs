@@ -7,37 +7,37 @@ namespace AkkaKv.Tidy.Tests;
 /// <summary>Checks project references. Dependencies point inward, from the I/O shell to the pure core.</summary>
 public sealed partial class ProjectTests
 {
-    private const string Engine = "Akka";
+    private const string Akka = "Akka";
 
     /// <summary>The assemblies that each project may reference besides the base class library.</summary>
-    private static readonly Dictionary<string, string[]> MayReference = new()
+    private static readonly Dictionary<string, string[]> AllowedReferences = new()
     {
         ["AkkaKv.Core"] = ["AkkaKv.Lua", "AkkaKv.Resp"],
         ["AkkaKv.Lua"] = [],
         ["AkkaKv.Resp"] = [],
         ["AkkaKv.Polling"] = [],
         ["AkkaKv.Storage"] = ["AkkaKv.Core"],
-        ["AkkaKv.Actors"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Storage", Engine, "Google.Protobuf"],
-        ["AkkaKv.Gateway"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", Engine],
+        ["AkkaKv.Actors"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Storage", Akka, "Google.Protobuf"],
+        ["AkkaKv.Gateway"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", Akka],
         ["AkkaKv.Cli"] = ["AkkaKv.Resp"],
         ["AkkaKv.Verification"] = ["AkkaKv.Resp", "HdrHistogram"],
         ["AkkaKv.Hosting"] =
         [
-            "AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway", Engine,
+            "AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway", Akka,
             "Microsoft.Extensions",
         ],
         ["AkkaKv.Server"] =
         [
             "AkkaKv.Cli", "AkkaKv.Verification", "AkkaKv.Resp", "AkkaKv.Core", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway",
-            "AkkaKv.Hosting", Engine, "Microsoft.AspNetCore", "Microsoft.Extensions", "OpenTelemetry",
+            "AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions", "OpenTelemetry",
         ],
-        ["AkkaKv.Sample"] = ["AkkaKv.Hosting", Engine, "Microsoft.AspNetCore", "Microsoft.Extensions"],
+        ["AkkaKv.Sample"] = ["AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions"],
     };
 
     /// <summary>
     /// The allowed InternalsVisibleTo targets: a project's own tests, and the projects that simulate, upgrade or back up its state.
     /// </summary>
-    private static readonly Dictionary<string, string[]> MayLookInside = new()
+    private static readonly Dictionary<string, string[]> AllowedFriends = new()
     {
         ["AkkaKv.Core"] = ["AkkaKv.Core.Tests", "AkkaKv.Faults.Tests", "AkkaKv.Server", "AkkaKv.Server.Tests", "AkkaKv.Simulation"],
         ["AkkaKv.Lua"] = ["AkkaKv.Lua.Tests"],
@@ -50,41 +50,41 @@ public sealed partial class ProjectTests
         ["AkkaKv.Server"] = ["AkkaKv.Server.Tests"],
     };
 
-    public static TheoryData<string> Projects => [.. MayReference.Keys];
+    public static TheoryData<string> Projects => [.. AllowedReferences.Keys];
 
     private static IEnumerable<SourceFile> ProjectFiles => Repository.WithExtension(".csproj");
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void Dependencies_point_inward(string project) => Findings.None(
-        $"{project} may reference: {string.Join(", ", MayReference[project])}",
+    public void Dependencies_point_inward(string project) => RuleAssert.NoViolations(
+        $"{project} may reference: {string.Join(", ", AllowedReferences[project])}",
         from reference in Assembly.Load(project).GetReferencedAssemblies()
         let name = reference.Name!
-        where !IsBaseLibrary(name) && !MayReference[project].Any(allowed => IsPartOf(name, allowed))
+        where !IsBaseLibrary(name) && !AllowedReferences[project].Any(allowed => IsPartOf(name, allowed))
         select name);
 
     [Fact]
-    public void Every_project_of_the_product_stands_in_the_table() =>
+    public void Every_product_project_is_in_the_reference_table() =>
         Assert.Equal(
             ProjectFiles.Select(NameOf).Where(name => name.StartsWith("AkkaKv.", StringComparison.Ordinal) && IsProduct(name)).Order(),
-            MayReference.Keys.Order());
+            AllowedReferences.Keys.Order());
 
     [Fact]
-    public void Project_files_ask_for_no_more_than_the_table_allows() => Findings.None(
-        "A reference that the table does not have:",
+    public void Project_references_are_allowed_by_the_table() => RuleAssert.NoViolations(
+        "These references are not in the table:",
         from file in ProjectFiles
-        where MayReference.ContainsKey(NameOf(file))
+        where AllowedReferences.ContainsKey(NameOf(file))
         from reference in Xml(file).Descendants("ProjectReference")
         let name = Path.GetFileNameWithoutExtension((string)reference.Attribute("Include")!)
-        where !MayReference[NameOf(file)].Contains(name)
+        where !AllowedReferences[NameOf(file)].Contains(name)
         select $"{file.Path}: {name}");
 
     [Fact]
-    public void Every_project_has_tests_of_its_name()
+    public void Every_project_has_a_test_project()
     {
         var names = ProjectFiles.Select(NameOf).ToHashSet();
 
-        Findings.None("These have no tests:", MayReference.Keys.Where(name => !names.Contains($"{name}.Tests")));
+        RuleAssert.NoViolations("These have no tests:", AllowedReferences.Keys.Where(name => !names.Contains($"{name}.Tests")));
     }
 
     [Fact]
@@ -92,45 +92,45 @@ public sealed partial class ProjectTests
     {
         var solution = File.ReadAllText(Path.Combine(Repository.Root, "AkkaKv.sln")).Replace('\\', '/');
 
-        Findings.None(
-            "`dotnet test` passes these by:",
+        RuleAssert.NoViolations(
+            "`dotnet test` skips these projects:",
             ProjectFiles.Select(file => file.Path).Where(path => !solution.Contains(path, StringComparison.Ordinal)));
     }
 
     [Fact]
-    public void Versions_of_packages_are_central() => Findings.None(
-        "Versions stand in Directory.Packages.props:",
+    public void Package_versions_are_managed_centrally() => RuleAssert.NoViolations(
+        "Package versions belong in Directory.Packages.props:",
         from file in ProjectFiles
         from reference in Xml(file).Descendants("PackageReference")
         where reference.Attribute("Version") is not null || reference.Attribute("VersionOverride") is not null
         select $"{file.Path}: {reference.Attribute("Include")?.Value}");
 
     [Fact]
-    public void Only_a_project_s_own_tests_look_inside_it()
+    public void Internals_are_visible_only_to_the_allowed_projects()
     {
         var found =
             from file in ProjectFiles
             from friend in Xml(file).Descendants("InternalsVisibleTo")
             select $"{NameOf(file)} -> {(string?)friend.Attribute("Include")}";
-        var allowed = from project in MayLookInside from friend in project.Value select $"{project.Key} -> {friend}";
+        var allowed = from project in AllowedFriends from friend in project.Value select $"{project.Key} -> {friend}";
 
-        Findings.None("Not allowed:", found.Except(allowed));
-        Findings.None("By an attribute:", Repository.WithExtension(".cs")
-            .Where(file => AttributeOfFriends().IsMatch(file.Text)).Select(file => file.Path));
+        RuleAssert.NoViolations("Not allowed:", found.Except(allowed));
+        RuleAssert.NoViolations("InternalsVisibleTo belongs in the project file:", Repository.WithExtension(".cs")
+            .Where(file => InternalsVisibleToAttribute().IsMatch(file.Text)).Select(file => file.Path));
     }
 
     [Fact]
-    public void The_product_uses_the_engine_s_public_face_alone() => Findings.NoLine(
-        "These names belong to the inside of the engine, and official packages may not have them:",
+    public void Only_the_public_API_of_Akka_is_used() => RuleAssert.NoLineMatches(
+        "These names are internal to Akka.NET, and may change between its releases:",
         Repository.WithExtension(".cs").Where(file => file.Path.Contains("/AkkaKv.", StringComparison.Ordinal)
             && !file.Path.Contains("Tidy", StringComparison.Ordinal)),
-        static line => InsideOfTheEngine().IsMatch(line));
+        static line => AkkaInternals().IsMatch(line));
 
     [Fact]
-    public void The_names_that_hide_others_are_not_used() => Findings.NoLine(
+    public void Namespaces_do_not_hide_framework_types() => RuleAssert.NoLineMatches(
         "A namespace AkkaKv.Console hides System.Console, and AkkaKv.Cluster hides Akka's Cluster:",
         Repository.WithExtension(".cs").Where(file => !file.Path.Contains("Tidy", StringComparison.Ordinal)),
-        static line => NamespaceThatHides().IsMatch(line));
+        static line => HidingNamespace().IsMatch(line));
 
     private static bool IsProduct(string name) => File.Exists(Path.Combine(Repository.Root, "src", name, $"{name}.csproj"));
 
@@ -148,11 +148,11 @@ public sealed partial class ProjectTests
     private static XDocument Xml(SourceFile file) => XDocument.Parse(file.Text);
 
     [GeneratedRegex(@"\[assembly:\s*(System\.Runtime\.CompilerServices\.)?InternalsVisibleTo")]
-    private static partial Regex AttributeOfFriends();
+    private static partial Regex InternalsVisibleToAttribute();
 
     [GeneratedRegex(@"\bAkka\.[\w.]*Internals?\b|\b(ActorCell|LocalActorRef|RemoteActorRef|InternalActorRefBase|ActorSystemImpl)\b")]
-    private static partial Regex InsideOfTheEngine();
+    private static partial Regex AkkaInternals();
 
     [GeneratedRegex(@"^\s*namespace\s+AkkaKv\.(Console|Cluster)\b")]
-    private static partial Regex NamespaceThatHides();
+    private static partial Regex HidingNamespace();
 }

@@ -15,10 +15,10 @@ public sealed partial class ProtocolPageTests
             .SelectMany(static file => Explanation().Matches(file.Text)).Select(static match => match.Groups["name"].Value)];
 
     [Fact]
-    public void Every_rule_hole_and_invariant_that_is_cited_is_explained()
+    public void Every_cited_rule_hazard_and_invariant_is_defined()
     {
         var explained = Explained;
-        Findings.None(
+        RuleAssert.NoViolations(
             $"{Page} has no heading and no name in bold for these:",
             from file in Repository.WithExtension(".cs")
             where OurCode().IsMatch(file.Path)
@@ -29,7 +29,7 @@ public sealed partial class ProtocolPageTests
     }
 
     [Fact]
-    public void The_page_explains_something() => Assert.Superset(new HashSet<string> { "R1", "H1", "I1" }, Explained);
+    public void Protocol_page_defines_the_first_ids() => Assert.Superset(new HashSet<string> { "R1", "H1", "I1" }, Explained);
 
     [GeneratedRegex(@"^(src/AkkaKv\.|tests/AkkaKv\.|tests/Shared/)")]
     private static partial Regex OurCode();

@@ -17,7 +17,7 @@ internal sealed record SourceFile(string Path, byte[] Bytes)
 /// </summary>
 internal static class Repository
 {
-    private static readonly HashSet<string> MadeByTools =
+    private static readonly HashSet<string> GeneratedFolders =
         [".git", ".vs", ".idea", "bin", "obj", "data", "artifacts", "TestResults", "BenchmarkDotNet.Artifacts"];
 
     public static string Root { get; } = FindRoot();
@@ -47,7 +47,8 @@ internal static class Repository
         foreach (var path in Directory.EnumerateFiles(folder))
             yield return new SourceFile(System.IO.Path.GetRelativePath(Root, path).Replace('\\', '/'), File.ReadAllBytes(path));
 
-        foreach (var child in Directory.EnumerateDirectories(folder).Where(path => !MadeByTools.Contains(System.IO.Path.GetFileName(path))))
+        foreach (var child in Directory.EnumerateDirectories(folder).Where(
+            path => !GeneratedFolders.Contains(System.IO.Path.GetFileName(path))))
         {
             foreach (var file in FilesBelow(child))
                 yield return file;

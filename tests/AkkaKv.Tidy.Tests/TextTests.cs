@@ -11,50 +11,50 @@ public sealed partial class TextTests
         Repository.WithExtension(".cs", ".conf", ".md", ".csproj", ".props", ".targets", ".json", ".yml", ".sh", ".txt");
 
     [Fact]
-    public void There_are_files_to_look_at()
+    public void Repository_scan_finds_sources_and_skips_build_output()
     {
-        Assert.Contains(Repository.Files, file => file.Path == "src/AkkaKv.Core/Limits.cs");
+        Assert.Contains(Repository.Files, file => file.Path == "src/AkkaKv.Core/AkkaKv.Core.csproj");
         Assert.DoesNotContain(Repository.Files, file => file.Path.Contains("/obj/", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void Lines_of_code_fit_the_page() => Findings.NoLine(
+    public void Lines_of_code_are_within_the_length_limit() => RuleAssert.NoLineMatches(
         $"Lines are at most {LineLengthMax} characters long.",
         Repository.WithExtension(".cs"), static line => line.Length > LineLengthMax);
 
     [Fact]
-    public void Indentation_is_made_of_spaces() =>
-        Findings.NoLine("No tabs.", Texts, static line => line.Contains('\t', StringComparison.Ordinal));
+    public void Files_contain_no_tabs() =>
+        RuleAssert.NoLineMatches("No tabs.", Texts, static line => line.Contains('\t', StringComparison.Ordinal));
 
     [Fact]
-    public void Nothing_invisible_ends_a_line() =>
-        Findings.NoLine(
-            "No blanks and no carriage returns at the ends of lines.",
+    public void Lines_have_no_trailing_whitespace() =>
+        RuleAssert.NoLineMatches(
+            "Lines must not end with whitespace or a carriage return.",
             Texts, static line => line.Length > 0 && char.IsWhiteSpace(line[^1]));
 
     [Fact]
-    public void Files_end_with_one_line_feed_and_begin_without_a_mark() => Findings.None(
+    public void Files_end_with_one_line_feed_and_have_no_byte_order_mark() => RuleAssert.NoViolations(
         "A text ends with one line feed, is not empty, and has no byte order mark.",
         from file in Texts
         where file.Bytes is [] or [0xEF, 0xBB, 0xBF, ..] or [.., not (byte)'\n'] or [.., (byte)'\n', (byte)'\n']
         select file.Path);
 
     [Fact]
-    public void Nothing_is_left_for_later() => Findings.NoLine(
-        "Do it, or say in words why it is not done.", OtherTexts, static line => LeftForLater().IsMatch(line));
+    public void Files_contain_no_unfinished_work_markers() => RuleAssert.NoLineMatches(
+        "Finish the work, or explain the limitation in a comment.", OtherTexts, static line => UnfinishedWorkMarker().IsMatch(line));
 
     [Fact]
-    public void Nothing_depends_on_the_machine_it_was_written_on() => Findings.NoLine(
-        "No folders of somebody's machine, and no names of tools that wrote a text.",
-        OtherTexts, static line => OfOneMachine().IsMatch(line));
+    public void Files_contain_no_local_paths_or_tool_names() => RuleAssert.NoLineMatches(
+        "Files must not contain local paths or the names of authoring tools.",
+        OtherTexts, static line => LocalPathOrToolName().IsMatch(line));
 
     // Excludes this file, which contains the forbidden patterns.
     private static IEnumerable<SourceFile> OtherTexts =>
         Texts.Where(file => !file.Path.EndsWith("/TextTests.cs", StringComparison.Ordinal));
 
     [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX)\b")]
-    private static partial Regex LeftForLater();
+    private static partial Regex UnfinishedWorkMarker();
 
     [GeneratedRegex(@"(?<![\w.])/(work|home|root|Users)/\w|\b(Claude|Anthropic|ChatGPT|Copilot)\b", RegexOptions.IgnoreCase)]
-    private static partial Regex OfOneMachine();
+    private static partial Regex LocalPathOrToolName();
 }

@@ -7,55 +7,55 @@ public sealed class CheckerTests
     private static readonly string[] Values = ["a", "b", "1"];
 
     [Fact]
-    public void A_read_after_a_write_shows_it() =>
+    public void Read_after_a_write_returns_its_value() =>
         AssertVerdict(Verdict.Ok, Set("a", 0, 1), Get("a", 2, 3));
 
     [Fact]
-    public void A_read_after_a_write_must_not_show_the_value_before() =>
+    public void Stale_read_after_a_write_is_illegal() =>
         AssertVerdict(Verdict.Illegal, Set("a", 0, 1), Set("b", 2, 3), Get("a", 4, 5));
 
     [Fact]
-    public void Reads_beside_a_write_may_show_old_and_then_new() =>
+    public void Reads_concurrent_with_a_write_may_return_old_then_new() =>
         AssertVerdict(Verdict.Ok, Set("a", 0, 1), Set("b", 2, 9), Get("a", 3, 4), Get("b", 5, 6));
 
     [Fact]
-    public void Reads_beside_a_write_must_not_show_new_and_then_old() =>
+    public void Reads_concurrent_with_a_write_must_not_return_new_then_old() =>
         AssertVerdict(Verdict.Illegal, Set("a", 0, 1), Set("b", 2, 9), Get("b", 3, 4), Get("a", 5, 6));
 
     [Fact]
-    public void Operations_that_touch_are_concurrent() =>
+    public void Operations_whose_intervals_touch_are_concurrent() =>
         AssertVerdict(Verdict.Ok, Set("a", 0, 1), Set("b", 2, 3), Get("a", 3, 4));
 
     [Fact]
     public void A_write_of_unknown_outcome_may_take_effect_late_or_never()
     {
-        AssertVerdict(Verdict.Ok, Set("a", 0, 1), Set("b", 2, Operation.Never), Get("a", 5, 6));
-        AssertVerdict(Verdict.Ok, Set("a", 0, 1), Set("b", 2, Operation.Never), Get("a", 5, 6), Get("b", 7, 8));
+        AssertVerdict(Verdict.Ok, Set("a", 0, 1), Set("b", 2, RecordedOperation.Never), Get("a", 5, 6));
+        AssertVerdict(Verdict.Ok, Set("a", 0, 1), Set("b", 2, RecordedOperation.Never), Get("a", 5, 6), Get("b", 7, 8));
     }
 
     [Fact]
     public void A_write_of_unknown_outcome_takes_effect_once() =>
         AssertVerdict(
-            Verdict.Illegal, Set("a", 0, 1), Set("b", 2, Operation.Never), Get("b", 5, 6), Set("c", 7, 8), Get("b", 9, 10));
+            Verdict.Illegal, Set("a", 0, 1), Set("b", 2, RecordedOperation.Never), Get("b", 5, 6), Set("c", 7, 8), Get("b", 9, 10));
 
     [Fact]
-    public void Deletes_say_whether_there_was_something()
+    public void Delete_reports_whether_the_key_existed()
     {
         AssertVerdict(Verdict.Ok, Set("a", 0, 1), Op(OperationKind.Delete, 2, 3, output: "1"), Get(null, 4, 5));
         AssertVerdict(Verdict.Illegal, Set("a", 0, 1), Op(OperationKind.Delete, 2, 3, output: "0"));
     }
 
     [Fact]
-    public void Increments_count_each_once()
+    public void Each_increment_counts_once()
     {
         AssertVerdict(Verdict.Ok, Op(OperationKind.Increment, 0, 5, output: "2"), Op(OperationKind.Increment, 0, 5, output: "1"));
         AssertVerdict(Verdict.Illegal, Op(OperationKind.Increment, 0, 5, output: "1"), Op(OperationKind.Increment, 0, 5, output: "1"));
         AssertVerdict(
-            Verdict.Illegal, Op(OperationKind.Increment, 0, Operation.Never), Op(OperationKind.Increment, 1, 2, output: "3"));
+            Verdict.Illegal, Op(OperationKind.Increment, 0, RecordedOperation.Never), Op(OperationKind.Increment, 1, 2, output: "3"));
     }
 
     [Fact]
-    public void Conditional_writes_hold_their_condition()
+    public void Conditional_writes_respect_their_condition()
     {
         AssertVerdict(Verdict.Ok, Set("a", 0, 1), Op(OperationKind.SetIfEqual, 2, 3, "b", "a", "OK"), Get("b", 4, 5));
         AssertVerdict(Verdict.Illegal, Set("a", 0, 1), Op(OperationKind.SetIfEqual, 2, 3, "b", "c", "OK"));
@@ -66,26 +66,26 @@ public sealed class CheckerTests
     }
 
     [Fact]
-    public void An_element_is_popped_once_and_in_its_turn()
+    public void List_elements_are_popped_once_and_in_order()
     {
-        Operation[] pushes = [Op(OperationKind.Push, 0, 1, "a", output: "1"), Op(OperationKind.Push, 2, 3, "b", output: "2")];
+        RecordedOperation[] pushes = [Op(OperationKind.Push, 0, 1, "a", output: "1"), Op(OperationKind.Push, 2, 3, "b", output: "2")];
         AssertVerdict(Verdict.Ok, [.. pushes, Get("a,b", 4, 5), Op(OperationKind.Pop, 6, 7, output: "a"), Get("b", 8, 9)]);
         AssertVerdict(Verdict.Illegal, [.. pushes, Op(OperationKind.Pop, 4, 5, output: "b")]);
         AssertVerdict(Verdict.Illegal, [.. pushes, Op(OperationKind.Pop, 4, 9, output: "a"), Op(OperationKind.Pop, 4, 9, output: "a")]);
         AssertVerdict(
-            Verdict.Ok, Op(OperationKind.Push, 0, Operation.Never, "a"), Op(OperationKind.Pop, 2, 3),
+            Verdict.Ok, Op(OperationKind.Push, 0, RecordedOperation.Never, "a"), Op(OperationKind.Pop, 2, 3),
             Op(OperationKind.Pop, 4, 5, output: "a"));
     }
 
     [Fact]
-    public void Something_is_in_a_set_or_not()
+    public void Set_member_is_added_only_once()
     {
         AssertVerdict(Verdict.Ok, Op(OperationKind.Add, 0, 1, output: "1"), Op(OperationKind.Add, 2, 3, output: "0"));
         AssertVerdict(Verdict.Illegal, Op(OperationKind.Add, 0, 1, output: "1"), Op(OperationKind.Add, 2, 3, output: "1"));
     }
 
     [Fact]
-    public void A_search_beyond_its_budget_has_no_verdict()
+    public void Verdict_is_unknown_when_the_search_exceeds_its_budget()
     {
         var operations = Enumerable.Range(0, 20).Select(i => Set($"v{i}", 0, 100)).Append(Get("x", 200, 201)).ToList();
         Assert.Equal(Verdict.Unknown, Checker.Check(operations, configurationsMax: 1_000));
@@ -97,7 +97,7 @@ public sealed class CheckerTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void The_search_agrees_with_trying_every_order(ulong seed)
+    public void Search_agrees_with_brute_force(ulong seed)
     {
         var random = new Prng(seed);
         var illegal = 0;
@@ -105,7 +105,7 @@ public sealed class CheckerTests
         for (var i = 0; i < histories; i++)
         {
             var history = RandomHistory(random, operations: 2 + random.Next(5));
-            var expected = SomeOrderFits(history, null, [.. new bool[history.Count]]) ? Verdict.Ok : Verdict.Illegal;
+            var expected = IsLinearizableByBruteForce(history, null, [.. new bool[history.Count]]) ? Verdict.Ok : Verdict.Illegal;
             if (expected == Verdict.Illegal)
                 illegal++;
             var actual = Checker.Check(history);
@@ -116,9 +116,9 @@ public sealed class CheckerTests
     }
 
     [Fact]
-    public void The_story_of_a_violation_is_short_and_illegal_itself()
+    public void Counterexample_is_short_and_not_linearizable()
     {
-        var history = new List<Operation>();
+        var history = new List<RecordedOperation>();
         for (var i = 0; i < 100; i++)
         {
             history.Add(Set($"v{i}", (10 * i) + 1, (10 * i) + 2));
@@ -126,39 +126,39 @@ public sealed class CheckerTests
         }
 
         history.Add(Get("v98", 2_000, 2_001));
-        var story = Story.Shortest(history);
-        Assert.Equal(Verdict.Illegal, Checker.Check([.. story]));
-        Assert.InRange(story.Count, 2, 4);
-        Assert.Contains("Get k -> v98", Story.Tell(history), StringComparison.Ordinal);
+        var counterexample = Counterexample.Minimize(history);
+        Assert.Equal(Verdict.Illegal, Checker.Check([.. counterexample]));
+        Assert.InRange(counterexample.Count, 2, 4);
+        Assert.Contains("Get k -> v98", Counterexample.Describe(history), StringComparison.Ordinal);
     }
 
-    private static bool SomeOrderFits(IReadOnlyList<Operation> history, string? value, bool[] happened)
+    private static bool IsLinearizableByBruteForce(IReadOnlyList<RecordedOperation> history, string? value, bool[] linearized)
     {
-        if (history.Where((operation, i) => !happened[i] && !operation.IsUnknown).Any() is false)
+        if (history.Where((operation, i) => !linearized[i] && !operation.IsUnknown).Any() is false)
             return true;
 
         for (var i = 0; i < history.Count; i++)
         {
-            var mustWait = history.Where((other, j) => !happened[j] && j != i && other.Returned < history[i].Invoked).Any();
-            if (happened[i] || mustWait || !RegisterModel.TryStep(value, history[i], out var next))
+            var mustWait = history.Where((other, j) => !linearized[j] && j != i && other.Returned < history[i].Invoked).Any();
+            if (linearized[i] || mustWait || !RegisterModel.TryStep(value, history[i], out var next))
                 continue;
 
-            happened[i] = true;
-            if (SomeOrderFits(history, next, happened))
+            linearized[i] = true;
+            if (IsLinearizableByBruteForce(history, next, linearized))
                 return true;
-            happened[i] = false;
+            linearized[i] = false;
         }
 
         return false;
     }
 
-    private static List<Operation> RandomHistory(Prng random, int operations)
+    private static List<RecordedOperation> RandomHistory(Prng random, int operations)
     {
-        var history = new List<Operation>();
+        var history = new List<RecordedOperation>();
         for (var i = 0; i < operations; i++)
         {
             var invoked = (long)random.Next(12);
-            var returned = random.Next(6) == 0 ? Operation.Never : invoked + 1 + random.Next(8);
+            var returned = random.Next(6) == 0 ? RecordedOperation.Never : invoked + 1 + random.Next(8);
             var value = Values[random.Next(Values.Length)];
             history.Add(random.Next(6) switch
             {
@@ -174,15 +174,15 @@ public sealed class CheckerTests
         return [.. history.Where(operation => !(operation.IsUnknown && operation.Kind == OperationKind.Get))];
     }
 
-    private static void AssertVerdict(Verdict expected, params Operation[] operations) =>
+    private static void AssertVerdict(Verdict expected, params RecordedOperation[] operations) =>
         Assert.Equal(expected, Checker.Check(operations));
 
-    private static Operation Get(string? output, long invoked, long returned) =>
+    private static RecordedOperation Get(string? output, long invoked, long returned) =>
         Op(OperationKind.Get, invoked, returned, output: output);
 
-    private static Operation Set(string value, long invoked, long returned) => Op(OperationKind.Set, invoked, returned, value);
+    private static RecordedOperation Set(string value, long invoked, long returned) => Op(OperationKind.Set, invoked, returned, value);
 
-    private static Operation Op(
+    private static RecordedOperation Op(
         OperationKind kind, long invoked, long returned, string? input = null, string? expected = null, string? output = null) =>
         new(0, kind, "k", input, expected, output, invoked, returned);
 }

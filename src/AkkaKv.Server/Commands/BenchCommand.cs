@@ -23,13 +23,13 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
         ("SET", $"SET {KeyPrefix}:# value", "", false, 1),
         ("GET", $"SET {KeyPrefix}:# value", $"GET {KeyPrefix}:#", true, 1),
         ("INCR", $"INCR {KeyPrefix}-number:#", "", false, 1),
-        ("HSET", $"HSET {KeyPrefix}-hash:# key value", "", false, CollectionCommands.ElementsUsual),
-        ("HGET", $"HSET {KeyPrefix}-hash:# key value", $"HGET {KeyPrefix}-hash:# key", true, CollectionCommands.ElementsUsual),
-        ("LPUSH", $"LPUSH {KeyPrefix}-list:# value", "", false, CollectionCommands.ElementsUsual),
-        ("LRANGE", $"LPUSH {KeyPrefix}-list:# value", $"LRANGE {KeyPrefix}-list:# 0 99", true, CollectionCommands.ElementsUsual),
-        ("SADD", $"SADD {KeyPrefix}-set:# key", "", false, CollectionCommands.ElementsUsual),
-        ("ZADD", $"ZADD {KeyPrefix}-zset:# score key", "", false, CollectionCommands.ElementsUsual),
-        ("ZRANGE", $"ZADD {KeyPrefix}-zset:# score key", $"ZRANGE {KeyPrefix}-zset:# 0 99", true, CollectionCommands.ElementsUsual),
+        ("HSET", $"HSET {KeyPrefix}-hash:# key value", "", false, CollectionCommands.DefaultElements),
+        ("HGET", $"HSET {KeyPrefix}-hash:# key value", $"HGET {KeyPrefix}-hash:# key", true, CollectionCommands.DefaultElements),
+        ("LPUSH", $"LPUSH {KeyPrefix}-list:# value", "", false, CollectionCommands.DefaultElements),
+        ("LRANGE", $"LPUSH {KeyPrefix}-list:# value", $"LRANGE {KeyPrefix}-list:# 0 99", true, CollectionCommands.DefaultElements),
+        ("SADD", $"SADD {KeyPrefix}-set:# key", "", false, CollectionCommands.DefaultElements),
+        ("ZADD", $"ZADD {KeyPrefix}-zset:# score key", "", false, CollectionCommands.DefaultElements),
+        ("ZRANGE", $"ZADD {KeyPrefix}-zset:# score key", $"ZRANGE {KeyPrefix}-zset:# 0 99", true, CollectionCommands.DefaultElements),
     ];
 
     /// <summary>The names of the built-in workloads, which all run by default.</summary>
@@ -66,7 +66,7 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
             ? (nameOrTemplate.Split(' ')[0].ToUpperInvariant(), nameOrTemplate, "", false, 1)
             : Workloads.First(workload => workload.KeyPrefix.Equals(nameOrTemplate, StringComparison.OrdinalIgnoreCase));
         var authCommand = servers[0].Credentials?.ToAuthCommand();
-        Wire NewWire() => new CollectionWire(data, new CollectionCommands(put, get, elements), authCommand: authCommand);
+        WireProtocol NewWire() => new CollectionWire(data, new CollectionCommands(put, get, elements), authCommand: authCommand);
 
         data.Written = 0;
         var fill = options with { IsFill = true, Depth = 16 };
@@ -83,17 +83,17 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
         return result.Problems.Count == 0;
     }
 
-    private static void DeleteKeys(Connection connection)
+    private static void DeleteKeys(FailoverConnection connection)
     {
         var cursor = "0";
         do
         {
-            var page = connection.Ask("SCAN", cursor, "MATCH", $"{KeyPrefix}*", "COUNT", "10000");
+            var page = connection.Execute("SCAN", cursor, "MATCH", $"{KeyPrefix}*", "COUNT", "10000");
             if (page.IsError)
                 throw new IOException($"Cannot delete the benchmark keys ({KeyPrefix}*): {page.Text}");
             cursor = page.Items[0].Text;
             foreach (var batch in page.Items[1].Items.Select(static key => key.Text).Chunk(KeysPerDelete))
-                connection.Ask(["UNLINK", .. batch]);
+                connection.Execute(["UNLINK", .. batch]);
         }
         while (cursor != "0");
     }

@@ -118,7 +118,8 @@ internal static class DoctorCommand
             yield break;
         using var certificate = X509Certificate2.CreateFromPem(File.ReadAllText(file));
         var remaining = certificate.NotAfter.ToUniversalTime() - DateTime.UtcNow;
-        var text = string.Create(CultureInfo.InvariantCulture, $"{file} is valid until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}");
+        var text = string.Create(
+            CultureInfo.InvariantCulture, $"{file} is valid until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}");
         const string renew = "Replace the certificate and its key. Servers reload them automatically.";
         yield return remaining < TimeSpan.Zero ? new(Severity.Problem, text, renew)
             : remaining < CertificateWarningPeriod ? new(Severity.Warning, text, renew)
@@ -128,7 +129,7 @@ internal static class DoctorCommand
     /// <summary>Returns client TLS settings that use a server's own certificate, or null if the client port does not use TLS.</summary>
     public static Tls? ToClientTls(TlsOptions options) => !options.Clients ? null : new Tls
     {
-        AuthorityFile = options.AuthorityFile.Length == 0 ? null : options.AuthorityFile,
+        CaFile = options.AuthorityFile.Length == 0 ? null : options.AuthorityFile,
         CertificateFile = options.CertificateFile,
         KeyFile = options.KeyFile,
     };

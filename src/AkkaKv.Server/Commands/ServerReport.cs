@@ -65,7 +65,7 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
             using var connection = Terminal.Connect([server]);
             connection.EnsureConnected();
             var started = Stopwatch.GetTimestamp();
-            var reply = connection.Ask("INFO", "everything");
+            var reply = connection.Execute("INFO", "everything");
             var now = DateTimeOffset.UtcNow - (Stopwatch.GetElapsedTime(started) / 2);
             if (reply.IsError)
                 return new ServerReport(server, ImmutableDictionary<string, string>.Empty, reply.Text);

@@ -61,7 +61,7 @@ internal sealed class ServersOption
         var uri = parsed.GetValue(_uri);
         if (uri is not null)
         {
-            var fromUri = ServerAddress.Read(uri);
+            var fromUri = ServerAddress.ParseUri(uri);
             user ??= fromUri.User;
             password ??= fromUri.Password;
             if (parsed.GetResult(_servers) is null or { Implicit: true })
@@ -71,7 +71,7 @@ internal sealed class ServersOption
         var credentials = Credentials.From(user, password ?? Environment.GetEnvironmentVariable(Credentials.PasswordVariable));
         var tls = new Tls
         {
-            AuthorityFile = parsed.GetValue(_caFile),
+            CaFile = parsed.GetValue(_caFile),
             CertificateFile = parsed.GetValue(_certificate),
             KeyFile = parsed.GetValue(_key),
         };

@@ -19,17 +19,17 @@ internal static class VerifyCommand
         using (var connection = Terminal.Connect(servers))
         {
             // Without a login every command would be refused, and the result would read like a consistency violation.
-            if (connection.Ask("PING") is { IsError: true, Text: var error } && error.StartsWith("NOAUTH", StringComparison.Ordinal))
+            if (connection.Execute("PING") is { IsError: true, Text: var error } && error.StartsWith("NOAUTH", StringComparison.Ordinal))
                 throw new IOException(error);
         }
 
-        var targets = servers.Select((server, i) => new Target(i + 1, server.Host, server.Port)
+        var targets = servers.Select((server, i) => new ClientEndpoint(i + 1, server.Host, server.Port)
         {
             AuthCommand = server.Credentials?.ToAuthCommand(),
-            Secure = server.Tls is { } tls ? tls.GreetAsync : null,
+            StartTls = server.Tls is { } tls ? tls.AuthenticateAsync : null,
         }).ToList();
         var name = $"akkakv-verify-{Guid.NewGuid():N}";
-        await using var workload = new Workload(targets, name, clients, Environment.ProcessId);
+        await using var workload = new RegisterWorkload(targets, name, clients, Environment.ProcessId);
         var started = Stopwatch.GetTimestamp();
         output.WriteLine(
             $"Running {clients} clients on a few shared keys for {duration.TotalSeconds:0} s. The keys are deleted afterwards.");
@@ -40,7 +40,7 @@ internal static class VerifyCommand
         output.WriteLine(
             $"{workload.Done} commands completed in {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s, {refused} were refused, "
             + $"and {workload.Unknown} have an unknown outcome.");
-        var violations = await HistoryCheck.CheckAsync(targets, workload, isAlone: false).ConfigureAwait(false);
+        var violations = await HistoryCheck.CheckAsync(targets, workload, isOnlyWriter: false).ConfigureAwait(false);
         DeleteKeys(servers, [.. workload.Histories.Select(key => key.Name), .. workload.Acknowledged.Keys]);
         foreach (var violation in violations)
             output.WriteLine(violation);
@@ -54,6 +54,6 @@ internal static class VerifyCommand
     {
         using var connection = Terminal.Connect(servers);
         foreach (var batch in keys.Chunk(KeysPerDelete))
-            connection.Ask(["DEL", .. batch]);
+            connection.Execute(["DEL", .. batch]);
     }
 }

@@ -52,8 +52,8 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
                 Tls = DoctorCommand.ToClientTls(store.Options.Tls),
                 Credentials = Credentials.From(login?.User, login?.Password),
             };
-            using var connection = new Connection([address]) { Database = $"{(int)body["database"]!}" };
-            var replies = await Task.Run(() => connection.AskAll(
+            using var connection = new FailoverConnection([address]) { Database = $"{(int)body["database"]!}" };
+            var replies = await Task.Run(() => connection.ExecuteAll(
                 [.. commands.Select(command => command.Select(token => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(token)).ToArray())]))
                 .ConfigureAwait(false);
             return replies.Any(static reply => reply.IsError && reply.Text.StartsWith("NOAUTH", StringComparison.Ordinal))

@@ -13,9 +13,9 @@ namespace AkkaKv.Verification.Load;
 /// <param name="Put">The write command.</param>
 /// <param name="Get">The read command.</param>
 /// <param name="Elements">The number of keys that share a collection.</param>
-public sealed record CollectionCommands(string Put, string Get, int Elements = CollectionCommands.ElementsUsual)
+public sealed record CollectionCommands(string Put, string Get, int Elements = CollectionCommands.DefaultElements)
 {
-    public const int ElementsUsual = 1000;
+    public const int DefaultElements = 1000;
 }
 
 /// <summary>
@@ -27,12 +27,12 @@ public sealed record CollectionCommands(string Put, string Get, int Elements = C
 /// <param name="waitFor">See <see cref="RespWire"/>.</param>
 /// <param name="authCommand">The AUTH command that starts the connection; null for no authentication.</param>
 public sealed class CollectionWire(Dataset data, CollectionCommands commands, int waitFor = 0, string[]? authCommand = null)
-    : Wire(data)
+    : WireProtocol(data)
 {
     /// <summary>The smallest ten-digit number. Scores have a fixed width, and real clients send no leading zeros.</summary>
     private const long ScoreMin = 1_000_000_000;
 
-    private const long Scores = 9 * ScoreMin;
+    private const long ScoreRange = 9 * ScoreMin;
 
     private readonly ReplyScanner _scanner = new();
     private readonly Template _put = Template.Of(commands.Put, data.ValueBytes);
@@ -43,11 +43,11 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
     private readonly bool _readsValues = commands.Get.Split(' ')[0] is "GET" or "HGET";
 
     /// <summary>Whether a write's reply has arrived and the reply to its WAIT is still pending.</summary>
-    private bool _isHalfDone;
+    private bool _isWaitPending;
     private bool _isWriting;
 
     /// <summary>Whether the reply to AUTH is still pending.</summary>
-    private bool _isStranger = authCommand is not null;
+    private bool _isAuthPending = authCommand is not null;
 
     public override int RequestBytesMax => 256 + Data.ValueBytes;
 
@@ -70,29 +70,29 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
 
     public override OperationStatus Read(ReadOnlySpan<byte> input, out int consumed, out ReplyKind kind, out ReadOnlySpan<byte> text)
     {
-        kind = ReplyKind.Seen;
+        kind = ReplyKind.Unverified;
         text = default;
         var status = _scanner.Scan(input, out consumed);
         if (status != OperationStatus.Done)
             return status;
 
         var reply = input[..consumed];
-        if (_isStranger && reply[0] != (byte)'-')
+        if (_isAuthPending && reply[0] != (byte)'-')
         {
-            (_isStranger, kind) = (false, ReplyKind.Interlude);
+            (_isAuthPending, kind) = (false, ReplyKind.Intermediate);
             return status;
         }
 
-        var isNothing = reply[0] == (byte)'_' || (reply[0] is (byte)'$' or (byte)'*' && reply[1] == (byte)'-');
+        var isNil = reply[0] == (byte)'_' || (reply[0] is (byte)'$' or (byte)'*' && reply[1] == (byte)'-');
         if (reply[0] == (byte)'-')
             kind = ReplyKind.Error;
-        else if (isNothing)
-            kind = ReplyKind.Nothing;
-        else if (_isWriting && !_isHalfDone)
-            kind = ReplyKind.Interlude;
+        else if (isNil)
+            kind = ReplyKind.Nil;
+        else if (_isWriting && !_isWaitPending)
+            kind = ReplyKind.Intermediate;
         else if (reply[0] == (byte)'$' && _readsValues)
             kind = ReplyKind.Value;
-        _isHalfDone = kind == ReplyKind.Interlude;
+        _isWaitPending = kind == ReplyKind.Intermediate;
         text = kind == ReplyKind.Value ? reply[(reply.IndexOf((byte)'\n') + 1)..^2] : reply[..^2];
         return OperationStatus.Done;
     }
@@ -108,17 +108,17 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
     {
         template.Bytes.CopyTo(output);
         var score = ((long)key * 7919) + version;
-        foreach (var (gap, at) in template.Gaps)
+        foreach (var (gap, at) in template.Placeholders)
         {
-            var room = output[at..];
+            var target = output[at..];
             if (gap == Gap.Value)
-                Data.WriteValue(room[..Data.ValueBytes], key, version);
+                Data.WriteValue(target[..Data.ValueBytes], key, version);
             else if (gap == Gap.Score)
-                Dataset.WriteDigits(room, ScoreMin + score);
-            else if (gap == Gap.Chance)
-                Dataset.WriteDigits(room, ScoreMin + (score % Scores * 618_033_989 % Scores));
+                Dataset.WriteDigits(target, ScoreMin + score);
+            else if (gap == Gap.Random)
+                Dataset.WriteDigits(target, ScoreMin + (score % ScoreRange * 618_033_989 % ScoreRange));
             else
-                Dataset.WriteKey(room, gap == Gap.Key ? key : key / commands.Elements);
+                Dataset.WriteKey(target, gap == Gap.Key ? key : key / commands.Elements);
         }
 
         return template.Bytes.Length;
@@ -130,30 +130,30 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
         Key,
         Value,
         Score,
-        Chance,
+        Random,
     }
 
     /// <summary>
     /// An encoded request with placeholders for the variable parts, so that it costs the load generator no more than a GET.
     /// </summary>
-    private sealed record Template(byte[] Bytes, (Gap Gap, int At)[] Gaps)
+    private sealed record Template(byte[] Bytes, (Gap Gap, int At)[] Placeholders)
     {
         public static Template Of(string command, int valueBytes)
         {
-            var words = command.Split(' ');
-            var (text, gaps) = (new StringBuilder().Append(CultureInfo.InvariantCulture, $"*{words.Length}\r\n"), new List<(Gap, int)>());
-            foreach (var word in words)
+            var tokens = command.Split(' ');
+            var (text, gaps) = (new StringBuilder().Append(CultureInfo.InvariantCulture, $"*{tokens.Length}\r\n"), new List<(Gap, int)>());
+            foreach (var token in tokens)
             {
-                (string Front, Gap Gap, int Bytes) part = word switch
+                (string Prefix, Gap Gap, int Bytes) part = token switch
                 {
                     "key" => ("", Gap.Key, Dataset.KeyBytes),
                     "value" => ("", Gap.Value, valueBytes),
                     "score" => ("", Gap.Score, Dataset.Digits),
-                    "chance" => ("", Gap.Chance, Dataset.Digits),
+                    "random" => ("", Gap.Random, Dataset.Digits),
                     [.. var name, '#'] => (name, Gap.Collection, Dataset.KeyBytes),
-                    _ => (word, default, 0),
+                    _ => (token, default, 0),
                 };
-                text.Append(CultureInfo.InvariantCulture, $"${part.Front.Length + part.Bytes}\r\n{part.Front}");
+                text.Append(CultureInfo.InvariantCulture, $"${part.Prefix.Length + part.Bytes}\r\n{part.Prefix}");
                 if (part.Bytes > 0)
                     gaps.Add((part.Gap, text.Length));
                 text.Append(' ', part.Bytes).Append("\r\n");

@@ -37,23 +37,23 @@ internal sealed class KeyChooser
         _eta = (1 - Math.Pow(2.0 / keys, 1 - Theta)) / (1 - (_secondBound / _zeta));
     }
 
-    public int Next() => _distribution == Distribution.Uniform ? Below(_keys) : Zipfian();
+    public int Next() => _distribution == Distribution.Uniform ? NextBelow(_keys) : Zipfian();
 
     /// <summary>Returns true with the given probability, in percent.</summary>
-    public bool IsAmong(int percent) => percent >= 100 || (percent > 0 && Below(100) < percent);
+    public bool NextBool(int percent) => percent >= 100 || (percent > 0 && NextBelow(100) < percent);
 
     private int Zipfian()
     {
-        var u = (Draw() >> 11) * (1.0 / (1UL << 53));
-        var uz = u * _zeta;
-        var rank = uz < 1 ? 0 : uz < _secondBound ? 1 : (long)(_keys * Math.Pow((_eta * u) - _eta + 1, 1 / (1 - Theta)));
+        var uniform = (NextUInt64() >> 11) * (1.0 / (1UL << 53));
+        var uz = uniform * _zeta;
+        var rank = uz < 1 ? 0 : uz < _secondBound ? 1 : (long)(_keys * Math.Pow((_eta * uniform) - _eta + 1, 1 / (1 - Theta)));
         return (int)(Mix((ulong)rank) % (ulong)_keys);
     }
 
-    private int Below(int bound) => (int)((ulong)(uint)(Draw() >> 32) * (ulong)bound >> 32);
+    private int NextBelow(int bound) => (int)((ulong)(uint)(NextUInt64() >> 32) * (ulong)bound >> 32);
 
     // SplitMix64.
-    private ulong Draw() => Mix(_state += 0x9E3779B97F4A7C15UL);
+    private ulong NextUInt64() => Mix(_state += 0x9E3779B97F4A7C15UL);
 
     private static ulong Mix(ulong z)
     {

@@ -10,11 +10,11 @@ namespace AkkaKv.Verification.Load;
 internal sealed class LoadConnection : IDisposable
 {
     private const int ErrorBytesShown = 160;
-    private const int RoomBytes = 4096;
+    private const int SpareBytes = 4096;
 
     private readonly LoadWorker _worker;
     private readonly Socket _socket;
-    private readonly Wire _wire;
+    private readonly WireProtocol _wire;
     private readonly Request[] _requests;
     private readonly int _handle;
     private byte[] _unread = [];
@@ -24,7 +24,7 @@ internal sealed class LoadConnection : IDisposable
     private int _unsentEnd;
     private int _oldest;
 
-    public LoadConnection(LoadWorker worker, IPEndPoint server, Wire wire, int number, int depth)
+    public LoadConnection(LoadWorker worker, IPEndPoint server, WireProtocol wire, int number, int depth)
     {
         _worker = worker;
         _wire = wire;
@@ -43,12 +43,12 @@ internal sealed class LoadConnection : IDisposable
 
     public int Handle => _handle;
 
-    public int UnderWay { get; private set; }
+    public int InFlight { get; private set; }
 
     /// <summary>
     /// The number of further requests that may be sent; 0 while earlier requests wait for space in the socket's send buffer.
     /// </summary>
-    public int Free => _unsentEnd > 0 || IsClosed ? 0 : _requests.Length - UnderWay;
+    public int Free => _unsentEnd > 0 || IsClosed ? 0 : _requests.Length - InFlight;
 
     public bool IsClosed { get; private set; }
 
@@ -72,7 +72,7 @@ internal sealed class LoadConnection : IDisposable
             length += isPut
                 ? _wire.WritePut(output.AsSpan(length), key, _worker.Data.NextVersion(key))
                 : _wire.WriteGet(output.AsSpan(length), key);
-            _requests[(_oldest + UnderWay++) % _requests.Length] = new Request(start, key, isPut);
+            _requests[(_oldest + InFlight++) % _requests.Length] = new Request(start, key, isPut);
         }
 
         Send(output.AsSpan(0, length));
@@ -94,31 +94,31 @@ internal sealed class LoadConnection : IDisposable
         }
 
         var now = LoadWorker.Now;
-        var rest = input.AsSpan(0, _unreadBytes + received);
-        var answered = 0;
-        while (!rest.IsEmpty)
+        var remaining = input.AsSpan(0, _unreadBytes + received);
+        var completed = 0;
+        while (!remaining.IsEmpty)
         {
-            var status = _wire.Read(rest, out var consumed, out var kind, out var text);
+            var status = _wire.Read(remaining, out var consumed, out var kind, out var text);
             if (status == OperationStatus.NeedMoreData)
                 break;
-            if (status == OperationStatus.InvalidData || (kind != ReplyKind.Interlude && UnderWay == 0))
+            if (status == OperationStatus.InvalidData || (kind != ReplyKind.Intermediate && InFlight == 0))
             {
-                Fail("The server sent something that is no reply");
-                return answered;
+                Fail("The server sent an invalid or unexpected reply");
+                return completed;
             }
 
-            if (kind != ReplyKind.Interlude)
+            if (kind != ReplyKind.Intermediate)
             {
-                Answered(kind, text, now);
-                answered++;
+                CompleteRequest(kind, text, now);
+                completed++;
             }
 
-            rest = rest[consumed..];
+            remaining = remaining[consumed..];
         }
 
-        Keep(rest);
-        SendInterlude();
-        return answered;
+        BufferIncomplete(remaining);
+        SendControlMessages();
+        return completed;
     }
 
     /// <summary>Sends the output that did not fit into the socket earlier.</summary>
@@ -136,29 +136,29 @@ internal sealed class LoadConnection : IDisposable
 
     public void Dispose() => _socket.Dispose();
 
-    private void Answered(ReplyKind kind, ReadOnlySpan<byte> text, long now)
+    private void CompleteRequest(ReplyKind kind, ReadOnlySpan<byte> text, long now)
     {
         ref var request = ref _requests[_oldest];
         _oldest = (_oldest + 1) % _requests.Length;
-        UnderWay--;
+        InFlight--;
         var problem = kind switch
         {
             ReplyKind.Error => "refused: " + Encoding.Latin1.GetString(text[..Math.Min(text.Length, ErrorBytesShown)]),
             ReplyKind.Ok when request.IsPut => null,
-            ReplyKind.Seen => null,
-            ReplyKind.Nothing when !request.IsPut && !_worker.Data.IsFilled => null,
-            ReplyKind.Nothing when !request.IsPut => "WRONG: a key that was written is missing",
+            ReplyKind.Unverified => null,
+            ReplyKind.Nil when !request.IsPut && !_worker.Data.IsFilled => null,
+            ReplyKind.Nil when !request.IsPut => "WRONG: a key that was written is missing",
             ReplyKind.Value when !request.IsPut =>
-                _worker.Data.WasWritten(text, request.Key) ? null : "WRONG: a value that nobody wrote",
-            _ => "WRONG: a reply that does not belong to the request",
+                _worker.Data.WasWritten(text, request.Key) ? null : "WRONG: a value that was never written",
+            _ => "WRONG: a reply that does not match the request",
         };
-        _worker.Count(request.IsPut, request.Start, now, problem);
+        _worker.RecordReply(request.IsPut, request.Start, now, problem);
     }
 
-    private void SendInterlude()
+    private void SendControlMessages()
     {
         Span<byte> buffer = stackalloc byte[256];
-        while (_wire.WriteInterlude(buffer) is > 0 and var length)
+        while (_wire.WriteControlMessage(buffer) is > 0 and var length)
             Send(buffer[..length]);
     }
 
@@ -183,27 +183,27 @@ internal sealed class LoadConnection : IDisposable
             _worker.Poll.Change(_handle, Number, forOutput: true);
         }
 
-        var rest = bytes[sent..];
-        if (_unsent.Length < _unsentEnd + rest.Length)
-            Array.Resize(ref _unsent, Math.Max(2 * _unsent.Length, _unsentEnd + rest.Length));
-        rest.CopyTo(_unsent.AsSpan(_unsentEnd));
-        _unsentEnd += rest.Length;
+        var remaining = bytes[sent..];
+        if (_unsent.Length < _unsentEnd + remaining.Length)
+            Array.Resize(ref _unsent, Math.Max(2 * _unsent.Length, _unsentEnd + remaining.Length));
+        remaining.CopyTo(_unsent.AsSpan(_unsentEnd));
+        _unsentEnd += remaining.Length;
     }
 
     /// <summary>Moves an incomplete reply to the start of this connection's buffer, and ensures free space after it.</summary>
-    private void Keep(ReadOnlySpan<byte> rest)
+    private void BufferIncomplete(ReadOnlySpan<byte> remaining)
     {
-        if (!rest.IsEmpty && _unread.Length < rest.Length + RoomBytes)
-            _unread = new byte[Math.Max(rest.Length, _wire.RequestBytesMax) + RoomBytes];
-        rest.CopyTo(_unread);
-        _unreadBytes = rest.Length;
+        if (!remaining.IsEmpty && _unread.Length < remaining.Length + SpareBytes)
+            _unread = new byte[Math.Max(remaining.Length, _wire.RequestBytesMax) + SpareBytes];
+        remaining.CopyTo(_unread);
+        _unreadBytes = remaining.Length;
     }
 
     private void Fail(string reason)
     {
         IsClosed = true;
-        _worker.Problem(reason, 1 + UnderWay);
-        UnderWay = 0;
+        _worker.RecordProblem(reason, 1 + InFlight);
+        InFlight = 0;
         _socket.Dispose();
     }
 }

@@ -38,7 +38,7 @@ public sealed record LoadOptions
     public bool IsFill { get; init; }
 
     /// <summary>The latency above which a request is reported as a stall.</summary>
-    public TimeSpan StallBound { get; init; } = TimeSpan.FromMilliseconds(50);
+    public TimeSpan StallThreshold { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Receives a progress line every second; null for none.</summary>
     public TextWriter? Progress { get; init; }

@@ -12,8 +12,8 @@ namespace AkkaKv.Verification.Load;
 /// <param name="Puts">Write latencies in nanoseconds.</param>
 /// <param name="Gets">Read latencies in nanoseconds.</param>
 /// <param name="Problems">The count of each error, including during warm-up. Errors do not count as operations.</param>
-/// <param name="Stalls">The periods in which requests exceeded <see cref="LoadOptions.StallBound"/>.</param>
-/// <param name="Answers">The number of replies, including errors and those during warm-up.</param>
+/// <param name="Stalls">The periods in which requests exceeded <see cref="LoadOptions.StallThreshold"/>.</param>
+/// <param name="Replies">The number of replies, including errors and those during warm-up.</param>
 public sealed record LoadResult(
     LoadOptions Options,
     int Keys,
@@ -23,7 +23,7 @@ public sealed record LoadResult(
     LongHistogram Gets,
     IReadOnlyDictionary<string, long> Problems,
     IReadOnlyList<Stall> Stalls,
-    long Answers)
+    long Replies)
 {
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
@@ -32,7 +32,7 @@ public sealed record LoadResult(
 
     public double PerSecond => All.TotalCount / Elapsed.TotalSeconds;
 
-    internal static LoadResult Gather(LoadOptions options, Dataset data, IReadOnlyList<LoadWorker> workers, TimeSpan elapsed) => new(
+    internal static LoadResult Collect(LoadOptions options, Dataset data, IReadOnlyList<LoadWorker> workers, TimeSpan elapsed) => new(
         options,
         data.Keys,
         data.ValueBytes,
@@ -44,7 +44,7 @@ public sealed record LoadResult(
         workers.Sum(worker => worker.Operations));
 
     /// <summary>Merges this result with that of another run with the same options.</summary>
-    public LoadResult And(LoadResult other) => new(
+    public LoadResult Merge(LoadResult other) => new(
         Options,
         Keys,
         ValueBytes,
@@ -53,7 +53,7 @@ public sealed record LoadResult(
         Sum([Gets, other.Gets]),
         Sum(Problems.Concat(other.Problems)),
         [.. Stalls, .. other.Stalls],
-        Answers + other.Answers);
+        Replies + other.Replies);
 
     /// <summary>Returns a latency percentile of all requests, in milliseconds.</summary>
     public double Milliseconds(double percentile) => Milliseconds(All, percentile);
@@ -86,15 +86,15 @@ public sealed record LoadResult(
     public string ToText()
     {
         var text = new StringWriter(CultureInfo.InvariantCulture);
-        text.WriteLine($"{PerSecond:N0} operations a second ({All.TotalCount:N0} in {Elapsed.TotalSeconds:F1} s)");
-        Line(text, "PUT", Puts);
-        Line(text, "GET", Gets);
+        text.WriteLine($"{PerSecond:N0} operations per second ({All.TotalCount:N0} in {Elapsed.TotalSeconds:F1} s)");
+        WriteLatencies(text, "PUT", Puts);
+        WriteLatencies(text, "GET", Gets);
         foreach (var (problem, count) in Problems)
             text.WriteLine($"  {count:N0} x {problem}");
         return text.ToString();
     }
 
-    private static void Line(StringWriter text, string name, LongHistogram histogram)
+    private static void WriteLatencies(StringWriter text, string name, LongHistogram histogram)
     {
         if (histogram.TotalCount == 0)
             return;

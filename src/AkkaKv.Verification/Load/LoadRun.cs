@@ -12,7 +12,7 @@ public static class LoadRun
     /// <param name="options">The run's options.</param>
     /// <param name="data">The keys and values.</param>
     /// <param name="wires">Creates the protocol state of one connection.</param>
-    public static async Task<LoadResult> RunAsync(LoadOptions options, Dataset data, Func<Wire> wires)
+    public static async Task<LoadResult> RunAsync(LoadOptions options, Dataset data, Func<WireProtocol> wires)
     {
         var workers = new List<LoadWorker>();
         try
@@ -30,7 +30,7 @@ public static class LoadRun
             await ReportAsync(options, workers, all).ConfigureAwait(false);
             await all.ConfigureAwait(false);
             var elapsed = options.IsFill ? Stopwatch.GetElapsedTime(began) : options.Duration;
-            var result = LoadResult.Gather(options, data, workers, elapsed);
+            var result = LoadResult.Collect(options, data, workers, elapsed);
             if (options.IsFill && result.Problems.Count == 0)
                 data.Written = data.Keys;
             return result;

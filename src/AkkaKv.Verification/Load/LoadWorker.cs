@@ -10,7 +10,7 @@ internal sealed class LoadWorker : IDisposable
     private const int WaitMilliseconds = 20;
     private const long SlowestNanoseconds = 100_000_000_000;
 
-    private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
 
     private readonly LoadOptions _options;
     private readonly KeyChooser _keys;
@@ -18,14 +18,14 @@ internal sealed class LoadWorker : IDisposable
     private readonly long _begin;
     private readonly long _measureFrom;
     private readonly long _end;
-    private readonly long _stallBound;
+    private readonly long _stallThreshold;
     private int _fillNext;
     private bool _isEnding;
     private double _issued;
-    private int _turn;
+    private int _nextConnection;
     private long _operations;
 
-    public LoadWorker(LoadOptions options, Dataset data, Func<Wire> wires, int index, int connections)
+    public LoadWorker(LoadOptions options, Dataset data, Func<WireProtocol> wires, int index, int connections)
     {
         _options = options;
         Data = data;
@@ -46,7 +46,7 @@ internal sealed class LoadWorker : IDisposable
         _begin = Now;
         _measureFrom = _begin + (options.IsFill ? 0 : Ticks(options.WarmUp));
         _end = options.IsFill ? long.MaxValue : _measureFrom + Ticks(options.Duration);
-        _stallBound = Ticks(options.StallBound);
+        _stallThreshold = Ticks(options.StallThreshold);
     }
 
     public static long Now => Stopwatch.GetTimestamp();
@@ -84,24 +84,24 @@ internal sealed class LoadWorker : IDisposable
 
         while (!_isEnding)
         {
-            Turn();
+            PollOnce();
             _isEnding |= Now >= _end || _connections.TrueForAll(connection => connection.IsClosed)
                 || (_options.IsFill && _fillNext >= Data.Keys);
         }
 
-        var limit = Now + Ticks(DrainLimit);
-        while (_connections.Exists(connection => connection.UnderWay > 0) && Now < limit)
-            Turn();
+        var limit = Now + Ticks(DrainTimeout);
+        while (_connections.Exists(connection => connection.InFlight > 0) && Now < limit)
+            PollOnce();
         foreach (var connection in _connections)
         {
-            if (connection.UnderWay > 0)
-                Problem("No answer came", connection.UnderWay);
+            if (connection.InFlight > 0)
+                RecordProblem("No reply arrived", connection.InFlight);
         }
     }
 
     public bool TryNext(out int key, out bool isPut)
     {
-        isPut = _options.IsFill || _keys.IsAmong(_options.PutPercent);
+        isPut = _options.IsFill || _keys.NextBool(_options.PutPercent);
         if (!_options.IsFill)
         {
             key = _keys.Next();
@@ -113,12 +113,12 @@ internal sealed class LoadWorker : IDisposable
         return key < Data.Keys;
     }
 
-    public void Count(bool isPut, long start, long now, string? problem)
+    public void RecordReply(bool isPut, long start, long now, string? problem)
     {
         Volatile.Write(ref _operations, _operations + 1);
         if (problem is not null)
         {
-            Problem(problem, 1);
+            RecordProblem(problem, 1);
             return;
         }
 
@@ -127,11 +127,11 @@ internal sealed class LoadWorker : IDisposable
 
         var elapsed = now - start;
         (isPut ? Puts : Gets).RecordValue(Math.Min(Nanoseconds(elapsed), SlowestNanoseconds));
-        if (elapsed > _stallBound)
-            Stalled(start, now);
+        if (elapsed > _stallThreshold)
+            RecordStall(start, now);
     }
 
-    public void Problem(string text, int count) =>
+    public void RecordProblem(string text, int count) =>
         Problems[text] = Problems.TryGetValue(text, out var before) ? before + count : count;
 
     public void Dispose()
@@ -141,7 +141,7 @@ internal sealed class LoadWorker : IDisposable
         Poll.Dispose();
     }
 
-    private void Turn()
+    private void PollOnce()
     {
         var ready = Poll.Wait(_options.Rate > 0 ? 1 : WaitMilliseconds);
         for (var i = 0; i < ready; i++)
@@ -157,13 +157,13 @@ internal sealed class LoadWorker : IDisposable
         }
 
         if (_options.Rate > 0 && !_isEnding)
-            IssueWhatIsDue();
+            IssueScheduled();
     }
 
     /// <summary>
     /// Sends the scheduled requests. Latency counts from the scheduled time even if no connection was free, to avoid coordinated omission.
     /// </summary>
-    private void IssueWhatIsDue()
+    private void IssueScheduled()
     {
         var interval = (double)Stopwatch.Frequency * _options.Threads / _options.Rate;
         var due = (Now - _begin) / interval;
@@ -171,8 +171,8 @@ internal sealed class LoadWorker : IDisposable
         while (busy < _connections.Count && _issued < due)
         {
             // Use the connections round-robin. Requests on one connection would arrive as a batch, which is cheaper for the server.
-            _turn = (_turn + 1) % _connections.Count;
-            var connection = _connections[_turn];
+            _nextConnection = (_nextConnection + 1) % _connections.Count;
+            var connection = _connections[_nextConnection];
             if (connection.Free > 0)
             {
                 connection.Issue(1, _begin + (long)(_issued++ * interval));
@@ -185,7 +185,7 @@ internal sealed class LoadWorker : IDisposable
         }
     }
 
-    private void Stalled(long start, long now)
+    private void RecordStall(long start, long now)
     {
         var from = Stopwatch.GetElapsedTime(_begin, start);
         var to = Stopwatch.GetElapsedTime(_begin, now);

@@ -50,7 +50,7 @@ internal static class FuzzCommand
             + $"p50 {latencies[latencies.Count / 2]:F1} ms, p99.9 {latencies[(int)(latencies.Count * 0.999)]:F0} ms, "
             + $"max {latencies[^1]:F0} ms (at {worstAt:P0} of the run).");
         using var client = new KvClient(TargetOf(cluster.Servers[0], useTls ? certificates : null), RequestTimeout);
-        var slow = (await client.AskAsync("SLOWLOG", "GET", "128").ConfigureAwait(false)).Reply?.Items ?? [];
+        var slow = (await client.ExecuteAsync("SLOWLOG", "GET", "128").ConfigureAwait(false)).Reply?.Items ?? [];
         foreach (var entry in slow.OrderByDescending(entry => entry.Items[2].Integer).Take(SlowestShown))
             Console.WriteLine($"{entry.Items[2].Integer / 1000,6} ms: {entry.Items[3]}");
         var memory = cluster.Processes.Max(server => server.Memory);
@@ -67,7 +67,7 @@ internal static class FuzzCommand
         while (!fuzzing.IsCompleted)
         {
             var start = Stopwatch.GetTimestamp();
-            var outcome = await client.AskAsync(latencies.Count % 2 == 0 ? ["PING"] : ["SET", "mine", "1"]).ConfigureAwait(false);
+            var outcome = await client.ExecuteAsync(latencies.Count % 2 == 0 ? ["PING"] : ["SET", "mine", "1"]).ConfigureAwait(false);
             if (!outcome.IsDone)
                 throw new InvalidOperationException($"A probe request failed: {outcome}");
             latencies.Add(Stopwatch.GetElapsedTime(start).TotalMilliseconds);
@@ -77,8 +77,8 @@ internal static class FuzzCommand
         return latencies;
     }
 
-    private static Verification.Target TargetOf(IPEndPoint server, CertificateFolder? certificates) => new(1, "127.0.0.1", server.Port)
+    private static Verification.ClientEndpoint TargetOf(IPEndPoint server, CertificateFolder? certificates) => new(1, "127.0.0.1", server.Port)
     {
-        Secure = certificates is null ? null : new Cli.Tls { AuthorityFile = certificates.AuthorityFile }.GreetAsync,
+        StartTls = certificates is null ? null : new Cli.Tls { CaFile = certificates.AuthorityFile }.AuthenticateAsync,
     };
 }

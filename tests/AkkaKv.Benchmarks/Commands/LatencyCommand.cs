@@ -85,7 +85,7 @@ internal static class LatencyCommand
         await using var monitor = new ClusterMonitor(cluster);
         using var probe = new DiskProbe(cluster.Root, took =>
         {
-            if (took > options.StallBound / 2)
+            if (took > options.StallThreshold / 2)
                 monitor.Record($"the disk probe finished an fsync that took {(int)took.TotalMilliseconds} ms");
         });
         var fault = injectFault ? KillAndRestartAsync(cluster, victim, options, monitor) : Task.FromResult(Fault.None);
@@ -130,7 +130,7 @@ internal static class LatencyCommand
             text.WriteLine($"**{count:N0} errors:** {problem}\n");
 
         var groups = result.Stalls.ToLookup(fault.PhaseOf);
-        text.WriteLine($"| Stalls over {options.StallBound.TotalMilliseconds:N0} ms | Count | Requests delayed | Max (ms) |");
+        text.WriteLine($"| Stalls over {options.StallThreshold.TotalMilliseconds:N0} ms | Count | Requests delayed | Max (ms) |");
         text.WriteLine("|---|--:|--:|--:|");
         foreach (var (phase, name) in Phases)
         {

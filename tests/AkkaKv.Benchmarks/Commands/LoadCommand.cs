@@ -35,7 +35,7 @@ internal static class LoadCommand
 
         if (preload)
             await FillAsync(options, data, () => new RespWire(data)).ConfigureAwait(false);
-        var result = await LoadRun.RunAsync(options, data, () => new RespWire(data, isByScript: useScripts)).ConfigureAwait(false);
+        var result = await LoadRun.RunAsync(options, data, () => new RespWire(data, usesScript: useScripts)).ConfigureAwait(false);
         Console.Write(result.ToText());
         Console.WriteLine(result.ToJson("load"));
         return result.Problems.Count == 0 ? 0 : 1;
@@ -43,7 +43,8 @@ internal static class LoadCommand
 
     /// <summary>Writes each key of the data set that has not been written yet.</summary>
     /// <exception cref="InvalidOperationException">A write failed.</exception>
-    public static async Task<LoadResult> FillAsync(LoadOptions options, Dataset data, Func<Wire> createWire, bool canPipeline = true)
+    public static async Task<LoadResult> FillAsync(
+        LoadOptions options, Dataset data, Func<WireProtocol> createWire, bool canPipeline = true)
     {
         // Larger values need fewer requests to fill the socket buffers.
         var depth = canPipeline ? Math.Clamp(250_000 / data.ValueBytes, 1, 16) : 1;

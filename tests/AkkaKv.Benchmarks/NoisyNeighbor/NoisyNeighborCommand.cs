@@ -120,16 +120,16 @@ internal static class NoisyNeighborCommand
     private static async Task FillAsync(LocalCluster cluster)
     {
         using var client = new KvClient("127.0.0.1", cluster.Servers[0].Port, TimeSpan.FromSeconds(30));
-        await client.AskAsync("SETRANGE", "long", "8388600", "x").ConfigureAwait(false);
-        await client.AskAsync("SETRANGE", "growing", "7340032", "x").ConfigureAwait(false);
+        await client.ExecuteAsync("SETRANGE", "long", "8388600", "x").ConfigureAwait(false);
+        await client.ExecuteAsync("SETRANGE", "growing", "7340032", "x").ConfigureAwait(false);
         for (var i = 0; i < Elements; i += ElementsPerRequest)
         {
             var names = Enumerable.Range(i, ElementsPerRequest).Select(static number => $"member:{number:D7}").ToList();
             var pairs = names.SelectMany(static name => new[] { name[^7..], name }).ToList();
-            await client.AskAsync(["RPUSH", "list", .. names]).ConfigureAwait(false);
-            await client.AskAsync(["SADD", "set", .. names]).ConfigureAwait(false);
-            await client.AskAsync(["HSET", "hash", .. pairs]).ConfigureAwait(false);
-            await client.AskAsync(["ZADD", "zset", .. pairs]).ConfigureAwait(false);
+            await client.ExecuteAsync(["RPUSH", "list", .. names]).ConfigureAwait(false);
+            await client.ExecuteAsync(["SADD", "set", .. names]).ConfigureAwait(false);
+            await client.ExecuteAsync(["HSET", "hash", .. pairs]).ConfigureAwait(false);
+            await client.ExecuteAsync(["ZADD", "zset", .. pairs]).ConfigureAwait(false);
         }
     }
 }

@@ -112,7 +112,7 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
             {
                 var steal = StealSample.Take();
                 var load = await RunAsync().ConfigureAwait(false);
-                all = all.And(load);
+                all = all.Merge(load);
                 if (load.Milliseconds(100) > longest.Milliseconds)
                     longest = (load.Milliseconds(100), StealSample.Take().PercentSince(steal));
             }

@@ -51,7 +51,7 @@ internal sealed class Trial(Target target, Workload workload, Dataset data, Load
         var before = CpuSample.Take(target);
         var result = await RunAsync(Slice).ConfigureAwait(false);
         var cpu = CpuSample.Take(target).Since(before);
-        (_result, _serversCpu, _loadCpu) = (_result?.And(result) ?? result, _serversCpu + cpu.Servers, _loadCpu + cpu.Load);
+        (_result, _serversCpu, _loadCpu) = (_result?.Merge(result) ?? result, _serversCpu + cpu.Servers, _loadCpu + cpu.Load);
     }
 
     /// <summary>Returns the combined result of all slices. At least one slice must have run.</summary>
@@ -68,8 +68,8 @@ internal sealed class Trial(Target target, Workload workload, Dataset data, Load
         P99Ms = _result.Milliseconds(99),
         P999Ms = _result.Milliseconds(99.9),
         MaxMs = _result.Milliseconds(100),
-        ServersMicroseconds = Math.Round(CpuSample.MicrosecondsPerOperation(_serversCpu, _result.Answers), 2),
-        LoadMicroseconds = Math.Round(CpuSample.MicrosecondsPerOperation(_loadCpu, _result.Answers), 2),
+        ServersMicroseconds = Math.Round(CpuSample.MicrosecondsPerOperation(_serversCpu, _result.Replies), 2),
+        LoadMicroseconds = Math.Round(CpuSample.MicrosecondsPerOperation(_loadCpu, _result.Replies), 2),
         Problems = _problems,
         Version = target.Version,
     };

@@ -21,7 +21,7 @@ internal sealed record Workload(string Name, string Title, int Connections, int 
     private static readonly CollectionCommands Lists = new("LPUSH list:# value", "LRANGE list:# 0 99");
     private static readonly CollectionCommands Sets = new("SADD set:# score", "SISMEMBER set:# score");
     private static readonly CollectionCommands SortedSets = new("ZADD zset:# score key", "ZRANGE zset:# 0 99");
-    private static readonly CollectionCommands RandomScores = new("ZADD jumps:# chance key", "ZRANGE jumps:# 0 99");
+    private static readonly CollectionCommands RandomScores = new("ZADD jumps:# random key", "ZRANGE jumps:# 0 99");
     private static readonly CollectionCommands Ranks = SortedSets with { Get = "ZRANK zset:# key" };
 
     public static readonly IReadOnlyList<Workload> All =
@@ -89,7 +89,7 @@ internal sealed record Workload(string Name, string Title, int Connections, int 
         () => CreateWire(target, data)!).ConfigureAwait(false);
 
     /// <summary>Creates the protocol state of one connection. Returns null if the store does not support the commands.</summary>
-    public Wire? CreateWire(Target target, Dataset data) =>
+    public WireProtocol? CreateWire(Target target, Dataset data) =>
         IsBulk ? target.BulkWire(data, Collections)
         : Collections is null ? target.Wire(data)
         : target.Wire(data, Collections);

@@ -60,7 +60,7 @@ internal sealed class EtcdTarget : Target
         }
     }
 
-    public override Wire Wire(Dataset data) => new EtcdWire(data);
+    public override WireProtocol Wire(Dataset data) => new EtcdWire(data);
 
     public override async ValueTask DisposeAsync()
     {

@@ -12,7 +12,7 @@ namespace AkkaKv.Benchmarks.Targets;
 /// request is a HEADERS and a DATA frame, and the response is DATA frames followed by HEADERS that end the stream. A failed call has no
 /// message, so response headers are never decoded.
 /// </summary>
-internal sealed class EtcdWire : Wire
+internal sealed class EtcdWire : WireProtocol
 {
     private const int FrameHeaderBytes = 9;
     private const int MessageHeaderBytes = 5;
@@ -94,7 +94,7 @@ internal sealed class EtcdWire : Wire
 
     public override OperationStatus Read(ReadOnlySpan<byte> input, out int consumed, out ReplyKind kind, out ReadOnlySpan<byte> text)
     {
-        (consumed, kind) = (0, ReplyKind.Interlude);
+        (consumed, kind) = (0, ReplyKind.Intermediate);
         text = default;
         if (input.Length < FrameHeaderBytes)
             return OperationStatus.NeedMoreData;
@@ -131,7 +131,7 @@ internal sealed class EtcdWire : Wire
         return OperationStatus.Done;
     }
 
-    public override int WriteInterlude(Span<byte> output)
+    public override int WriteControlMessage(Span<byte> output)
     {
         if (_windowUsed > WindowBytes / 2)
         {
@@ -162,7 +162,7 @@ internal sealed class EtcdWire : Wire
             return ReplyKind.Ok;
         return TryFindField(message[MessageHeaderBytes..], ResponseItem, out var item) && TryFindField(item, ItemValue, out text)
             ? ReplyKind.Value
-            : ReplyKind.Nothing;
+            : ReplyKind.Nil;
     }
 
     private int WriteHeaders(Span<byte> output, byte[] path)

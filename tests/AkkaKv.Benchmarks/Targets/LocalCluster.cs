@@ -176,9 +176,9 @@ internal sealed class LocalCluster : Target
         return metrics;
     }
 
-    public override Wire Wire(Dataset data) => new RespWire(data);
+    public override WireProtocol Wire(Dataset data) => new RespWire(data);
 
-    public override Wire Wire(Dataset data, CollectionCommands commands) => new CollectionWire(data, commands);
+    public override WireProtocol Wire(Dataset data, CollectionCommands commands) => new CollectionWire(data, commands);
 
     public override async ValueTask DisposeAsync()
     {

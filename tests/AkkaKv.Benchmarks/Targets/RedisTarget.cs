@@ -62,11 +62,12 @@ internal sealed class RedisTarget : Target
         }
     }
 
-    public override Wire Wire(Dataset data) => new RespWire(data, _isDurable ? Replicas : 0);
+    public override WireProtocol Wire(Dataset data) => new RespWire(data, _isDurable ? Replicas : 0);
 
-    public override Wire Wire(Dataset data, CollectionCommands commands) => new CollectionWire(data, commands, _isDurable ? Replicas : 0);
+    public override WireProtocol Wire(Dataset data, CollectionCommands commands) =>
+        new CollectionWire(data, commands, _isDurable ? Replicas : 0);
 
-    public override Wire BulkWire(Dataset data, CollectionCommands? commands) =>
+    public override WireProtocol BulkWire(Dataset data, CollectionCommands? commands) =>
         commands is null ? new RespWire(data) : new CollectionWire(data, commands);
 
     public override async Task DrainAsync()

@@ -28,13 +28,14 @@ internal abstract class Target : IAsyncDisposable
     public abstract IEnumerable<ChildProcess> Processes { get; }
 
     /// <summary>Creates the protocol state of one connection for string commands.</summary>
-    public abstract Wire Wire(Dataset data);
+    public abstract WireProtocol Wire(Dataset data);
 
     /// <summary>Creates a client for collection commands, or returns null if the store has no collections.</summary>
-    public virtual Wire? Wire(Dataset data, CollectionCommands commands) => null;
+    public virtual WireProtocol? Wire(Dataset data, CollectionCommands commands) => null;
 
     /// <summary>Creates a client that omits per-write replica confirmation (Redis's WAIT), which would serialize a pipeline.</summary>
-    public virtual Wire? BulkWire(Dataset data, CollectionCommands? commands) => commands is null ? Wire(data) : Wire(data, commands);
+    public virtual WireProtocol? BulkWire(Dataset data, CollectionCommands? commands) =>
+        commands is null ? Wire(data) : Wire(data, commands);
 
     /// <summary>Waits for asynchronous replication to finish, so that it does not use CPU time during the next measurement.</summary>
     public virtual Task DrainAsync() => Task.CompletedTask;

@@ -15,15 +15,15 @@ internal sealed class StallProbe : IAsyncDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly Dictionary<int, (Track Write, Track Read)> _tracks = [];
+    private readonly Dictionary<int, (ClientTracker Write, ClientTracker Read)> _trackers = [];
     private readonly List<Task> _clients = [];
 
-    public StallProbe(IReadOnlyList<ServerProcess> servers)
+    public StallProbe(IReadOnlyList<ServerUnderTest> servers)
     {
         foreach (var server in servers)
         {
-            var (write, read) = (new Track(), new Track());
-            _tracks[server.Id] = (write, read);
+            var (write, read) = (new ClientTracker(), new ClientTracker());
+            _trackers[server.Id] = (write, read);
             var key = $"probe-{server.Id}";
             _clients.Add(Task.Run(() => RunAsync(server, write, sequence => ["SET", key, $"{sequence}"])));
             _clients.Add(Task.Run(() => RunAsync(server, read, _ => ["GET", key])));
@@ -31,22 +31,22 @@ internal sealed class StallProbe : IAsyncDisposable
     }
 
     /// <summary>Resets the measurements before a fault is injected.</summary>
-    public void Restart()
+    public void Reset()
     {
-        foreach (var (write, read) in _tracks.Values)
+        foreach (var (write, read) in _trackers.Values)
         {
-            write.Restart();
-            read.Restart();
+            write.Reset();
+            read.Reset();
         }
     }
 
     /// <summary>Returns the longest stalls at the given servers since the last reset.</summary>
-    public Stalls Longest(IEnumerable<ServerProcess> untouched)
+    public Stalls Longest(IEnumerable<ServerUnderTest> servers)
     {
         var longest = new Stalls(TimeSpan.Zero, TimeSpan.Zero);
-        foreach (var server in untouched)
+        foreach (var server in servers)
         {
-            var (write, read) = _tracks[server.Id];
+            var (write, read) = _trackers[server.Id];
             longest = new Stalls(Max(longest.Write, write.Longest()), Max(longest.Read, read.Longest()));
         }
 
@@ -56,8 +56,8 @@ internal sealed class StallProbe : IAsyncDisposable
     /// <summary>
     /// Returns the number of requests at the given servers that were refused or had an unknown outcome since the last reset.
     /// </summary>
-    public int Failures(IEnumerable<ServerProcess> servers) =>
-        servers.Sum(server => _tracks[server.Id].Write.Failures + _tracks[server.Id].Read.Failures);
+    public int Failures(IEnumerable<ServerUnderTest> servers) =>
+        servers.Sum(server => _trackers[server.Id].Write.Failures + _trackers[server.Id].Read.Failures);
 
     public async ValueTask DisposeAsync()
     {
@@ -68,19 +68,19 @@ internal sealed class StallProbe : IAsyncDisposable
 
     private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;
 
-    private async Task RunAsync(ServerProcess server, Track track, Func<int, string[]> command)
+    private async Task RunAsync(ServerUnderTest server, ClientTracker tracker, Func<int, string[]> command)
     {
         using var client = new KvClient(server.Host, server.ClientPort, Timeout);
         for (var sequence = 0; !_stop.IsCancellationRequested; sequence++)
         {
-            var outcome = await client.AskAsync(command(sequence));
-            track.Add(outcome);
+            var outcome = await client.ExecuteAsync(command(sequence));
+            tracker.Add(outcome);
             await Task.Delay(Interval, CancellationToken.None);
         }
     }
 
     /// <summary>Tracks one client's failures and its longest interval between two successes.</summary>
-    private sealed class Track
+    private sealed class ClientTracker
     {
         private readonly Lock _lock = new();
         private long _last = Stopwatch.GetTimestamp();
@@ -94,7 +94,7 @@ internal sealed class StallProbe : IAsyncDisposable
             {
                 if (outcome.IsDone)
                 {
-                    Note();
+                    UpdateLongest();
                     _last = Stopwatch.GetTimestamp();
                 }
                 else if (outcome.Kind != OutcomeKind.NotSent)
@@ -104,7 +104,7 @@ internal sealed class StallProbe : IAsyncDisposable
             }
         }
 
-        public void Restart()
+        public void Reset()
         {
             lock (_lock)
             {
@@ -118,13 +118,13 @@ internal sealed class StallProbe : IAsyncDisposable
         {
             lock (_lock)
             {
-                Note();
+                UpdateLongest();
                 return _longest;
             }
         }
 
         // The delay between two commands does not count as a stall.
-        private void Note()
+        private void UpdateLongest()
         {
             var gap = Stopwatch.GetElapsedTime(_last) - Interval;
             if (gap > _longest)

@@ -13,12 +13,12 @@ internal sealed class OlderCopy : IDisposable
     }
 
     /// <summary>Replaces the server's current files with the copy. The server must be stopped.</summary>
-    public void PutBack()
+    public void Restore()
     {
         foreach (var file in Directory.GetFiles(_directory))
             File.Delete(file);
-        foreach (var setAside in Directory.GetDirectories(_directory))
-            Directory.Delete(setAside, recursive: true);
+        foreach (var quarantined in Directory.GetDirectories(_directory))
+            Directory.Delete(quarantined, recursive: true);
         CopyFiles(_copy, _directory);
     }
 

@@ -7,7 +7,7 @@ namespace AkkaKv.Faults.Tests.Processes;
 /// </summary>
 internal sealed class TestNetwork : IDisposable
 {
-    private const string Nobody = "02:00:00:00:de:ad";
+    private const string UnusedMacAddress = "02:00:00:00:de:ad";
 
     private readonly string _name = $"kv{Environment.ProcessId % 10_000}";
     private readonly string _subnet = $"10.{200 + (Environment.ProcessId % 50)}.{Environment.ProcessId / 50 % 250}";
@@ -20,7 +20,7 @@ internal sealed class TestNetwork : IDisposable
     public static TestNetwork? TryCreate(int servers, out string reason)
     {
         reason = "";
-        if (!Machine.IsRoot)
+        if (!HostSystem.IsRoot)
         {
             reason = "network namespaces need root";
             return null;
@@ -29,7 +29,7 @@ internal sealed class TestNetwork : IDisposable
         var network = new TestNetwork(servers);
         foreach (var command in network.Commands())
         {
-            var (succeeded, output) = Machine.Try("ip", command.Split(' '));
+            var (succeeded, output) = HostSystem.TryRun("ip", command.Split(' '));
             if (succeeded)
                 continue;
             network.Dispose();
@@ -46,7 +46,7 @@ internal sealed class TestNetwork : IDisposable
 
     /// <summary>Drops all packets from server <paramref name="from"/> to server <paramref name="to"/>.</summary>
     public void Cut(int from, int to) =>
-        Ip($"-n {Namespace(from)} neigh replace {Address(to)} lladdr {Nobody} dev eth0 nud permanent");
+        Ip($"-n {Namespace(from)} neigh replace {Address(to)} lladdr {UnusedMacAddress} dev eth0 nud permanent");
 
     /// <summary>Restores every link.</summary>
     public void Heal()
@@ -55,15 +55,15 @@ internal sealed class TestNetwork : IDisposable
         {
             // `neigh flush` skips permanent entries, so each one is deleted explicitly. Most do not exist.
             for (var to = 1; to <= _servers; to++)
-                Machine.Try("ip", $"-n {Namespace(from)} neigh del {Address(to)} dev eth0".Split(' '));
+                HostSystem.TryRun("ip", $"-n {Namespace(from)} neigh del {Address(to)} dev eth0".Split(' '));
         }
     }
 
     public void Dispose()
     {
         for (var server = 1; server <= _servers; server++)
-            Machine.Try("ip", "netns", "del", Namespace(server));
-        Machine.Try("ip", "link", "del", $"{_name}br");
+            HostSystem.TryRun("ip", "netns", "del", Namespace(server));
+        HostSystem.TryRun("ip", "link", "del", $"{_name}br");
     }
 
     private IEnumerable<string> Commands()
@@ -84,7 +84,7 @@ internal sealed class TestNetwork : IDisposable
 
     private static void Ip(string command)
     {
-        var (succeeded, output) = Machine.Try("ip", command.Split(' '));
+        var (succeeded, output) = HostSystem.TryRun("ip", command.Split(' '));
         if (!succeeded)
             throw new InvalidOperationException($"`ip {command}` failed: {output.Trim()}");
     }

@@ -9,11 +9,12 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 public sealed class CountReceivedTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Clients_see_one_consistent_map_when_memory_counts_for_lease_holders()
+    public async Task History_is_linearizable_when_lease_holders_acknowledge_before_fsync()
     {
-        await using var cluster = await TestCluster.StartAsync(new TestClusterOptions(Setting: "count-received = on"));
-        var run = new MixedRun(cluster, seed: 8, clients: 4, output.WriteLine);
-        await run.RunAsync(TimeSpan.FromMinutes(2), [FaultKind.KillFollower, FaultKind.KillLeader, FaultKind.KillAll], strikes: 3);
+        await using var cluster = await ProcessCluster.StartAsync(new ProcessClusterOptions(Setting: "count-received = on"));
+        var run = new FaultRun(cluster, seed: 8, clients: 4, output.WriteLine);
+        await run.RunAsync(
+            TimeSpan.FromMinutes(2), [ClusterFault.KillFollower, ClusterFault.KillLeader, ClusterFault.KillAll], faultsMax: 3);
         output.WriteLine(run.Report());
         cluster.HasFailed = run.Violations.Count > 0;
         Assert.Empty(run.Violations);

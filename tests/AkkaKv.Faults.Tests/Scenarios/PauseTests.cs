@@ -5,10 +5,10 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
-public sealed class PauseTests(ClusterFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
+public sealed class PauseTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
     [Fact]
-    public Task A_frozen_leader_wakes_without_an_old_value_and_without_a_lost_write() => PlayAsync(async () =>
+    public Task Frozen_leader_resumes_without_a_stale_read_or_a_lost_write() => RunScenarioAsync(async () =>
     {
         var frozen = await Cluster.LeaderAsync();
         var others = Cluster.Others(frozen).ToList();
@@ -20,13 +20,13 @@ public sealed class PauseTests(ClusterFixture fixture, ITestOutputHelper output)
 
         // Send the read while the server is suspended, so that it is the first request handled after it resumes.
         using var client = Connect(frozen);
-        var asked = client.AskAsync("GET", key);
+        var pendingRead = client.ExecuteAsync("GET", key);
         frozen.Thaw();
-        var read = await asked;
-        Assert.True(!read.IsDone || read.Reply!.Text == "new", $"GET at the server that woke: {read}");
+        var read = await pendingRead;
+        Assert.True(!read.IsDone || read.Reply!.Text == "new", $"GET at the resumed server: {read}");
 
         // The others have removed the server. It rejoins when it learns that, and may report ready until then.
-        await client.WaitUntilClosedAsync(TestCluster.Patience);
+        await client.WaitUntilClosedAsync(ProcessCluster.Timeout);
         await Cluster.WaitUntilReadyAsync();
         await AssertEverywhereAsync(key, "new");
         await SetAsync(frozen, key, "after");
@@ -34,7 +34,7 @@ public sealed class PauseTests(ClusterFixture fixture, ITestOutputHelper output)
     });
 
     [Fact]
-    public Task A_frozen_follower_holds_up_nobody_for_long_and_wakes_without_an_old_value() => PlayAsync(async () =>
+    public Task Frozen_follower_does_not_block_writes_and_resumes_without_a_stale_read() => RunScenarioAsync(async () =>
     {
         var leader = await Cluster.LeaderAsync();
         var frozen = Cluster.Others(leader).First();
@@ -43,19 +43,19 @@ public sealed class PauseTests(ClusterFixture fixture, ITestOutputHelper output)
         frozen.Freeze();
         await SetAsync(leader, key, "new");
         using var client = Connect(frozen);
-        var asked = client.AskAsync("GET", key);
+        var pendingRead = client.ExecuteAsync("GET", key);
         frozen.Thaw();
-        var read = await asked;
-        Assert.True(!read.IsDone || read.Reply!.Text == "new", $"GET at the server that woke: {read}");
+        var read = await pendingRead;
+        Assert.True(!read.IsDone || read.Reply!.Text == "new", $"GET at the resumed server: {read}");
     });
 
     [Fact]
-    public Task Restarting_each_server_in_turn_fails_no_request_at_the_others() => PlayAsync(async () =>
+    public Task Rolling_restart_fails_no_request_at_the_other_servers() => RunScenarioAsync(async () =>
     {
         await using var probe = new StallProbe(Cluster.Servers);
         foreach (var server in Cluster.Servers)
         {
-            probe.Restart();
+            probe.Reset();
             Assert.Equal(0, await server.StopAsync(TimeSpan.FromSeconds(30)));
             server.Start();
             await Cluster.WaitUntilReadyAsync();
@@ -64,14 +64,18 @@ public sealed class PauseTests(ClusterFixture fixture, ITestOutputHelper output)
     });
 
     [Fact]
-    public Task Clients_in_the_middle_of_several_faults_see_one_consistent_map() => PlayAsync(async () =>
+    public Task History_is_linearizable_under_a_series_of_faults() => RunScenarioAsync(async () =>
     {
-        List<FaultKind> faults = [FaultKind.KillLeader, FaultKind.PauseLeader, FaultKind.PauseFollower, FaultKind.KillAll];
-        if (Needs(Cluster.Network is not null, "networks to cut", Cluster.NoNetworkBecause)) faults.Add(FaultKind.IsolateFollower);
-        var run = new MixedRun(Cluster, seed: 7, clients: 4, Output.WriteLine);
-        await run.RunAsync(TimeSpan.FromMinutes(2), faults, strikes: faults.Count);
+        List<ClusterFault> faults = [ClusterFault.KillLeader, ClusterFault.PauseLeader, ClusterFault.PauseFollower, ClusterFault.KillAll];
+        if (IsAvailable(Cluster.Network is not null, "network namespaces", Cluster.NoNetworkReason))
+        {
+            faults.Add(ClusterFault.IsolateFollower);
+        }
+
+        var run = new FaultRun(Cluster, seed: 7, clients: 4, Output.WriteLine);
+        await run.RunAsync(TimeSpan.FromMinutes(2), faults, faultsMax: faults.Count);
         Output.WriteLine(run.Report());
         Assert.Empty(run.Violations);
-        Assert.True(run.Holds > 20, $"Locks were taken {run.Holds} times: that shows nothing.");
+        Assert.True(run.Holds > 20, $"Only {run.Holds} locks were acquired, too few for a meaningful check.");
     });
 }

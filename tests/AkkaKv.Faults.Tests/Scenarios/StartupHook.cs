@@ -9,10 +9,10 @@ using Operation = AkkaKv.Core.Operations.Operation;
 /// </summary>
 internal static class StartupHook
 {
-    public static void Initialize() => OperationTable.Added = [new Novelty()];
+    public static void Initialize() => OperationTable.Added = [new FutureCommand()];
 
-    private sealed class Novelty() : Operation(
-        499, "string", "NOVELTY key value", "What the next version can do.", CommandFlags.Write, KeyPlaces.One)
+    private sealed class FutureCommand() : Operation(
+        499, "string", "NOVELTY key value", "A command that only the next version has.", CommandFlags.Write, KeyPlaces.One)
     {
         public override int Level => FeatureLevel.Current + 1;
 

@@ -16,16 +16,17 @@ public sealed class ClientTlsTests : IDisposable
     [Fact]
     public async Task Cacert_without_a_certificate_is_refused()
     {
-        var tls = new Tls { AuthorityFile = _folder.Write("server").Key };
-        var refusal = await Assert.ThrowsAsync<IOException>(() => tls.GreetAsync(new MemoryStream(), "localhost", CancellationToken.None));
-        Assert.StartsWith($"--cacert {tls.AuthorityFile} contains no PEM certificate", refusal.Message, StringComparison.Ordinal);
+        var tls = new Tls { CaFile = _folder.Write("server").Key };
+        var refusal =
+            await Assert.ThrowsAsync<IOException>(() => tls.AuthenticateAsync(new MemoryStream(), "localhost", CancellationToken.None));
+        Assert.StartsWith($"--cacert {tls.CaFile} contains no PEM certificate", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Server_that_trusts_only_the_root_accepts_a_client_certificate_from_an_intermediate()
     {
         var (server, client) = (_folder.Write("server"), _folder.WriteChain("client"));
-        var tls = new Tls { AuthorityFile = _folder.AuthorityFile, CertificateFile = client.Certificate, KeyFile = client.Key };
+        var tls = new Tls { CaFile = _folder.AuthorityFile, CertificateFile = client.Certificate, KeyFile = client.Key };
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var outgoing = new TcpClient();
@@ -35,7 +36,7 @@ public sealed class ClientTlsTests : IDisposable
 
         var handshake = accepted.AuthenticateAsServerAsync(
             new ServerCertificate(server.Certificate, server.Key, _folder.AuthorityFile).CreateServerOptions(requiresCertificate: true));
-        await using var secured = await tls.GreetAsync(outgoing.GetStream(), "localhost", CancellationToken.None);
+        await using var secured = await tls.AuthenticateAsync(outgoing.GetStream(), "localhost", CancellationToken.None);
         await handshake;
 
         Assert.Equal("CN=client", accepted.RemoteCertificate?.Subject);

@@ -9,7 +9,7 @@ public sealed class ImportTarget : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private readonly ServerProgram _server;
-    private readonly Connection _client;
+    private readonly FailoverConnection _client;
 
     public ImportTarget()
     {
@@ -45,7 +45,7 @@ public sealed class ImportTarget : IAsyncLifetime, IDisposable
         _folder.Dispose();
     }
 
-    public string Call(string command) => _client.Ask(command.Split(' ')).ToString();
+    public string Call(string command) => _client.Execute(command.Split(' ')).ToString();
 
     /// <summary>Runs commands that are separated by semicolons, and joins their replies in the same way.</summary>
     public string CallAll(string commands) => string.Join("; ", commands.Split("; ").Select(Call));

@@ -64,7 +64,7 @@ public sealed class LiveImportTests(ImportTarget target) : IClassFixture<ImportT
         Assert.Contains("--source-cacert", target.AssertFails(import => import.ImportLive(source.Address("rediss://:secret@"))));
         Assert.Empty(source.Received);
 
-        var tls = new Tls { AuthorityFile = certificates.AuthorityFile };
+        var tls = new Tls { CaFile = certificates.AuthorityFile };
         target.AssertImports(import => import.ImportLive(source.Address("rediss://:secret@", tls)));
         Assert.Equal("2", target.Call("LLEN list"));
     }

@@ -31,7 +31,7 @@ public sealed class BackupCommandTests : IDisposable
     public BackupCommandTests()
     {
         var (certificate, key) = _certificates.Write("both");
-        _tls = new Tls { AuthorityFile = _certificates.AuthorityFile, CertificateFile = certificate, KeyFile = key };
+        _tls = new Tls { CaFile = _certificates.AuthorityFile, CertificateFile = certificate, KeyFile = key };
     }
 
     public void Dispose()
@@ -48,7 +48,7 @@ public sealed class BackupCommandTests : IDisposable
             config,
             $$"""
             akkakv.tls {
-              certificate-file = "{{_tls.CertificateFile}}", key-file = "{{_tls.KeyFile}}", authority-file = "{{_tls.AuthorityFile}}"
+              certificate-file = "{{_tls.CertificateFile}}", key-file = "{{_tls.KeyFile}}", authority-file = "{{_tls.CaFile}}"
               clients = on, client-certificates = on
             }
             """);
@@ -57,22 +57,22 @@ public sealed class BackupCommandTests : IDisposable
         await running.EventuallyAsync(
             async () => await RunAsync("status", "--servers", server) is (ExitCode.Success, _), "the server is ready");
         using var client = Terminal.Connect([new ServerAddress("127.0.0.1", ports[1]) { Tls = _tls }]);
-        Assert.DoesNotContain(Writes.Select(line => client.Ask(line.Split(' '))), reply => reply.IsError);
-        client.Ask("SELECT", "0");
-        client.Ask(["RPUSH", "long", .. Enumerable.Range(0, 2000).Select(i => i.ToString(CultureInfo.InvariantCulture))]);
+        Assert.DoesNotContain(Writes.Select(line => client.Execute(line.Split(' '))), reply => reply.IsError);
+        client.Execute("SELECT", "0");
+        client.Execute(["RPUSH", "long", .. Enumerable.Range(0, 2000).Select(i => i.ToString(CultureInfo.InvariantCulture))]);
         Assert.Equal((0, "blue"), await RunAsync("--servers", server, "GET", "text"));
-        var before = Reads.Select(line => client.Ask(line.Split(' ')).ToString()).ToList();
+        var before = Reads.Select(line => client.Execute(line.Split(' ')).ToString()).ToList();
 
         var file = _folder.At("backup");
         Assert.Equal((ExitCode.Success, "read back"), Excerpt(await RunAsync("backup", file, "--servers", server), "read back"));
         Assert.Equal((ExitCode.RuntimeFailure, "exists"), Excerpt(await RunAsync("backup", file, "--servers", server), "exists"));
-        client.Ask("SET", "text", "green");
-        client.Ask("SET", "later", "1");
+        client.Execute("SET", "text", "green");
+        client.Execute("SET", "later", "1");
 
         Assert.Equal((ExitCode.RuntimeFailure, "--force"), Excerpt(await RunAsync("restore", file, "--servers", server), "--force"));
-        Assert.Equal("green", client.Ask("GET", "text").Text);
+        Assert.Equal("green", client.Execute("GET", "text").Text);
         Assert.Equal((ExitCode.Success, "10 keys"), Excerpt(await RunAsync("restore", file, "--servers", server, "--force"), "10 keys"));
-        Assert.Equal(before, Reads.Select(line => client.Ask(line.Split(' ')).ToString()));
+        Assert.Equal(before, Reads.Select(line => client.Execute(line.Split(' ')).ToString()));
 
         using var otherAuthority = new CertificateFolder();
         await using var untrusting = new ServerProgram("--cacert", otherAuthority.AuthorityFile, "--servers", server, "PING");
@@ -87,14 +87,14 @@ public sealed class BackupCommandTests : IDisposable
         await File.WriteAllBytesAsync(file, bytes);
         var refused = await RunAsync("restore", file, "--servers", server, "--force");
         Assert.Equal((ExitCode.RuntimeFailure, "not a valid backup"), Excerpt(refused, "not a valid backup"));
-        client.Ask("SELECT", "0");
-        Assert.Equal("blue", client.Ask("GET", "text").Text);
+        client.Execute("SELECT", "0");
+        Assert.Equal("blue", client.Execute("GET", "text").Text);
     }
 
     private async Task<(int Code, string Output)> RunAsync(params string[] arguments)
     {
         var servers = Array.IndexOf(arguments, "--servers");
-        string[] tls = ["--cacert", _tls.AuthorityFile!, "--cert", _tls.CertificateFile!, "--key", _tls.KeyFile!];
+        string[] tls = ["--cacert", _tls.CaFile!, "--cert", _tls.CertificateFile!, "--key", _tls.KeyFile!];
         await using var program = new ServerProgram([.. arguments[..servers], .. tls, .. arguments[servers..]]);
         var code = await program.ExitCodeAsync();
         return (code, program.Output);

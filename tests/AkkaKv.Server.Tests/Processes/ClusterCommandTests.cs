@@ -137,7 +137,7 @@ public sealed class ClusterCommandTests : IDisposable
         {
             try
             {
-                Assert.Equal(count + 1, client.Ask("INCR", "visits").Integer);
+                Assert.Equal(count + 1, client.Execute("INCR", "visits").Integer);
                 count++;
             }
             catch (ServerLostException)

@@ -28,7 +28,7 @@ public sealed class ImportTests : IDisposable
         await first.EventuallyAsync(
             async () => await RunAsync("status", "--servers", $"{source},{target}") is (ExitCode.Success, _), "both serve");
         using (var filled = Terminal.Connect([new ServerAddress("127.0.0.1", ports[1])]))
-            Assert.DoesNotContain(BackupCommandTests.Writes.Select(line => filled.Ask(line.Split(' '))), static reply => reply.IsError);
+            Assert.DoesNotContain(BackupCommandTests.Writes.Select(line => filled.Execute(line.Split(' '))), static reply => reply.IsError);
         var before = ReadContent(ports[1]);
 
         Assert.Equal(
@@ -56,7 +56,7 @@ public sealed class ImportTests : IDisposable
     private static List<string> ReadContent(int port)
     {
         using var client = Terminal.Connect([new ServerAddress("127.0.0.1", port)]);
-        return [.. BackupCommandTests.Reads.Append("DBSIZE").Select(line => client.Ask(line.Split(' ')).ToString())];
+        return [.. BackupCommandTests.Reads.Append("DBSIZE").Select(line => client.Execute(line.Split(' ')).ToString())];
     }
 
     private static async Task<(int Code, string Output)> RunAsync(params string[] arguments)

@@ -32,16 +32,16 @@ public sealed class PointInTimeBackupTests : IDisposable
                 async () => await RedisClient.SendAsync(ports[1], "SET first 1") == "+OK", "the server accepts writes");
             using var client = Terminal.Connect([new ServerAddress("127.0.0.1", ports[1])]);
             Assert.Equal(ExitCode.Success, BackupCommand.Run([new ServerAddress("127.0.0.1", ports[1])], _folder.At("early"), _output));
-            client.Ask("RPUSH", "list", "a", "b");
-            var written = Milliseconds(client.Ask("TIME"));
-            while (Milliseconds(client.Ask("TIME")) <= written + 1)
+            client.Execute("RPUSH", "list", "a", "b");
+            var written = Milliseconds(client.Execute("TIME"));
+            while (Milliseconds(client.Execute("TIME")) <= written + 1)
             {
                 // Waits until the next write gets a later timestamp.
             }
 
-            client.Ask("FLUSHALL");
-            client.Ask("SET", "later", "1");
-            var mistake = client.Ask("XRANGE", "akkakv:changes", "-", "+").Items
+            client.Execute("FLUSHALL");
+            client.Execute("SET", "later", "1");
+            var mistake = client.Execute("XRANGE", "akkakv:changes", "-", "+").Items
                 .Single(change => change.Items[1].Items.Any(field => field.Text == "flushall"));
             entry = mistake.Items[0].Text.Split('-')[0];
             var fields = mistake.Items[1].Items.Select(field => field.Text).ToList();

@@ -99,23 +99,23 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
         var file = Backup();
         Send(0, "DEL", "jobs");
         using var client = Terminal.Connect(_servers);
-        client.Ask("WATCH", "watched");
-        var before = client.Ask("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
+        client.Execute("WATCH", "watched");
+        var before = client.Execute("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
         using var worker = Terminal.Connect(_servers);
-        var blocked = Task.Run(() => worker.Ask("BLPOP", "jobs", "0"));
+        var blocked = Task.Run(() => worker.Execute("BLPOP", "jobs", "0"));
         await _programs[0].EventuallyAsync(
             () => Task.FromResult(Send(0, "INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal)), "BLPOP blocks");
 
         Restore(file);
 
         Assert.Equal("restored", (await blocked).Items[1].Text);
-        client.Ask("MULTI");
-        client.Ask("SET", "watched", "2");
-        Assert.True(client.Ask("EXEC").IsNull);
+        client.Execute("MULTI");
+        client.Execute("SET", "watched", "2");
+        Assert.True(client.Execute("EXEC").IsNull);
         Assert.StartsWith("GONE", Send(0, "XREAD", "STREAMS", "akkakv:changes", before), StringComparison.Ordinal);
-        var after = client.Ask("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
-        client.Ask("SET", "later", "1");
-        var changes = client.Ask("XREAD", "BLOCK", "0", "STREAMS", "akkakv:changes", after);
+        var after = client.Execute("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
+        client.Execute("SET", "later", "1");
+        var changes = client.Execute("XREAD", "BLOCK", "0", "STREAMS", "akkakv:changes", after);
         Assert.Contains("later", changes.ToString(), StringComparison.Ordinal);
     }
 
@@ -136,7 +136,7 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
     private string Send(int server, params string[] command)
     {
         using var connection = Terminal.Connect([_servers[server]]);
-        var reply = connection.Ask(command);
+        var reply = connection.Execute(command);
         return reply.Kind == Resp.RespKind.Integer ? $"{reply.Integer}" : reply.Text;
     }
 

@@ -22,7 +22,7 @@ public sealed class SubcommandLoginTests : IDisposable
         Assert.Equal("+OK", await RedisClient.SendAsync(ports[1], $"ACL SETUSER ops on >{Password} ~* &* +@all"));
         var address = new ServerAddress("127.0.0.1", ports[1]) { Credentials = new("ops", Password) };
         using (var client = Terminal.Connect([address]))
-            client.Ask("ACL", "SETUSER", "default", "off").ThrowIfError();
+            client.Execute("ACL", "SETUSER", "default", "off").ThrowIfError();
         string[] named = ["--servers", $"{address}", "--user", "ops", "-a", Password];
         string[] uri = ["-u", $"redis://ops:{Uri.EscapeDataString(Password)}@{address}"];
 

@@ -9,7 +9,7 @@ internal sealed class BinaryClient(int port) : IDisposable
 {
     private const int PipelineLength = 500;
 
-    private readonly Connection _connection = Terminal.Connect([new ServerAddress("127.0.0.1", port)]);
+    private readonly FailoverConnection _connection = Terminal.Connect([new ServerAddress("127.0.0.1", port)]);
 
     public static string TextOf(RespValue value) =>
         value.Kind == RespKind.Integer ? value.Text : Encoding.Latin1.GetString(value.Bytes.Span);
@@ -21,7 +21,7 @@ internal sealed class BinaryClient(int port) : IDisposable
         var replies = new List<RespValue>();
         foreach (var batch in commands.Chunk(PipelineLength))
         {
-            foreach (var (command, reply) in batch.Zip(_connection.AskAll([.. batch.Select(Encode)])))
+            foreach (var (command, reply) in batch.Zip(_connection.ExecuteAll([.. batch.Select(Encode)])))
             {
                 if (reply.IsError)
                     Assert.Fail($"{string.Join(' ', command.Take(2))}: {reply.Text}");

@@ -83,7 +83,7 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
         }
 
         if (kind == OperationKind.SetIfEqual) expected = cluster.Keys.LastSeen(key);
-        request.Add(kind, key, RegisterModel.Writes(kind) ? text : null, expected);
+        request.Add(kind, key, RegisterModel.HasInput(kind) ? text : null, expected);
         var isNew = kind == OperationKind.Set && milliseconds is null && register.IsString
             && cluster.Upgrades.TrySay(_server!, _commands, key, text);
         if (!isNew) register.Write(_commands, kind, key, text, expected, milliseconds);

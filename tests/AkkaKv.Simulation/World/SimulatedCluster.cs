@@ -19,7 +19,7 @@ internal sealed class SimulatedCluster
     private readonly FileNemesis _fileNemesis;
     private readonly Oracle _oracle;
     private readonly SimulatedClient[] _clients;
-    private readonly List<Operation> _history = [];
+    private readonly List<RecordedOperation> _history = [];
     private readonly Lie _lie;
     private long _moment;
 
@@ -257,7 +257,7 @@ internal sealed class SimulatedCluster
 
     public IFileSystem DiskFor(SimulatedFileSystem disk) => _lie.Disk(disk);
 
-    public void Keep(Operation operation) => _history.Add(operation);
+    public void Keep(RecordedOperation operation) => _history.Add(operation);
 
     public ReplicationSettings SettingsOf(ReplicaId id) => new()
     {
@@ -306,7 +306,7 @@ internal sealed class SimulatedCluster
         foreach (var (key, verdict, operations) in Checker.CheckKeys(_history.Where(static operation => !KeySpace.Expires(operation.Key))))
         {
             if (verdict == Verdict.Illegal)
-                throw new SafetyViolationException($"the history of {key} is not linearizable: {Story.Tell(operations)}");
+                throw new SafetyViolationException($"the history of {key} is not linearizable: {Counterexample.Describe(operations)}");
             if (verdict == Verdict.Unknown)
                 throw new SafetyViolationException($"the history of {key} is too concurrent to be checked: {operations.Count} operations");
         }

@@ -6,7 +6,7 @@ using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Verification;
-using Operation = AkkaKv.Verification.Operation;
+using Operation = AkkaKv.Verification.RecordedOperation;
 
 namespace AkkaKv.Simulation.World;
 

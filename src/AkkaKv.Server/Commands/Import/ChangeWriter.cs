@@ -10,7 +10,7 @@ namespace AkkaKv.Server.Commands.Import;
 /// to the batch's number. After an uncertain outcome the marker shows whether the batch was applied; if the first attempt is only delayed,
 /// WATCH aborts whichever of the two attempts comes second.
 /// </summary>
-internal sealed class ChangeWriter(Connection target, ImportWarnings warnings)
+internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings warnings)
 {
     private const int MarkerDatabase = Limits.DatabasesMax - 1;
 
@@ -53,7 +53,7 @@ internal sealed class ChangeWriter(Connection target, ImportWarnings warnings)
         try
         {
             if (_sequence > 0)
-                target.AskAll([Arg.Command("UNWATCH"), Select(MarkerDatabase), Arg.Command("DEL", _marker)]);
+                target.ExecuteAll([Arg.Command("UNWATCH"), Select(MarkerDatabase), Arg.Command("DEL", _marker)]);
         }
         catch (ServerLostException)
         {
@@ -85,7 +85,7 @@ internal sealed class ChangeWriter(Connection target, ImportWarnings warnings)
 
                 // The WATCH for the next batch travels with this one. It is confirmed before that batch is sent, as it must be.
                 _isWatching = false;
-                var replies = target.AskAll([Arg.Command("MULTI"), .. commands, Arg.Command("EXEC"), Arg.Command("WATCH", _marker)]);
+                var replies = target.ExecuteAll([Arg.Command("MULTI"), .. commands, Arg.Command("EXEC"), Arg.Command("WATCH", _marker)]);
                 var outcome = replies[^2];
                 if (outcome.Kind == RespKind.Array)
                 {
@@ -117,7 +117,7 @@ internal sealed class ChangeWriter(Connection target, ImportWarnings warnings)
     /// <summary>Watches the marker and returns its value.</summary>
     private long WatchMarker()
     {
-        var replies = target.AskAll(
+        var replies = target.ExecuteAll(
             [Arg.Command("UNWATCH"), Select(MarkerDatabase), Arg.Command("WATCH", _marker), Arg.Command("GET", _marker)]);
         if (replies.FirstOrDefault(static reply => reply.IsError) is { } error)
             throw IsTransient(error) ? new ServerLostException(error.Text) : new IOException($"The target refused a read: {error.Text}");

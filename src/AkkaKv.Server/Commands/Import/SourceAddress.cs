@@ -25,7 +25,7 @@ internal sealed record SourceAddress(ServerAddress Server, string? User, string?
         var isSecure = uri.Scheme is "rediss" or "valkeys";
         if (!isSecure && tls != new Tls())
             throw new ConfigurationProblemException("--source-cacert, --source-cert and --source-key need a rediss:// URL.");
-        var (server, user, password) = ServerAddress.Read(uri);
+        var (server, user, password) = ServerAddress.ParseUri(uri);
         return new SourceAddress(server with { Tls = isSecure ? tls : null }, user, password, timeout);
     }
 

@@ -6,8 +6,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Server.Commands.Import;
 
 /// <summary>
-/// A RESP2 connection to the source. Unlike <see cref="Connection"/> it never reconnects, because a SCAN cursor and a replication stream
-/// mean nothing to a restarted server. One thread may read while others send. Failures throw <see cref="IOException"/>.
+/// A RESP2 connection to the source. Unlike <see cref="FailoverConnection"/> it never reconnects, because a SCAN cursor and a replication
+/// stream mean nothing to a restarted server. One thread may read while others send. Failures throw <see cref="IOException"/>.
 /// </summary>
 internal sealed class SourceConnection : IDisposable
 {
@@ -112,7 +112,7 @@ internal sealed class SourceConnection : IDisposable
             _socket.ConnectAsync(server.Host, server.Port, limit.Token).AsTask().GetAwaiter().GetResult();
             _socket.ReceiveTimeout = _socket.SendTimeout = (int)Address.Timeout.TotalMilliseconds;
             var stream = new NetworkStream(_socket);
-            return server.Tls is null ? stream : server.Tls.GreetAsync(stream, server.Host, limit.Token).GetAwaiter().GetResult();
+            return server.Tls is null ? stream : server.Tls.AuthenticateAsync(stream, server.Host, limit.Token).GetAwaiter().GetResult();
         }
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
         {

@@ -34,7 +34,7 @@ internal sealed class SourceOptions
     {
         var tls = new Tls
         {
-            AuthorityFile = parsed.GetValue(_caFile),
+            CaFile = parsed.GetValue(_caFile),
             CertificateFile = parsed.GetValue(_certificate),
             KeyFile = parsed.GetValue(_key),
         };

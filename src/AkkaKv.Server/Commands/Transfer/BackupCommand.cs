@@ -21,10 +21,10 @@ internal static class BackupCommand
     }
 
     /// <summary>Passes the bytes of a new backup to a sink.</summary>
-    public static void Download(Connection connection, BackupFile.ChunkSink sink, ProgressReporter? progress = null)
+    public static void Download(FailoverConnection connection, BackupFile.ChunkSink sink, ProgressReporter? progress = null)
     {
-        var number = connection.Ask("BACKUP", "BEGIN").ThrowIfError().Text;
-        while (connection.Ask("BACKUP", "NEXT", number).ThrowIfError() is { IsNull: false } chunk)
+        var number = connection.Execute("BACKUP", "BEGIN").ThrowIfError().Text;
+        while (connection.Execute("BACKUP", "NEXT", number).ThrowIfError() is { IsNull: false } chunk)
         {
             if (chunk.Bytes.IsEmpty)
                 Thread.Sleep(PollInterval); // The server has not begun its snapshot yet.

@@ -59,7 +59,7 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
 
         // A user without permission for INFO learns of the limit when the servers refuse a chunk.
         using var connection = Terminal.Connect(servers);
-        var info = connection.Ask("INFO", "memory").Text.Split("\r\n");
+        var info = connection.Execute("INFO", "memory").Text.Split("\r\n");
         var (used, max) = (Field("used_memory:"), Field("maxmemory:"));
         if (max == 0 || used + needed <= max)
             return;

@@ -14,7 +14,7 @@ internal sealed class RetryingConnection(ImmutableArray<ServerAddress> servers) 
 
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
 
-    private Connection? _connection;
+    private FailoverConnection? _connection;
     private int _first;
 
     /// <summary>Returns the reply, which may be an error that another attempt would not change.</summary>
@@ -32,8 +32,8 @@ internal sealed class RetryingConnection(ImmutableArray<ServerAddress> servers) 
             string failure;
             try
             {
-                _connection ??= new Connection([.. servers[_first..], .. servers[.._first]]) { ReplyTimeout = ReplyTimeout };
-                var reply = _connection.Ask(arguments);
+                _connection ??= new FailoverConnection([.. servers[_first..], .. servers[.._first]]) { ReplyTimeout = ReplyTimeout };
+                var reply = _connection.Execute(arguments);
                 if (!IsTransient(reply))
                     return reply;
                 failure = reply.Text;

@@ -4,10 +4,10 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
-public sealed class CrashTests(ClusterFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
+public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
     [Fact]
-    public Task What_is_set_at_one_server_is_read_at_the_others() => PlayAsync(async () =>
+    public Task Write_at_one_server_is_readable_at_the_others() => RunScenarioAsync(async () =>
     {
         foreach (var server in Cluster.Servers)
         {
@@ -24,7 +24,7 @@ public sealed class CrashTests(ClusterFixture fixture, ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public Task A_killed_server_is_not_missed_and_catches_up(int id) => PlayAsync(async () =>
+    public Task Cluster_serves_without_a_killed_server_which_later_catches_up(int id) => RunScenarioAsync(async () =>
     {
         var killed = Cluster.Servers[id - 1];
         var key = NewKey();
@@ -45,21 +45,21 @@ public sealed class CrashTests(ClusterFixture fixture, ITestOutputHelper output)
     });
 
     [Fact]
-    public Task A_power_cut_under_load_loses_no_acknowledged_write() => PlayAsync(async () =>
+    public Task Killing_all_servers_under_load_loses_no_acknowledged_write() => RunScenarioAsync(async () =>
     {
-        await using var workload = new Workload(Cluster.Targets(), NewKey(), clients: 6, seed: 3);
+        await using var workload = new RegisterWorkload(Cluster.Endpoints(), NewKey(), clients: 6, seed: 3);
         await UntilDoneAsync(workload, 500);
         foreach (var server in Cluster.Servers)
             server.Kill();
         await Cluster.HealAsync();
         await UntilDoneAsync(workload, workload.Done + 100);
-        await AssertSoundAsync(workload);
+        await AssertLinearizableAsync(workload);
     });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task One_server_alone_refuses_writes_and_never_answers_with_an_old_value(bool isLeader) => PlayAsync(async () =>
+    public Task Server_without_a_quorum_refuses_writes_and_returns_no_stale_value(bool isLeader) => RunScenarioAsync(async () =>
     {
         var leader = await Cluster.LeaderAsync();
         var alone = isLeader ? leader : Cluster.Others(leader).First();
@@ -74,8 +74,8 @@ public sealed class CrashTests(ClusterFixture fixture, ITestOutputHelper output)
             await Task.Delay(10);
         using var writer = Connect(alone);
         using var reader = Connect(alone);
-        var reading = reader.AskAsync("GET", key);
-        var write = await writer.AskAsync("SET", key, "never");
+        var reading = reader.ExecuteAsync("GET", key);
+        var write = await writer.ExecuteAsync("SET", key, "never");
         Assert.Equal(OutcomeKind.Refused, write.Kind);
         Assert.Contains(write.Prefix, (string[])["NOREPLICAS", "TRYAGAIN"]);
         var read = await reading;
@@ -92,10 +92,10 @@ public sealed class CrashTests(ClusterFixture fixture, ITestOutputHelper output)
     [InlineData(1, 2)]
     [InlineData(2, 1)]
     [InlineData(3, 1)]
-    public Task One_of_two_that_were_killed_comes_back_and_the_other_is_not_waited_for(int survivor, int back) => PlayAsync(async () =>
+    public Task Cluster_recovers_when_one_of_two_killed_servers_restarts(int survivor, int restarted) => RunScenarioAsync(async () =>
     {
         var alive = Cluster.Servers[survivor - 1];
-        var returning = Cluster.Servers[back - 1];
+        var returning = Cluster.Servers[restarted - 1];
         var key = NewKey();
         await SetAsync(alive, key, "before");
         foreach (var server in Cluster.Others(alive))
@@ -104,7 +104,7 @@ public sealed class CrashTests(ClusterFixture fixture, ITestOutputHelper output)
             await Task.Delay(10);
 
         returning.Start();
-        await Task.WhenAll(alive.WaitUntilReadyAsync(TestCluster.Patience), returning.WaitUntilReadyAsync(TestCluster.Patience));
+        await Task.WhenAll(alive.WaitUntilReadyAsync(ProcessCluster.Timeout), returning.WaitUntilReadyAsync(ProcessCluster.Timeout));
         await AssertValueAsync(returning, key, "before");
         await SetAsync(returning, key, "after");
         await AssertValueAsync(alive, key, "after");
@@ -117,25 +117,25 @@ public sealed class CrashTests(ClusterFixture fixture, ITestOutputHelper output)
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public Task After_a_power_cut_any_two_servers_are_enough(int missing) => PlayAsync(async () =>
+    public Task Any_two_servers_recover_the_cluster_after_all_were_killed(int missing) => RunScenarioAsync(async () =>
     {
-        var back = Cluster.Others(Cluster.Servers[missing - 1]).ToList();
+        var restarted = Cluster.Others(Cluster.Servers[missing - 1]).ToList();
         var key = NewKey();
-        await SetAsync(back[0], key, "before");
+        await SetAsync(restarted[0], key, "before");
         foreach (var server in Cluster.Servers)
             server.Kill();
 
-        foreach (var server in back)
+        foreach (var server in restarted)
             server.Start();
-        await Task.WhenAll(back.Select(server => server.WaitUntilReadyAsync(TestCluster.Patience)));
-        await AssertValueAsync(back[1], key, "before");
-        await SetAsync(back[1], key, "after");
+        await Task.WhenAll(restarted.Select(server => server.WaitUntilReadyAsync(ProcessCluster.Timeout)));
+        await AssertValueAsync(restarted[1], key, "before");
+        await SetAsync(restarted[1], key, "after");
 
         await Cluster.HealAsync();
         await AssertEverywhereAsync(key, "after");
     });
 
-    private static async Task UntilDoneAsync(Workload workload, long operations)
+    private static async Task UntilDoneAsync(RegisterWorkload workload, long operations)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (workload.Done < operations)

@@ -8,18 +8,18 @@ namespace AkkaKv.Verification;
 /// The data type of a contested key, and the commands that clients run on it. The checker models registers, counters and lists. A score in
 /// a sorted set is checked as a counter, and the last entry of a stream as a register.
 /// </summary>
-public abstract class KeyForm
+public abstract class ContestedKeyType
 {
     /// <summary>The types of a workload's contested keys, one per key.</summary>
-    public static readonly IReadOnlyList<KeyForm> All =
-        [new CounterForm(), new StringForm(), new ListForm(), new ScoreForm(), new StringForm(), new StreamForm()];
+    public static readonly IReadOnlyList<ContestedKeyType> All =
+        [new CounterKeyType(), new StringKeyType(), new ListKeyType(), new ScoreKeyType(), new StringKeyType(), new StreamKeyType()];
 
     /// <summary>Chooses a write operation.</summary>
-    /// <param name="draw">A random number from 0 to 99.</param>
+    /// <param name="roll">A random number from 0 to 99.</param>
     /// <param name="wasSeen">Whether a client has seen a value in the key.</param>
-    public abstract OperationKind Choose(int draw, bool wasSeen);
+    public abstract OperationKind ChooseWrite(int roll, bool wasSeen);
 
-    public abstract string[] Command(Operation operation);
+    public abstract string[] Command(RecordedOperation operation);
 
     /// <summary>Converts a reply to the output that <see cref="RegisterModel"/> expects.</summary>
     public virtual string? Output(OperationKind kind, RespValue reply) => kind switch
@@ -29,9 +29,9 @@ public abstract class KeyForm
         _ => reply.IsNull ? null : reply.ToString(),
     };
 
-    private class StringForm : KeyForm
+    private class StringKeyType : ContestedKeyType
     {
-        public override OperationKind Choose(int draw, bool wasSeen) => draw switch
+        public override OperationKind ChooseWrite(int roll, bool wasSeen) => roll switch
         {
             < 13 => OperationKind.Delete,
             < 31 => OperationKind.SetIfAbsent,
@@ -39,7 +39,7 @@ public abstract class KeyForm
             _ => OperationKind.Set,
         };
 
-        public override string[] Command(Operation operation) => operation.Kind switch
+        public override string[] Command(RecordedOperation operation) => operation.Kind switch
         {
             OperationKind.Get => ["GET", operation.Key],
             OperationKind.Set => ["SET", operation.Key, operation.Input!],
@@ -51,18 +51,18 @@ public abstract class KeyForm
         };
     }
 
-    private sealed class CounterForm : StringForm
+    private sealed class CounterKeyType : StringKeyType
     {
-        public override OperationKind Choose(int draw, bool wasSeen) => draw < 13 ? OperationKind.Delete : OperationKind.Increment;
+        public override OperationKind ChooseWrite(int roll, bool wasSeen) => roll < 13 ? OperationKind.Delete : OperationKind.Increment;
     }
 
-    private sealed class ScoreForm : KeyForm
+    private sealed class ScoreKeyType : ContestedKeyType
     {
         private const string Member = "member";
 
-        public override OperationKind Choose(int draw, bool wasSeen) => draw < 13 ? OperationKind.Delete : OperationKind.Increment;
+        public override OperationKind ChooseWrite(int roll, bool wasSeen) => roll < 13 ? OperationKind.Delete : OperationKind.Increment;
 
-        public override string[] Command(Operation operation) => operation.Kind switch
+        public override string[] Command(RecordedOperation operation) => operation.Kind switch
         {
             OperationKind.Get => ["ZSCORE", operation.Key, Member],
             OperationKind.Delete => ["ZREM", operation.Key, Member],
@@ -72,12 +72,12 @@ public abstract class KeyForm
     }
 
     /// <summary>A FIFO queue: elements are pushed at the tail and popped at the head.</summary>
-    private sealed class ListForm : KeyForm
+    private sealed class ListKeyType : ContestedKeyType
     {
-        public override OperationKind Choose(int draw, bool wasSeen) =>
-            draw < 6 ? OperationKind.Delete : draw < 55 ? OperationKind.Pop : OperationKind.Push;
+        public override OperationKind ChooseWrite(int roll, bool wasSeen) =>
+            roll < 6 ? OperationKind.Delete : roll < 55 ? OperationKind.Pop : OperationKind.Push;
 
-        public override string[] Command(Operation operation) => operation.Kind switch
+        public override string[] Command(RecordedOperation operation) => operation.Kind switch
         {
             OperationKind.Get => ["LRANGE", operation.Key, "0", "-1"],
             OperationKind.Delete => ["DEL", operation.Key],
@@ -90,11 +90,11 @@ public abstract class KeyForm
             : reply.Items.Count == 0 ? null : string.Join(RegisterModel.Separator, reply.Items.Select(element => element.Text));
     }
 
-    private sealed class StreamForm : KeyForm
+    private sealed class StreamKeyType : ContestedKeyType
     {
-        public override OperationKind Choose(int draw, bool wasSeen) => draw < 13 ? OperationKind.Delete : OperationKind.Set;
+        public override OperationKind ChooseWrite(int roll, bool wasSeen) => roll < 13 ? OperationKind.Delete : OperationKind.Set;
 
-        public override string[] Command(Operation operation) => operation.Kind switch
+        public override string[] Command(RecordedOperation operation) => operation.Kind switch
         {
             OperationKind.Get => ["XREVRANGE", operation.Key, "+", "-", "COUNT", "1"],
             OperationKind.Delete => ["XTRIM", operation.Key, "MAXLEN", "0"],

@@ -3,25 +3,25 @@ using AkkaKv.Faults.Tests.Processes;
 namespace AkkaKv.Faults.Tests.Scenarios;
 
 /// <summary>Tests rule R22 with real servers. Most of the time goes into starting servers.</summary>
-public sealed class UpgradeTests
+public sealed class MixedVersionTests
 {
     private static readonly string NextVersion = typeof(StartupHook).Assembly.Location;
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(15);
 
     [Fact]
-    public async Task Servers_of_two_versions_serve_together_whichever_leads_and_what_is_new_works_once_all_have_it()
+    public async Task Mixed_versions_serve_under_either_leader_and_new_commands_work_once_all_are_upgraded()
     {
-        await using var cluster = await TestCluster.StartAsync(new TestClusterOptions(Hook: NextVersion));
+        await using var cluster = await ProcessCluster.StartAsync(new ProcessClusterOptions(Hook: NextVersion));
         var upgraded = cluster.Servers[0];
         var first = await cluster.LeaderAsync();
         await CheckMixedAsync(cluster, "first");
 
         // The oldest member leads, so restarting the leader moves the leadership. Repeat until the other version leads.
-        ServerProcess second;
+        ServerUnderTest second;
         do
         {
             var leader = await cluster.LeaderAsync();
-            Assert.Equal(0, await leader.StopAsync(TestCluster.Patience));
+            Assert.Equal(0, await leader.StopAsync(ProcessCluster.Timeout));
             await cluster.HealAsync();
             second = await cluster.LeaderAsync();
         }
@@ -31,41 +31,41 @@ public sealed class UpgradeTests
         foreach (var server in cluster.Others(upgraded))
         {
             server.Hook = NextVersion;
-            Assert.Equal(0, await server.StopAsync(TestCluster.Patience));
+            Assert.Equal(0, await server.StopAsync(ProcessCluster.Timeout));
         }
 
         await cluster.HealAsync();
 
         foreach (var server in cluster.Servers)
         {
-            var outcome = await AskAsync(server, "NOVELTY", "k", $"{server.Id}");
+            var outcome = await ExecuteAsync(server, "NOVELTY", "k", $"{server.Id}");
             while (outcome.Prefix == "TRYAGAIN")
-                outcome = await AskAsync(server, "NOVELTY", "k", $"{server.Id}");
+                outcome = await ExecuteAsync(server, "NOVELTY", "k", $"{server.Id}");
             Assert.True(outcome.IsDone, $"{outcome}");
         }
 
-        Assert.Equal("3", (await AskAsync(upgraded, "GET", "k")).Reply?.Text);
+        Assert.Equal("3", (await ExecuteAsync(upgraded, "GET", "k")).Reply?.Text);
     }
 
     /// <summary>Asserts that all servers accept a command that both versions know, and that none accepts the new command.</summary>
-    private static async Task CheckMixedAsync(TestCluster cluster, string value)
+    private static async Task CheckMixedAsync(ProcessCluster cluster, string value)
     {
         foreach (var server in cluster.Servers)
         {
-            Assert.True((await AskAsync(server, "SET", "k", value)).IsDone);
-            var outcome = await AskAsync(server, "NOVELTY", "k", "early");
+            Assert.True((await ExecuteAsync(server, "SET", "k", value)).IsDone);
+            var outcome = await ExecuteAsync(server, "NOVELTY", "k", "early");
             Assert.Equal(OutcomeKind.Refused, outcome.Kind);
             Assert.Equal(server.Hook is null ? "ERR" : "TRYAGAIN", outcome.Prefix);
-            Assert.Equal("ERR", (await AskAsync(server, "EVAL", "return redis.call('novelty', KEYS[1], 'early')", "1", "k")).Prefix);
+            Assert.Equal("ERR", (await ExecuteAsync(server, "EVAL", "return redis.call('novelty', KEYS[1], 'early')", "1", "k")).Prefix);
         }
 
         foreach (var server in cluster.Servers)
-            Assert.Equal(value, (await AskAsync(server, "GET", "k")).Reply?.Text);
+            Assert.Equal(value, (await ExecuteAsync(server, "GET", "k")).Reply?.Text);
     }
 
-    private static async Task<Outcome> AskAsync(ServerProcess server, params string[] command)
+    private static async Task<Outcome> ExecuteAsync(ServerUnderTest server, params string[] command)
     {
         using var client = new KvClient(server.Host, server.ClientPort, ClientTimeout);
-        return await client.AskAsync(command);
+        return await client.ExecuteAsync(command);
     }
 }

@@ -6,7 +6,7 @@ public enum OperationKind
     /// <summary>Reads the key. Output: the value, or null if the key is absent.</summary>
     Get,
 
-    /// <summary>Writes <see cref="Operation.Input"/>.</summary>
+    /// <summary>Writes <see cref="RecordedOperation.Input"/>.</summary>
     Set,
 
     /// <summary>Deletes the key. Output: "1" if it existed, otherwise "0".</summary>
@@ -15,16 +15,18 @@ public enum OperationKind
     /// <summary>Adds one to a number; an absent key counts as 0. Output: the new value.</summary>
     Increment,
 
-    /// <summary>Writes <see cref="Operation.Input"/> if the key is absent. Output: "OK", or null if the key existed.</summary>
+    /// <summary>Writes <see cref="RecordedOperation.Input"/> if the key is absent. Output: "OK", or null if the key existed.</summary>
     SetIfAbsent,
 
-    /// <summary>Writes <see cref="Operation.Input"/> when the value is <see cref="Operation.Expected"/>. Output: "OK" or null.</summary>
+    /// <summary>
+    /// Writes <see cref="RecordedOperation.Input"/> when the value is <see cref="RecordedOperation.Expected"/>. Output: "OK" or null.
+    /// </summary>
     SetIfEqual,
 
     /// <summary>Adds a member to a set. Output: "1" if it is new, otherwise "0".</summary>
     Add,
 
-    /// <summary>Appends <see cref="Operation.Input"/> to a list. Output: the new length.</summary>
+    /// <summary>Appends <see cref="RecordedOperation.Input"/> to a list. Output: the new length.</summary>
     Push,
 
     /// <summary>Removes the first element of a list. Output: the element, or null if the list is empty.</summary>
@@ -40,7 +42,7 @@ public enum OperationKind
 /// <param name="Output">The result; meaningless if the outcome is unknown.</param>
 /// <param name="Invoked">The earliest time at which the operation can take effect.</param>
 /// <param name="Returned">The latest time at which the operation can take effect; <see cref="Never"/> if the outcome is unknown.</param>
-public sealed record Operation(
+public sealed record RecordedOperation(
     int Client, OperationKind Kind, string Key, string? Input, string? Expected, string? Output, long Invoked, long Returned)
 {
     /// <summary>

@@ -6,27 +6,27 @@ namespace AkkaKv.Tidy.Tests;
 /// Checks that the core is deterministic, so that a simulation can be replayed from its seed. Scripts run in the core on every replica, so
 /// the Lua interpreter has the same rules, and more for floating-point functions and hash codes.
 /// </summary>
-public sealed class CoreTests
+public sealed class DeterminismTests
 {
     private static readonly (string Pattern, string Why)[] Banned =
     [
-        (@"\bDateTime(Offset)?\b", "time is told by IClock, which the simulator winds"),
-        (@"\bStopwatch\b", "time is told by IClock, which the simulator winds"),
-        (@"\bTimeProvider\b", "time is told by IClock, which the simulator winds"),
-        (@"\bEnvironment\.", "the machine must not show"),
+        (@"\bDateTime(Offset)?\b", "use IClock, which the simulation controls"),
+        (@"\bStopwatch\b", "use IClock, which the simulation controls"),
+        (@"\bTimeProvider\b", "use IClock, which the simulation controls"),
+        (@"\bEnvironment\.", "results must not depend on the machine"),
         (@"\bTask\b", "the order of tasks is not repeatable; the host does the work and reports"),
         (@"\b(async|await)\b", "the order of tasks is not repeatable; the host does the work and reports"),
         (@"\bThread(Pool|Local|Static)?\b", "the host owns the one thread that the core runs on"),
         (@"\b(Timer|PeriodicTimer)\b", "the host wakes the core at NextWake"),
         (@"\bnew Random\b|\bRandom\.Shared\b", "its sequence may change with the version of .NET"),
-        (@"\bRandomNumberGenerator\b", "chance comes in as an argument"),
-        (@"\bGuid\.(NewGuid|CreateVersion7)\b", "identities come in as arguments"),
+        (@"\bRandomNumberGenerator\b", "pass randomness in as an argument"),
+        (@"\bGuid\.(NewGuid|CreateVersion7)\b", "pass identifiers in as arguments"),
         (@"\b(File|Directory|FileStream)\b[.(]", "the host does input and output"),
         (@"\b(Socket|TcpClient|HttpClient)\b", "the host does input and output"),
-        (@"\bConsole\.", "the host does input and output; operators are told by notices"),
-        (@"\bHashCode\b", "it is seeded anew in every process"),
+        (@"\bConsole\.", "the host does input and output; report to operators with notices"),
+        (@"\bHashCode\b", "its seed differs in every process"),
         (@"\b(HashSet|ImmutableHashSet|ImmutableDictionary|FrozenSet|FrozenDictionary|ConcurrentDictionary)<",
-            "its enumeration has another order in every process; use a sorted collection"),
+            "its enumeration order differs between processes; use a sorted collection"),
     ];
 
     private static readonly (string Pattern, string Why)[] BannedInScripts =
@@ -37,12 +37,12 @@ public sealed class CoreTests
     ];
 
     [Fact]
-    public void The_core_has_no_clock_thread_file_or_chance() => FindNothing("src/AkkaKv.Core", Banned);
+    public void Core_uses_no_clock_threads_IO_or_randomness() => AssertNoBannedApi("src/AkkaKv.Core", Banned);
 
     [Fact]
-    public void Scripts_have_none_either() => FindNothing("src/AkkaKv.Lua", BannedInScripts);
+    public void Lua_interpreter_uses_no_nondeterministic_API() => AssertNoBannedApi("src/AkkaKv.Lua", BannedInScripts);
 
-    private static void FindNothing(string project, (string Pattern, string Why)[] banned) => Findings.None(
+    private static void AssertNoBannedApi(string project, (string Pattern, string Why)[] banned) => RuleAssert.NoViolations(
         $"Banned in {project}:",
         from file in Repository.CSharp(project)
         from line in file.Lines
@@ -61,14 +61,14 @@ public sealed class CoreTests
     [InlineData("File.ReadAllText(path);")]
     [InlineData("Environment.Exit(1);")]
     [InlineData("foreach (var name in new HashSet<string>(names))")]
-    public void The_alarm_rings(string code) => Assert.Contains(Banned, ban => Regex.IsMatch(WithoutComment(code), ban.Pattern));
+    public void Banned_API_is_detected(string code) => Assert.Contains(Banned, ban => Regex.IsMatch(WithoutComment(code), ban.Pattern));
 
     [Theory]
     [InlineData("using System.Threading;")]
     [InlineData("Volatile.Write(ref _applied, index);")]
     [InlineData("Interlocked.Increment(ref _sequence);")]
     [InlineData("/// <summary>Run on the thread of the replica, never in a Task.</summary>")]
-    public void The_alarm_is_silent_otherwise(string code) =>
+    public void Allowed_API_is_not_reported(string code) =>
         Assert.DoesNotContain(Banned, ban => Regex.IsMatch(WithoutComment(code), ban.Pattern));
 
     private static string WithoutComment(string line) =>

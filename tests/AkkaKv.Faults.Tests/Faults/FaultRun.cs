@@ -24,12 +24,12 @@ internal sealed class FaultRecord
 /// Runs workloads, probes and faults in rounds. After each round the cluster is healed, and the history is checked and discarded, so that a
 /// run can last for days.
 /// </summary>
-internal sealed class MixedRun(TestCluster cluster, ulong seed, int clients, Action<string> say)
+internal sealed class FaultRun(ProcessCluster cluster, ulong seed, int clients, Action<string> log)
 {
-    private static readonly TimeSpan Round = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan RoundDuration = TimeSpan.FromMinutes(3);
 
     private readonly Prng _random = new(seed);
-    private readonly SortedDictionary<FaultKind, FaultRecord> _faults = [];
+    private readonly SortedDictionary<ClusterFault, FaultRecord> _faults = [];
     private readonly SortedDictionary<string, int> _refusals = new(StringComparer.Ordinal);
     private long _done;
     private long _unknown;
@@ -44,26 +44,27 @@ internal sealed class MixedRun(TestCluster cluster, ulong seed, int clients, Act
 
     /// <summary>Runs until the duration has elapsed or a violation is found.</summary>
     /// <param name="only">The faults to inject, in rotation; null for all available faults in random order.</param>
-    /// <param name="strikes">The maximum number of faults.</param>
-    public async Task RunAsync(TimeSpan duration, IReadOnlyList<FaultKind>? only = null, int strikes = int.MaxValue)
+    /// <param name="faultsMax">The maximum number of faults.</param>
+    public async Task RunAsync(TimeSpan duration, IReadOnlyList<ClusterFault>? only = null, int faultsMax = int.MaxValue)
     {
         var start = Stopwatch.GetTimestamp();
-        var nemesis = new Nemesis(cluster, _random.Fork());
-        var struck = 0;
-        while (Violations.Count == 0 && Stopwatch.GetElapsedTime(start) < duration && struck < strikes)
+        var injector = new FaultInjector(cluster, _random.Fork());
+        var injected = 0;
+        while (Violations.Count == 0 && Stopwatch.GetElapsedTime(start) < duration && injected < faultsMax)
         {
             var name = $"round{_rounds++}";
-            await using var workload = new Workload(cluster.Targets(), name, clients, _random.Next(int.MaxValue));
-            await using var locks = new LockLoad(cluster.Targets(), name, clients, _random.Next(int.MaxValue));
+            await using var workload = new RegisterWorkload(cluster.Endpoints(), name, clients, _random.Next(int.MaxValue));
+            await using var locks = new LockWorkload(cluster.Endpoints(), name, clients, _random.Next(int.MaxValue));
             await using var probe = new StallProbe(cluster.Servers);
             var roundStart = Stopwatch.GetTimestamp();
             try
             {
-                while (Stopwatch.GetElapsedTime(roundStart) < Round && Stopwatch.GetElapsedTime(start) < duration && struck < strikes)
+                while (Stopwatch.GetElapsedTime(roundStart) < RoundDuration && Stopwatch.GetElapsedTime(start) < duration
+                    && injected < faultsMax)
                 {
-                    var kind = only is null ? nemesis.Choose() : only[struck % only.Count];
-                    await StrikeAsync(nemesis, probe, kind);
-                    struck++;
+                    var kind = only is null ? injector.Choose() : only[injected % only.Count];
+                    await InjectAsync(injector, probe, kind);
+                    injected++;
                 }
             }
             catch (Exception e) when (e is TimeoutException or InvalidOperationException)
@@ -88,7 +89,7 @@ internal sealed class MixedRun(TestCluster cluster, ulong seed, int clients, Act
         foreach (var (kind, record) in _faults)
         {
             text.Append(CultureInfo.InvariantCulture,
-                $"{kind,-16} {record.Durations.Count,5}   {Figures(record.WriteStalls),32}   {Figures(record.ReadStalls),31}   ");
+                $"{kind,-16} {record.Durations.Count,5}   {FormatStalls(record.WriteStalls),32}   {FormatStalls(record.ReadStalls),31}   ");
             text.Append(CultureInfo.InvariantCulture, $"{record.Failures,16}\n");
         }
 
@@ -98,33 +99,33 @@ internal sealed class MixedRun(TestCluster cluster, ulong seed, int clients, Act
         return text.ToString();
     }
 
-    private async Task StrikeAsync(Nemesis nemesis, StallProbe probe, FaultKind kind)
+    private async Task InjectAsync(FaultInjector injector, StallProbe probe, ClusterFault kind)
     {
         // Let traffic return to normal first, so that any stall is caused by this fault.
         await Task.Delay(TimeSpan.FromMilliseconds(700 + _random.Next(800)));
-        probe.Restart();
+        probe.Reset();
         var start = Stopwatch.GetTimestamp();
-        var untouched = await nemesis.StrikeAsync(kind);
-        var stalls = probe.Longest(untouched);
+        var unaffected = await injector.InjectAsync(kind);
+        var stalls = probe.Longest(unaffected);
         if (!_faults.TryGetValue(kind, out var record))
             _faults[kind] = record = new FaultRecord();
         record.Durations.Add(Stopwatch.GetElapsedTime(start));
-        record.Failures += probe.Failures(untouched);
-        if (untouched.Count > 0)
+        record.Failures += probe.Failures(unaffected);
+        if (unaffected.Count > 0)
         {
             record.WriteStalls.Add(stalls.Write);
             record.ReadStalls.Add(stalls.Read);
         }
 
-        say(string.Create(CultureInfo.InvariantCulture,
+        log(string.Create(CultureInfo.InvariantCulture,
             $"{kind,-16} {record.Durations[^1].TotalSeconds,5:0.0} s until all were ready; "
             + $"writes stalled {Ms(stalls.Write)}, reads {Ms(stalls.Read)}"));
     }
 
-    private async Task FinishRoundAsync(Workload workload, IReadOnlyCollection<Hold> holds)
+    private async Task FinishRoundAsync(RegisterWorkload workload, IReadOnlyCollection<LockHold> holds)
     {
         _holds += holds.Count;
-        Violations.AddRange(Hold.Check(holds));
+        Violations.AddRange(LockHold.Check(holds));
         _done += workload.Done;
         _unknown += workload.Unknown;
         foreach (var (prefix, count) in workload.Refusals)
@@ -132,20 +133,20 @@ internal sealed class MixedRun(TestCluster cluster, ulong seed, int clients, Act
         try
         {
             await cluster.HealAsync();
-            await Task.Delay(LockLoad.Lifetime); // Let unreleased locks expire before the key counts are compared.
-            Violations.AddRange(await HistoryCheck.CheckAsync(cluster.Targets(), workload));
+            await Task.Delay(LockWorkload.Lifetime); // Let unreleased locks expire before the key counts are compared.
+            Violations.AddRange(await HistoryCheck.CheckAsync(cluster.Endpoints(), workload));
         }
         catch (TimeoutException e)
         {
             Violations.Add(e.Message);
         }
 
-        say(string.Create(CultureInfo.InvariantCulture,
+        log(string.Create(CultureInfo.InvariantCulture,
             $"round {_rounds}: {workload.Done} operations on {workload.Histories.Count()} contested keys checked, "
-            + $"{workload.Acknowledged.Count} acknowledged keys looked for at every server, {Violations.Count} violations"));
+            + $"{workload.Acknowledged.Count} acknowledged keys verified at every server, {Violations.Count} violations"));
     }
 
-    private static string Figures(List<TimeSpan> stalls) =>
+    private static string FormatStalls(List<TimeSpan> stalls) =>
         stalls.Count == 0 ? "-" : $"{Ms(stalls.Order().ElementAt(stalls.Count / 2))} / {Ms(stalls.Max())}";
 
     private static string Ms(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0} ms");

@@ -9,16 +9,16 @@ namespace AkkaKv.Cli;
 /// A client connection that fails over between servers. After a server is lost, the next command goes to another one. A command that got no
 /// reply is retried only if it is read-only. The login and the selected database carry over to the new server; a transaction does not.
 /// </summary>
-public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? password = null) : IDisposable
+public sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers, string? password = null) : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan PauseAfterLoss = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A server that does not reply to HELLO within this time is considered hung.</summary>
     private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Read-only commands, which are safe to retry on another server after a connection is lost.</summary>
-    private static readonly HashSet<string> Reads = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly HashSet<string> RetryableCommands = new(StringComparer.OrdinalIgnoreCase)
     {
         "get", "mget", "strlen", "getrange", "exists", "type", "ttl", "pttl", "expiretime", "pexpiretime", "dbsize", "keys", "scan",
         "randomkey", "getbit", "bitcount", "bitpos", "bitfield_ro", "lcs", "pfcount", "digest", "dump", "ping", "echo",
@@ -34,17 +34,17 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     /// A zero-byte read that completes when data arrives or the server disconnects. Used only with TLS, where polling the socket cannot
     /// distinguish application data from TLS control records.
     /// </summary>
-    private Task<int>? _arrival;
+    private Task<int>? _pendingRead;
     private ReplyReader _reader = new();
     private byte[] _input = new byte[64 * 1024];
     private int _start;
     private int _end;
-    private int _next;
+    private int _nextServer;
 
     /// <summary>Whether the current server has watched keys or queued commands for this connection. That state cannot fail over.</summary>
     private bool _isInTransaction;
-    private volatile bool _isListening;
-    private ServerAddress? _lost;
+    private volatile bool _isSubscribed;
+    private ServerAddress? _lostServer;
 
     /// <summary>The credentials of the last successful AUTH or HELLO command. They override those of the addresses.</summary>
     private Credentials? _login;
@@ -62,16 +62,16 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     public string User { get; init; } = "default";
 
     /// <summary>Receives a human-readable message after each failover.</summary>
-    public Action<string> Notify { get; set; } = static _ => { };
+    public Action<string> OnFailover { get; set; } = static _ => { };
 
     /// <summary>Sends a command given as strings, and waits for its reply.</summary>
     /// <exception cref="ServerLostException">No server is reachable, or it is unknown whether the command was executed.</exception>
-    public RespValue Ask(params ReadOnlySpan<string> command)
+    public RespValue Execute(params ReadOnlySpan<string> command)
     {
-        var words = new ReadOnlyMemory<byte>[command.Length];
-        for (var i = 0; i < words.Length; i++)
-            words[i] = Encoding.UTF8.GetBytes(command[i]);
-        return Ask(words);
+        var arguments = new ReadOnlyMemory<byte>[command.Length];
+        for (var i = 0; i < arguments.Length; i++)
+            arguments[i] = Encoding.UTF8.GetBytes(command[i]);
+        return Execute(arguments);
     }
 
     /// <summary>
@@ -79,7 +79,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     /// sides.
     /// </summary>
     /// <exception cref="ServerLostException">No server is reachable, or it is unknown which commands were executed.</exception>
-    public IReadOnlyList<RespValue> AskAll(IReadOnlyList<ReadOnlyMemory<byte>[]> commands)
+    public IReadOnlyList<RespValue> ExecuteAll(IReadOnlyList<ReadOnlyMemory<byte>[]> commands)
     {
         EnsureConnected();
         try
@@ -92,7 +92,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
             foreach (var command in commands)
             {
                 replies.Add(ReceiveReply());
-                Remember(command, replies[^1]);
+                TrackSessionState(command, replies[^1]);
             }
 
             return replies;
@@ -101,49 +101,49 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
         {
             var lost = Server;
             _isInTransaction = false;
-            Lose();
-            throw new ServerLostException($"{lost} went away before it had answered everything.", failure);
+            MarkServerLost();
+            throw new ServerLostException($"Lost the connection to {lost} before all replies arrived.", failure);
         }
     }
 
     /// <summary>Sends a command and waits for its reply.</summary>
     /// <exception cref="ServerLostException">No server is reachable, or it is unknown whether the command was executed.</exception>
-    public RespValue Ask(IReadOnlyList<ReadOnlyMemory<byte>> command)
+    public RespValue Execute(IReadOnlyList<ReadOnlyMemory<byte>> command)
     {
-        var isRead = command.Count > 0 && !_isInTransaction && Reads.Contains(Encoding.Latin1.GetString(command[0].Span));
+        var isRead = command.Count > 0 && !_isInTransaction && RetryableCommands.Contains(Encoding.Latin1.GetString(command[0].Span));
         for (var attempt = 1; ; attempt++)
         {
             EnsureConnected();
             try
             {
                 var reply = Exchange(command);
-                Remember(command, reply);
+                TrackSessionState(command, reply);
                 return reply;
             }
             catch (Exception failure) when (failure is IOException or InvalidDataException)
             {
                 var lost = Server;
                 _isInTransaction = false;
-                Lose();
+                MarkServerLost();
                 if (isRead && attempt < servers.Count)
                     continue;
 
                 throw new ServerLostException(isRead
-                    ? $"{lost} went away before it answered."
-                    : $"{lost} went away before it answered: the command may or may not have been executed.");
+                    ? $"Lost the connection to {lost} before the reply arrived."
+                    : $"Lost the connection to {lost} before the reply arrived: the command may or may not have been executed.");
             }
         }
     }
 
     /// <summary>
     /// Sends a subscription command and passes every message to the callback, resubscribing after a failover. Returns when the server
-    /// replies with an error or another thread calls <see cref="StopListening"/>.
+    /// replies with an error or another thread calls <see cref="StopSubscription"/>.
     /// </summary>
     /// <exception cref="ServerLostException">No server is reachable.</exception>
-    public void Listen(IReadOnlyList<ReadOnlyMemory<byte>> command, Action<RespValue> heard)
+    public void Subscribe(IReadOnlyList<ReadOnlyMemory<byte>> command, Action<RespValue> onMessage)
     {
-        _isListening = true;
-        while (_isListening)
+        _isSubscribed = true;
+        while (_isSubscribed)
         {
             EnsureConnected();
             try
@@ -152,30 +152,30 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
                 RequestWriter.Write(_request, command);
                 _socket!.ReceiveTimeout = 0;
                 SendRequest();
-                while (_isListening)
+                while (_isSubscribed)
                 {
-                    var said = ReceiveAnything();
-                    heard(said);
-                    if (said.IsError)
-                        _isListening = false;
+                    var message = ReceiveMessage();
+                    onMessage(message);
+                    if (message.IsError)
+                        _isSubscribed = false;
                 }
             }
             catch (Exception e) when (e is IOException or InvalidDataException or ObjectDisposedException)
             {
-                Lose();
-                Thread.Sleep(PauseAfterLoss);
+                MarkServerLost();
+                Thread.Sleep(ReconnectDelay);
             }
         }
 
         // Reconnect for the next command, because this connection is in subscriber mode.
         Close();
-        _lost = null;
+        _lostServer = null;
     }
 
-    /// <summary>Makes <see cref="Listen"/> return. May be called from another thread.</summary>
-    public void StopListening()
+    /// <summary>Makes <see cref="Subscribe"/> return. May be called from another thread.</summary>
+    public void StopSubscription()
     {
-        _isListening = false;
+        _isSubscribed = false;
         _socket?.Dispose();
     }
 
@@ -187,33 +187,37 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
             return;
 
         if (_socket is not null)
-            Lose();
+            MarkServerLost();
         if (_isInTransaction)
         {
             // On a new connection the next command would run outside MULTI, or without the protection of WATCH.
             _isInTransaction = false;
-            throw new ServerLostException($"{_lost} went away, and the transaction with it: nothing of it was executed, nor was this.");
+            throw new ServerLostException($"Lost the connection to {_lostServer}: the transaction and this command were not executed.");
         }
 
         var reasons = new List<(ServerAddress Server, string Reason)>();
         for (var i = 0; i < servers.Count; i++)
         {
-            var server = servers[(_next + i) % servers.Count];
+            var server = servers[(_nextServer + i) % servers.Count];
             if (TryConnect(server) is { } reason)
             {
                 reasons.Add((server, reason));
                 continue;
             }
 
-            _next = (_next + i) % servers.Count;
-            if (_lost is not null || reasons.Count > 0)
-                Notify(_lost is null ? $"now on {server}" : $"{_lost} went away; now on {server}");
-            _lost = null;
+            _nextServer = (_nextServer + i) % servers.Count;
+            if (_lostServer is not null || reasons.Count > 0)
+            {
+                OnFailover(
+                    _lostServer is null ? $"Connected to {server}." : $"Lost the connection to {_lostServer}; connected to {server}.");
+            }
+
+            _lostServer = null;
             return;
         }
 
         var all = string.Join(", ", reasons.Select(static tried => $"{tried.Server} ({tried.Reason})"));
-        throw new ServerLostException($"No server answers: {all}.") { Reason = reasons[^1].Reason };
+        throw new ServerLostException($"Could not connect to any server: {all}.") { Reason = reasons[^1].Reason };
     }
 
     public void Dispose() => Close();
@@ -227,7 +231,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
             _socket = socket;
             Server = server;
             socket.ReceiveTimeout = (int)HelloTimeout.TotalMilliseconds;
-            Greet(_login ?? server.Credentials ?? Credentials.From(User, password));
+            Handshake(_login ?? server.Credentials ?? Credentials.From(User, password));
             socket.ReceiveTimeout = (int)ReplyTimeout.TotalMilliseconds;
             return null;
         }
@@ -235,23 +239,23 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
         {
             socket.Dispose();
             Close();
-            return failure is OperationCanceledException ? "no answer in time"
-                : failure is EndOfStreamException && server.Tls is null ? "it hung up; perhaps it speaks TLS (--tls)"
+            return failure is OperationCanceledException ? "connection timed out"
+                : failure is EndOfStreamException && server.Tls is null ? "the server closed the connection; it may require TLS (--tls)"
                 : (failure.InnerException ?? failure).Message;
         }
     }
 
     private async Task<Stream> ConnectAsync(Socket socket, ServerAddress server)
     {
-        using var limit = new CancellationTokenSource(ConnectTimeout);
-        await socket.ConnectAsync(server.Host, server.Port, limit.Token).ConfigureAwait(false);
+        using var timeout = new CancellationTokenSource(ConnectTimeout);
+        await socket.ConnectAsync(server.Host, server.Port, timeout.Token).ConfigureAwait(false);
         socket.SendTimeout = (int)ReplyTimeout.TotalMilliseconds;
         var stream = new NetworkStream(socket);
-        return server.Tls is null ? stream : await server.Tls.GreetAsync(stream, server.Host, limit.Token).ConfigureAwait(false);
+        return server.Tls is null ? stream : await server.Tls.AuthenticateAsync(stream, server.Host, timeout.Token).ConfigureAwait(false);
     }
 
     /// <summary>Authenticates, and selects RESP3 and the database. A server without HELLO stays with RESP2.</summary>
-    private void Greet(Credentials? credentials)
+    private void Handshake(Credentials? credentials)
     {
         string[] hello = credentials is null ? ["HELLO", "3"] : ["HELLO", "3", "AUTH", credentials.User, credentials.Password];
         if (Exchange(hello) is { IsError: true, Text: var error })
@@ -267,8 +271,8 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
         }
 
         string[] select = ["SELECT", Database];
-        if (Database != "0" && Exchange(select) is { IsError: true } refusal)
-            throw new InvalidDataException(refusal.Text);
+        if (Database != "0" && Exchange(select) is { IsError: true } rejection)
+            throw new InvalidDataException(rejection.Text);
     }
 
     private void Authenticate(Credentials credentials)
@@ -286,7 +290,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     }
 
     /// <summary>Records the session state that a command changed on the server: the database, the login and an open transaction.</summary>
-    private void Remember(IReadOnlyList<ReadOnlyMemory<byte>> command, RespValue reply)
+    private void TrackSessionState(IReadOnlyList<ReadOnlyMemory<byte>> command, RespValue reply)
     {
         if (reply.IsError || command.Count == 0)
             return;
@@ -351,18 +355,18 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     {
         while (true)
         {
-            if (ReceiveAnything() is { Kind: not RespKind.Push } reply)
+            if (ReceiveMessage() is { Kind: not RespKind.Push } reply)
                 return reply;
         }
     }
 
-    private RespValue ReceiveAnything()
+    private RespValue ReceiveMessage()
     {
         while (true)
         {
             var status = _reader.Read(_input.AsSpan(_start, _end - _start), out var reply, out var consumed);
             if (status == OperationStatus.InvalidData)
-                throw new InvalidDataException("It does not speak the Redis protocol.");
+                throw new InvalidDataException("the reply is not valid RESP");
             if (status == OperationStatus.NeedMoreData)
             {
                 Receive();
@@ -376,14 +380,14 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
 
     private void Receive()
     {
-        if (_arrival is not null && Task.WaitAny([_arrival], _socket!.ReceiveTimeout == 0 ? -1 : _socket.ReceiveTimeout) < 0)
-            throw new IOException("It does not answer.");
-        _arrival?.GetAwaiter().GetResult();
+        if (_pendingRead is not null && Task.WaitAny([_pendingRead], _socket!.ReceiveTimeout == 0 ? -1 : _socket.ReceiveTimeout) < 0)
+            throw new IOException("timed out waiting for a reply");
+        _pendingRead?.GetAwaiter().GetResult();
         var received = _stream!.Read(_chunk);
         if (received == 0)
-            throw new EndOfStreamException("It hung up.");
+            throw new EndOfStreamException("the server closed the connection");
         if (Server!.Tls is not null)
-            _arrival = _stream.ReadAsync(Memory<byte>.Empty).AsTask();
+            _pendingRead = _stream.ReadAsync(Memory<byte>.Empty).AsTask();
 
         if (_start == _end)
             _start = _end = 0;
@@ -406,7 +410,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     {
         if (_socket!.Poll(0, SelectMode.SelectRead) && _socket.Available == 0)
             return false;
-        if (_arrival is not { IsCompleted: true })
+        if (_pendingRead is not { IsCompleted: true })
             return true;
         try
         {
@@ -420,10 +424,10 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     }
 
     /// <summary>Closes the connection to a lost server, and makes the next server the first to try.</summary>
-    private void Lose()
+    private void MarkServerLost()
     {
-        _lost = Server;
-        _next = (_next + 1) % servers.Count;
+        _lostServer = Server;
+        _nextServer = (_nextServer + 1) % servers.Count;
         Close();
     }
 
@@ -431,7 +435,7 @@ public sealed class Connection(IReadOnlyList<ServerAddress> servers, string? pas
     {
         _stream?.Dispose();
         _socket?.Dispose();
-        (_stream, _socket, _arrival, Server) = (null, null, null, null);
+        (_stream, _socket, _pendingRead, Server) = (null, null, null, null);
         _reader = new ReplyReader();
         _start = _end = 0;
     }

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Faults.Tests.Processes;
 
 /// <summary>The operating system services that the tests use: signals, and external tools that may not be installed.</summary>
-internal static partial class Machine
+internal static partial class HostSystem
 {
     public const int SigKill = 9;
     public const int SigTerm = 15;
@@ -19,7 +19,7 @@ internal static partial class Machine
     public static void Freeze(int process)
     {
         Signal(process, SigStop);
-        while (HasThreadThatRuns(process))
+        while (HasRunningThread(process))
             Thread.Sleep(1);
     }
 
@@ -29,7 +29,7 @@ internal static partial class Machine
 
     /// <summary>Runs an external tool and waits for it to exit.</summary>
     /// <returns>Whether the tool exists and succeeded, and its output.</returns>
-    public static (bool Succeeded, string Output) Try(string tool, params string[] arguments)
+    public static (bool Succeeded, string Output) TryRun(string tool, params string[] arguments)
     {
         try
         {
@@ -51,7 +51,7 @@ internal static partial class Machine
         }
     }
 
-    private static bool HasThreadThatRuns(int process)
+    private static bool HasRunningThread(int process)
     {
         try
         {

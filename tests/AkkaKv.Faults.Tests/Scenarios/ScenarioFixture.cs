@@ -10,25 +10,26 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 /// The cluster that all scenarios share. It is healed before and after each scenario. If the machine allows it, its network can be
 /// partitioned and two servers have small disks; the first server always uses a real disk.
 /// </summary>
-public sealed class ClusterFixture : IAsyncLifetime
+public sealed class ScenarioFixture : IAsyncLifetime
 {
-    internal TestCluster Cluster { get; private set; } = null!;
+    internal ProcessCluster Cluster { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(new TestClusterOptions(Network: true, SmallDisks: 2));
+    public async Task InitializeAsync() =>
+        Cluster = await ProcessCluster.StartAsync(new ProcessClusterOptions(Network: true, SmallDisks: 2));
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 }
 
 /// <summary>The xUnit collection of the scenarios that share one cluster.</summary>
 [CollectionDefinition(Name)]
-public sealed class ClusterGroup : ICollectionFixture<ClusterFixture>
+public sealed class ClusterGroup : ICollectionFixture<ScenarioFixture>
 {
     public const string Name = "cluster";
 }
 
 /// <summary>The base class of fault scenarios.</summary>
 [Collection(ClusterGroup.Name)]
-public abstract class ScenarioBase(ClusterFixture fixture, ITestOutputHelper output)
+public abstract class ScenarioBase(ScenarioFixture fixture, ITestOutputHelper output)
 {
     /// <summary>
     /// Longer than the servers' <c>request-timeout</c>, so that a client receives the server's error instead of timing out.
@@ -37,12 +38,12 @@ public abstract class ScenarioBase(ClusterFixture fixture, ITestOutputHelper out
 
     private static int _keys;
 
-    private protected TestCluster Cluster => fixture.Cluster;
+    private protected ProcessCluster Cluster => fixture.Cluster;
 
     private protected ITestOutputHelper Output => output;
 
     /// <summary>Runs a scenario. On failure, retains the servers' logs and prints their location.</summary>
-    private protected async Task PlayAsync(Func<Task> scenario)
+    private protected async Task RunScenarioAsync(Func<Task> scenario)
     {
         try
         {
@@ -59,29 +60,29 @@ public abstract class ScenarioBase(ClusterFixture fixture, ITestOutputHelper out
     }
 
     /// <summary>Returns whether a prerequisite is available on this machine, and prints the reason if it is not.</summary>
-    private protected bool Needs(bool isThere, string what, string because)
+    private protected bool IsAvailable(bool isPresent, string prerequisite, string reason)
     {
-        if (!isThere)
-            output.WriteLine($"Not tried, because there are no {what}: {because}");
-        return isThere;
+        if (!isPresent)
+            output.WriteLine($"Not run, because {prerequisite} are unavailable: {reason}");
+        return isPresent;
     }
 
-    private protected static KvClient Connect(ServerProcess server) => new(server.Host, server.ClientPort, ClientTimeout);
+    private protected static KvClient Connect(ServerUnderTest server) => new(server.Host, server.ClientPort, ClientTimeout);
 
     /// <summary>Returns a key that no other scenario uses.</summary>
     private protected static string NewKey() => $"scenario-{Interlocked.Increment(ref _keys)}";
 
-    private protected static async Task SetAsync(ServerProcess server, string key, string value)
+    private protected static async Task SetAsync(ServerUnderTest server, string key, string value)
     {
         using var client = Connect(server);
-        var outcome = await client.AskAsync("SET", key, value);
+        var outcome = await client.ExecuteAsync("SET", key, value);
         Assert.True(outcome.IsDone, $"SET {key} at server {server.Id}: {outcome}");
     }
 
-    private protected static async Task AssertValueAsync(ServerProcess server, string key, string value)
+    private protected static async Task AssertValueAsync(ServerUnderTest server, string key, string value)
     {
         using var client = Connect(server);
-        var outcome = await client.AskAsync("GET", key);
+        var outcome = await client.ExecuteAsync("GET", key);
         Assert.True(outcome.IsDone, $"GET {key} at server {server.Id}: {outcome}");
         Assert.Equal(value, outcome.Reply!.Text);
     }
@@ -93,11 +94,11 @@ public abstract class ScenarioBase(ClusterFixture fixture, ITestOutputHelper out
     }
 
     /// <summary>Asserts that the workload's history is linearizable and that no acknowledged write is lost.</summary>
-    private protected async Task AssertSoundAsync(Workload workload)
+    private protected async Task AssertLinearizableAsync(RegisterWorkload workload)
     {
         await workload.StopAsync();
         await Cluster.HealAsync();
-        Assert.True(workload.Done > 0, "The load did nothing.");
-        Assert.Empty(await HistoryCheck.CheckAsync(Cluster.Targets(), workload));
+        Assert.True(workload.Done > 0, "The workload completed no operations.");
+        Assert.Empty(await HistoryCheck.CheckAsync(Cluster.Endpoints(), workload));
     }
 }

@@ -4,26 +4,26 @@ namespace AkkaKv.Verification;
 /// <param name="servers">The client's own connection to each server.</param>
 /// <param name="number">The client's zero-based index.</param>
 /// <param name="random">The client's own random number generator.</param>
-internal delegate Task ClientWork(List<KvClient> servers, int number, Random random, CancellationToken stop);
+internal delegate Task ClientRoutine(List<KvClient> servers, int number, Random random, CancellationToken stop);
 
 /// <summary>A group of concurrent clients.</summary>
-internal sealed class ClientCrew : IAsyncDisposable
+internal sealed class ClientGroup : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(7);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Task[] _clients;
 
-    public ClientCrew(IReadOnlyList<Target> servers, int clients, int seed, ClientWork work)
+    public ClientGroup(IReadOnlyList<ClientEndpoint> servers, int clients, int seed, ClientRoutine routine)
     {
         var random = new Random(seed);
         _clients = [.. Enumerable.Range(0, clients).Select(number =>
         {
-            var own = new Random(random.Next());
+            var clientRandom = new Random(random.Next());
             return Task.Run(async () =>
             {
                 var connections = servers.Select(static server => new KvClient(server, Timeout)).ToList();
-                await work(connections, number, own, _stop.Token);
+                await routine(connections, number, clientRandom, _stop.Token);
                 connections.ForEach(static connection => connection.Dispose());
             });
         })];

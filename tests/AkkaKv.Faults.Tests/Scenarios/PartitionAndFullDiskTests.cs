@@ -8,25 +8,25 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 /// <summary>
 /// Tests network partitions and full disks. These require root and the <c>ip</c> tool; without them the scenarios return early.
 /// </summary>
-public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
+public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
     [Fact]
-    public Task A_leader_that_is_cut_off_is_replaced_and_answers_with_no_old_value() => PlayAsync(async () =>
+    public Task Isolated_leader_is_replaced_and_returns_no_stale_value() => RunScenarioAsync(async () =>
     {
-        if (!Needs(Cluster.Network is not null, "networks to cut", Cluster.NoNetworkBecause))
+        if (!IsAvailable(Cluster.Network is not null, "network namespaces", Cluster.NoNetworkReason))
             return;
 
         var leader = await Cluster.LeaderAsync();
         var others = Cluster.Others(leader).ToList();
         var key = NewKey();
         await SetAsync(leader, key, "old");
-        CutOff(leader);
+        Isolate(leader);
 
         await SetAsync(others[0], key, "new");
         await AssertValueAsync(others[1], key, "new");
         using var client = Connect(leader);
-        var read = await client.AskAsync("GET", key);
-        Assert.True(read.Kind == OutcomeKind.Refused, $"GET at the server that is cut off: {read}");
+        var read = await client.ExecuteAsync("GET", key);
+        Assert.True(read.Kind == OutcomeKind.Refused, $"GET at the isolated server: {read}");
 
         await Cluster.HealAsync();
         await AssertEverywhereAsync(key, "new");
@@ -39,24 +39,24 @@ public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper outpu
     /// that the clusters have merged.
     /// </summary>
     [Fact]
-    public Task A_server_that_started_while_it_was_cut_off_belongs_to_the_majority_later() => PlayAsync(async () =>
+    public Task Server_that_started_while_isolated_joins_the_majority_later() => RunScenarioAsync(async () =>
     {
-        if (!Needs(Cluster.Network is not null, "networks to cut", Cluster.NoNetworkBecause))
+        if (!IsAvailable(Cluster.Network is not null, "network namespaces", Cluster.NoNetworkReason))
             return;
 
-        var lonely = Cluster.Servers[0];
-        lonely.Kill();
-        CutOff(lonely);
-        lonely.Start();
+        var isolated = Cluster.Servers[0];
+        isolated.Kill();
+        Isolate(isolated);
+        isolated.Start();
         await Task.Delay(TimeSpan.FromSeconds(5)); // Long enough for the server's join attempts to time out.
-        Assert.False(await lonely.IsReadyAsync());
+        Assert.False(await isolated.IsReadyAsync());
         await Cluster.HealAsync();
 
         (await Cluster.LeaderAsync()).Kill();
-        using var client = Connect(lonely);
+        using var client = Connect(isolated);
         var start = Stopwatch.GetTimestamp();
-        while (!(await client.AskAsync("SET", NewKey(), "after")).IsDone)
-            Assert.True(Stopwatch.GetElapsedTime(start) < TestCluster.Patience, "Two of three are there, and still no write is taken.");
+        while (!(await client.ExecuteAsync("SET", NewKey(), "after")).IsDone)
+            Assert.True(Stopwatch.GetElapsedTime(start) < ProcessCluster.Timeout, "Writes fail although two of three servers are running.");
     });
 
     /// <summary>
@@ -64,9 +64,9 @@ public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper outpu
     /// with full disks remain.
     /// </summary>
     [Fact]
-    public Task On_full_disks_a_cluster_elects_reads_deletes_and_has_room_again_by_itself() => PlayAsync(async () =>
+    public Task Cluster_with_full_disks_elects_reads_deletes_and_reclaims_space() => RunScenarioAsync(async () =>
     {
-        if (!Needs(Cluster.HasSmallDisks, "small disks", Cluster.NoSmallDisksBecause))
+        if (!IsAvailable(Cluster.HasSmallDisks, "small disks", Cluster.NoSmallDisksReason))
             return;
 
         var key = NewKey();
@@ -76,10 +76,10 @@ public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper outpu
         var written = await WriteUntilRefusedAsync(Cluster.Servers[0]);
 
         Cluster.Servers[0].Kill();
-        var left = Cluster.Servers[1];
-        using var client = Connect(left);
+        var survivor = Cluster.Servers[1];
+        using var client = Connect(survivor);
         await EventuallyAsync(client, "GET", key);
-        await AssertValueAsync(left, key, "before");
+        await AssertValueAsync(survivor, key, "before");
         for (var i = 0; i < written; i++)
             await EventuallyAsync(client, "DEL", $"large-{i}");
         await EventuallyAsync(client, "SET", key, "after");
@@ -88,7 +88,7 @@ public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper outpu
         await AssertEverywhereAsync(key, "after");
     });
 
-    private void CutOff(ServerProcess server)
+    private void Isolate(ServerUnderTest server)
     {
         foreach (var other in Cluster.Others(server))
         {
@@ -99,24 +99,24 @@ public sealed class MachineTests(ClusterFixture fixture, ITestOutputHelper outpu
 
     /// <summary>Writes until the reply is MISCONF. Writes just after the disks fill up may have any outcome.</summary>
     /// <returns>The number of keys that may exist.</returns>
-    private static async Task<int> WriteUntilRefusedAsync(ServerProcess server)
+    private static async Task<int> WriteUntilRefusedAsync(ServerUnderTest server)
     {
         using var client = Connect(server);
         var value = new string('x', 256 * 1024);
         for (var i = 0; i < 400; i++)
         {
-            var outcome = await client.AskAsync("SET", $"large-{i}", value);
+            var outcome = await client.ExecuteAsync("SET", $"large-{i}", value);
             if (outcome.Prefix == "MISCONF")
                 return i;
         }
 
-        throw new InvalidOperationException("Writes went on although two of three disks are full.");
+        throw new InvalidOperationException("Writes still succeed although two of three disks are full.");
     }
 
     private static async Task EventuallyAsync(KvClient client, params string[] command)
     {
         var start = Stopwatch.GetTimestamp();
-        while (await client.AskAsync(command) is { IsDone: false } outcome)
-            Assert.True(Stopwatch.GetElapsedTime(start) < TestCluster.Patience, $"{string.Join(' ', command)}: {outcome}");
+        while (await client.ExecuteAsync(command) is { IsDone: false } outcome)
+            Assert.True(Stopwatch.GetElapsedTime(start) < ProcessCluster.Timeout, $"{string.Join(' ', command)}: {outcome}");
     }
 }

@@ -1,7 +1,7 @@
 namespace AkkaKv.Faults.Tests.Faults;
 
 /// <summary>The faults that can be injected into a running cluster.</summary>
-internal enum FaultKind
+internal enum ClusterFault
 {
     /// <summary>Kills a follower with SIGKILL, and restarts it later.</summary>
     KillFollower,

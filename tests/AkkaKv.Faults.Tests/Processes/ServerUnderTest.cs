@@ -4,7 +4,7 @@ using System.Diagnostics;
 namespace AkkaKv.Faults.Tests.Processes;
 
 /// <summary>One server, run as a child process of the real server program, with its data directory and log file.</summary>
-internal sealed class ServerProcess : IDisposable
+internal sealed class ServerUnderTest : IDisposable
 {
     /// <summary>Makes a server stop when its standard input closes, so that it does not outlive the test process.</summary>
     private const string SupervisedVariable = "AKKAKV_SUPERVISED";
@@ -13,10 +13,10 @@ internal sealed class ServerProcess : IDisposable
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
 
     /// <summary>The maximum time for a server to learn that the others have removed it from the cluster.</summary>
-    private static readonly TimeSpan NewsMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RemovalNoticeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The time when each cluster address was last removed for being unreachable.</summary>
-    private static readonly ConcurrentDictionary<string, long> TakenOut = new();
+    private static readonly ConcurrentDictionary<string, long> RemovedAt = new();
 
     private readonly string _configFile;
     private readonly string? _networkNamespace;
@@ -33,7 +33,7 @@ internal sealed class ServerProcess : IDisposable
     /// <param name="configFile">The cluster's configuration file.</param>
     /// <param name="directory">The parent of the data directory and the log file.</param>
     /// <param name="networkNamespace">The server's network namespace; null for that of this process.</param>
-    public ServerProcess(int id, string host, ReadOnlySpan<int> ports, string configFile, string directory, string? networkNamespace)
+    public ServerUnderTest(int id, string host, ReadOnlySpan<int> ports, string configFile, string directory, string? networkNamespace)
     {
         Id = id;
         Host = host;
@@ -88,15 +88,15 @@ internal sealed class ServerProcess : IDisposable
     public void Start(bool discardDamaged = false)
     {
         if (IsRunning)
-            throw new InvalidOperationException($"Server {Id} runs already.");
+            throw new InvalidOperationException($"Server {Id} is already running.");
 
         lock (_lock)
             _errors.Clear();
-        Note(discardDamaged ? "started with --discard-damaged" : "started");
+        Annotate(discardDamaged ? "started with --discard-damaged" : "started");
         _process?.Dispose();
         _process = Process.Start(StartInfo(discardDamaged))!;
-        _process.OutputDataReceived += (_, line) => Keep(line.Data, isError: false);
-        _process.ErrorDataReceived += (_, line) => Keep(line.Data, isError: true);
+        _process.OutputDataReceived += (_, line) => RecordOutput(line.Data, isError: false);
+        _process.ErrorDataReceived += (_, line) => RecordOutput(line.Data, isError: true);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
         ShouldRun = true;
@@ -110,54 +110,54 @@ internal sealed class ServerProcess : IDisposable
         ShouldRun = false;
         if (!IsRunning)
             return;
-        Note("killed");
-        Machine.Signal(_process!.Id, Machine.SigKill);
+        Annotate("killed");
+        HostSystem.Signal(_process!.Id, HostSystem.SigKill);
         _process.WaitForExit();
     }
 
     /// <summary>Suspends the process with SIGSTOP. Its connections stay open.</summary>
     public void Freeze()
     {
-        Note("frozen");
+        Annotate("frozen");
         IsFrozen = true;
-        Machine.Freeze(_process!.Id);
+        HostSystem.Freeze(_process!.Id);
     }
 
     public void Thaw()
     {
         if (!IsFrozen || _process is null)
             return;
-        Note("thawed");
+        Annotate("thawed");
         IsFrozen = false;
-        Machine.Signal(_process.Id, Machine.SigCont);
+        HostSystem.Signal(_process.Id, HostSystem.SigCont);
     }
 
     /// <summary>Sends SIGTERM and waits for the process to exit.</summary>
     /// <returns>The exit code.</returns>
-    public async Task<int> StopAsync(TimeSpan limit)
+    public async Task<int> StopAsync(TimeSpan timeout)
     {
         ShouldRun = false;
-        Note("asked to stop");
-        Machine.Signal(_process!.Id, Machine.SigTerm);
-        return await WaitForExitAsync(limit);
+        Annotate("sent SIGTERM");
+        HostSystem.Signal(_process!.Id, HostSystem.SigTerm);
+        return await WaitForExitAsync(timeout);
     }
 
     /// <summary>Waits for the process to exit, and returns its exit code.</summary>
     /// <exception cref="TimeoutException">The process is still running.</exception>
-    public async Task<int> WaitForExitAsync(TimeSpan limit)
+    public async Task<int> WaitForExitAsync(TimeSpan timeout)
     {
-        using var cancellation = new CancellationTokenSource(limit);
+        using var cancellation = new CancellationTokenSource(timeout);
         try
         {
             await _process!.WaitForExitAsync(cancellation.Token);
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"Server {Id} still runs after {limit.TotalSeconds} s.");
+            throw new TimeoutException($"Server {Id} is still running after {timeout.TotalSeconds} s.");
         }
 
         ShouldRun = false;
-        Note($"ended with exit code {_process.ExitCode}");
+        Annotate($"ended with exit code {_process.ExitCode}");
         return _process.ExitCode;
     }
 
@@ -166,21 +166,21 @@ internal sealed class ServerProcess : IDisposable
     /// also waits for it to rejoin.
     /// </summary>
     /// <exception cref="TimeoutException">The server did not become ready, or has exited.</exception>
-    public async Task WaitUntilReadyAsync(TimeSpan limit)
+    public async Task WaitUntilReadyAsync(TimeSpan timeout)
     {
         var start = Stopwatch.GetTimestamp();
-        while (!await IsReadyAsync() || WillJoinAnew)
+        while (!await IsReadyAsync() || WillRejoin)
         {
             if (!IsRunning)
                 throw new TimeoutException($"Server {Id} ended with exit code {ExitCode}: {Errors}");
-            if (Stopwatch.GetElapsedTime(start) > limit)
-                throw new TimeoutException($"Server {Id} is not ready after {limit.TotalSeconds} s.");
+            if (Stopwatch.GetElapsedTime(start) > timeout)
+                throw new TimeoutException($"Server {Id} is not ready after {timeout.TotalSeconds} s.");
             await Task.Delay(PollInterval);
         }
     }
 
-    private bool WillJoinAnew => TakenOut.TryGetValue($"{Host}:{ClusterPort}", out var at) && at > Volatile.Read(ref _joined)
-        && Stopwatch.GetElapsedTime(at) < NewsMax;
+    private bool WillRejoin => RemovedAt.TryGetValue($"{Host}:{ClusterPort}", out var at) && at > Volatile.Read(ref _joined)
+        && Stopwatch.GetElapsedTime(at) < RemovalNoticeTimeout;
 
     public async Task<bool> IsReadyAsync() => await FetchAsync("readyz") is not null;
 
@@ -189,7 +189,7 @@ internal sealed class ServerProcess : IDisposable
         await FetchAsync("metrics") is { } metrics && metrics.Contains("\nakkakv_leader 1\n", StringComparison.Ordinal);
 
     /// <summary>Adds a line from the test to the server's log file.</summary>
-    public void Note(string line) => Keep($"---- {DateTime.UtcNow:HH:mm:ss.fff} {line}", isError: false);
+    public void Annotate(string line) => RecordOutput($"---- {DateTime.UtcNow:HH:mm:ss.fff} {line}", isError: false);
 
     public void Dispose()
     {
@@ -241,12 +241,12 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
-    private void Keep(string? line, bool isError)
+    private void RecordOutput(string? line, bool isError)
     {
         if (line is null)
             return;
         if (line.EndsWith("is taken out of the cluster: it has been unreachable for too long", StringComparison.Ordinal))
-            TakenOut[line[(line.IndexOf('@') + 1)..line.IndexOf(" is taken", StringComparison.Ordinal)]] = Stopwatch.GetTimestamp();
+            RemovedAt[line[(line.IndexOf('@') + 1)..line.IndexOf(" is taken", StringComparison.Ordinal)]] = Stopwatch.GetTimestamp();
         else if (line.EndsWith("it comes back", StringComparison.Ordinal))
             Volatile.Write(ref _joined, Stopwatch.GetTimestamp());
         lock (_lock)

@@ -6,12 +6,12 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
-public sealed partial class DamageTests(ClusterFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
+public sealed partial class DamagedServerTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
     private const int ExitDamaged = 3;
 
     [Fact]
-    public Task A_server_refuses_damaged_data_and_is_filled_again_by_the_others() => PlayAsync(async () =>
+    public Task Server_refuses_damaged_data_and_recovers_from_the_others() => RunScenarioAsync(async () =>
     {
         var server = Cluster.Servers[2];
         var keys = Enumerable.Range(0, 20).Select(_ => NewKey()).ToList();
@@ -38,29 +38,29 @@ public sealed partial class DamageTests(ClusterFixture fixture, ITestOutputHelpe
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task A_server_notices_that_an_older_copy_of_its_files_was_put_back(bool isOlderThanTheEpoch) => PlayAsync(async () =>
+    public Task Server_detects_that_its_files_were_rolled_back(bool isOlderThanTheEpoch) => RunScenarioAsync(async () =>
     {
         const string Reason = "an older copy of its files was put back";
-        await using var workload = new Workload(Cluster.Targets(), NewKey(), clients: 3, seed: 11);
-        ServerProcess? ended = null;
-        for (var attempt = 0; attempt < 3 && ended is null; attempt++)
-            ended = await PutOlderCopyBackAsync(isOlderThanTheEpoch);
-        Assert.True(ended is not null, "The leader changed under every attempt.");
-        Assert.Contains(Reason, ended.Errors, StringComparison.Ordinal);
-        Assert.Contains(ended.DataDirectory, ended.Errors, StringComparison.Ordinal);
+        await using var workload = new RegisterWorkload(Cluster.Endpoints(), NewKey(), clients: 3, seed: 11);
+        ServerUnderTest? exited = null;
+        for (var attempt = 0; attempt < 3 && exited is null; attempt++)
+            exited = await RollBackFollowerAsync(isOlderThanTheEpoch);
+        Assert.True(exited is not null, "The leader changed during every attempt.");
+        Assert.Contains(Reason, exited.Errors, StringComparison.Ordinal);
+        Assert.Contains(exited.DataDirectory, exited.Errors, StringComparison.Ordinal);
 
         // The server records the failure, so it exits with the same error on restart, without contacting the leader.
-        ended.Start();
-        Assert.Equal(ExitDamaged, await ended.WaitForExitAsync(TestCluster.Patience));
-        Assert.Contains(Reason, ended.Errors, StringComparison.Ordinal);
+        exited.Start();
+        Assert.Equal(ExitDamaged, await exited.WaitForExitAsync(ProcessCluster.Timeout));
+        Assert.Contains(Reason, exited.Errors, StringComparison.Ordinal);
 
-        ended.Start(discardDamaged: true);
+        exited.Start(discardDamaged: true);
         await Cluster.WaitUntilReadyAsync();
-        var setAside = Assert.Single(Directory.GetDirectories(ended.DataDirectory, "damaged-*"));
-        Assert.NotEqual(IdentityIn(setAside), IdentityIn(ended.DataDirectory));
-        await AssertSoundAsync(workload);
+        var quarantined = Assert.Single(Directory.GetDirectories(exited.DataDirectory, "damaged-*"));
+        Assert.NotEqual(IdentityIn(quarantined), IdentityIn(exited.DataDirectory));
+        await AssertLinearizableAsync(workload);
         var key = NewKey();
-        await SetAsync(ended, key, "after");
+        await SetAsync(exited, key, "after");
         await AssertEverywhereAsync(key, "after");
     });
 
@@ -68,16 +68,16 @@ public sealed partial class DamageTests(ClusterFixture fixture, ITestOutputHelpe
     /// <returns>
     /// The follower, which has exited; null if the leader changed in the meantime, so that the rollback was not detectable.
     /// </returns>
-    private async Task<ServerProcess?> PutOlderCopyBackAsync(bool isOlderThanTheEpoch)
+    private async Task<ServerUnderTest?> RollBackFollowerAsync(bool isOlderThanTheEpoch)
     {
         var leader = await Cluster.LeaderAsync();
         var server = Cluster.Others(leader).First();
-        Assert.Equal(0, await server.StopAsync(TestCluster.Patience));
+        Assert.Equal(0, await server.StopAsync(ProcessCluster.Timeout));
         using var copy = new OlderCopy(server.DataDirectory);
         await Cluster.HealAsync();
         if (isOlderThanTheEpoch)
         {
-            Assert.Equal(0, await leader.StopAsync(TestCluster.Patience));
+            Assert.Equal(0, await leader.StopAsync(ProcessCluster.Timeout));
             await Cluster.HealAsync();
         }
 
@@ -85,47 +85,47 @@ public sealed partial class DamageTests(ClusterFixture fixture, ITestOutputHelpe
         if (leader == server)
             return null;
 
-        var (epoch, last, _) = await AskAsync(leader, server);
+        var (epoch, last, _) = await ReadProgressAsync(leader, server);
         var known = (Epoch: epoch, Last: last, Acknowledged: 0L);
         while (known.Acknowledged <= last && known.Epoch == epoch)
         {
             await SetAsync(server, NewKey(), "acknowledged");
-            known = await AskAsync(leader, server);
+            known = await ReadProgressAsync(leader, server);
         }
 
         server.Kill();
-        copy.PutBack();
+        copy.Restore();
         server.Start();
         try
         {
-            await server.WaitUntilReadyAsync(TestCluster.Patience);
+            await server.WaitUntilReadyAsync(ProcessCluster.Timeout);
         }
         catch (TimeoutException) when (!server.IsRunning)
         {
-            Assert.Equal(ExitDamaged, await server.WaitForExitAsync(TestCluster.Patience));
+            Assert.Equal(ExitDamaged, await server.WaitForExitAsync(ProcessCluster.Timeout));
             return server;
         }
 
-        Assert.NotEqual(epoch, (await AskAsync(leader, server)).Epoch);
+        Assert.NotEqual(epoch, (await ReadProgressAsync(leader, server)).Epoch);
         return null;
     }
 
     /// <summary>
     /// Returns the epoch, the last log index of <paramref name="leader"/>, and its match index for <paramref name="other"/>.
     /// </summary>
-    private static async Task<(string Epoch, long Last, long Acknowledged)> AskAsync(ServerProcess leader, ServerProcess other)
+    private static async Task<(string Epoch, long Last, long Acknowledged)> ReadProgressAsync(ServerUnderTest leader, ServerUnderTest other)
     {
         using var client = Connect(leader);
-        var outcome = await client.AskAsync("INFO", "akkakv");
+        var outcome = await client.ExecuteAsync("INFO", "akkakv");
         Assert.True(outcome.IsDone, $"INFO at server {leader.Id}: {outcome}");
-        var facts = Fact().Matches(outcome.Reply!.Text).ToDictionary(match => match.Groups[1].Value, match => match.Groups[2].Value);
-        return (facts["epoch"], Number("last_log_index"), Number($"peer{other.Id}"));
+        var fields = InfoField().Matches(outcome.Reply!.Text).ToDictionary(match => match.Groups[1].Value, match => match.Groups[2].Value);
+        return (fields["epoch"], Number("last_log_index"), Number($"peer{other.Id}"));
 
-        long Number(string name) => long.Parse(facts[name], CultureInfo.InvariantCulture);
+        long Number(string name) => long.Parse(fields[name], CultureInfo.InvariantCulture);
     }
 
     private static string IdentityIn(string directory) => File.ReadAllText(Path.Combine(directory, "identity"));
 
     [GeneratedRegex(@"^(\w+):(?:match=)?([^,\r\n]*)", RegexOptions.Multiline)]
-    private static partial Regex Fact();
+    private static partial Regex InfoField();
 }

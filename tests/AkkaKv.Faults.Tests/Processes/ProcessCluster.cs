@@ -3,22 +3,22 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Faults.Tests.Processes;
 
-/// <summary>The options of a <see cref="TestCluster"/>.</summary>
+/// <summary>The options of a <see cref="ProcessCluster"/>.</summary>
 /// <param name="Network">Whether each server gets its own network namespace, if the machine allows it.</param>
 /// <param name="SmallDisks">The number of servers, counted from the last, that get a small tmpfs, if the machine allows it.</param>
 /// <param name="Setting">An extra line for the servers' configuration.</param>
-/// <param name="Hook">The <see cref="ServerProcess.Hook"/> of the first server.</param>
-internal sealed record TestClusterOptions(bool Network = false, int SmallDisks = 0, string Setting = "", string? Hook = null);
+/// <param name="Hook">The <see cref="ServerUnderTest.Hook"/> of the first server.</param>
+internal sealed record ProcessClusterOptions(bool Network = false, int SmallDisks = 0, string Setting = "", string? Hook = null);
 
 /// <summary>
 /// Three real server processes in a temporary directory. Disposing always ends the processes and removes the network and the mounts. After
 /// a failure the directory is retained, because it contains the servers' logs.
 /// </summary>
-internal sealed class TestCluster : IAsyncDisposable
+internal sealed class ProcessCluster : IAsyncDisposable
 {
     public const int ServerCount = 3;
 
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Enough for a few log segments and a snapshot, and small enough to fill quickly.</summary>
     private const string DiskSize = "size=96m";
@@ -29,29 +29,29 @@ internal sealed class TestCluster : IAsyncDisposable
     private readonly List<string> _mounts = [];
     private bool _isClean;
 
-    private TestCluster(TestClusterOptions options)
+    private ProcessCluster(ProcessClusterOptions options)
     {
         Folder = Directory.CreateTempSubdirectory("akkakv-faults-").FullName;
         AppDomain.CurrentDomain.ProcessExit += OnExit;
         if (options.Network)
         {
             _network = TestNetwork.TryCreate(ServerCount, out var reason);
-            NoNetworkBecause = reason;
+            NoNetworkReason = reason;
         }
 
         var config = Path.Combine(Folder, "cluster.conf");
         var ports = FreePorts.Take(ServerCount * 3);
-        Servers = [.. Enumerable.Range(1, ServerCount).Select(id => new ServerProcess(
+        Servers = [.. Enumerable.Range(1, ServerCount).Select(id => new ServerUnderTest(
             id, _network?.Address(id) ?? "127.0.0.1", ports.AsSpan((id - 1) * 3, 3), config, Folder, _network?.Namespace(id))
         {
             Hook = id == 1 ? options.Hook : null,
         })];
         File.WriteAllText(config, Configuration(options.Setting));
         if (options.SmallDisks > 0)
-            NoSmallDisksBecause = MountSmallDisks(Servers.Skip(ServerCount - options.SmallDisks));
+            NoSmallDisksReason = MountSmallDisks(Servers.Skip(ServerCount - options.SmallDisks));
     }
 
-    public IReadOnlyList<ServerProcess> Servers { get; }
+    public IReadOnlyList<ServerUnderTest> Servers { get; }
 
     /// <summary>The directory with the configuration, data and logs.</summary>
     public string Folder { get; }
@@ -60,20 +60,20 @@ internal sealed class TestCluster : IAsyncDisposable
     public TestNetwork? Network => _network;
 
     /// <summary>The reason why <see cref="Network"/> is null.</summary>
-    public string NoNetworkBecause { get; } = "it was not asked for";
+    public string NoNetworkReason { get; } = "not requested";
 
     public bool HasSmallDisks => _mounts.Count > 0;
 
     /// <summary>The reason why there are no small disks.</summary>
-    public string NoSmallDisksBecause { get; } = "they were not asked for";
+    public string NoSmallDisksReason { get; } = "not requested";
 
     /// <summary>Whether to retain <see cref="Folder"/> when the cluster is disposed.</summary>
     public bool HasFailed { get; set; }
 
     /// <summary>Starts all servers and waits until each is ready.</summary>
-    public static async Task<TestCluster> StartAsync(TestClusterOptions? options = null)
+    public static async Task<ProcessCluster> StartAsync(ProcessClusterOptions? options = null)
     {
-        var cluster = new TestCluster(options ?? new TestClusterOptions());
+        var cluster = new ProcessCluster(options ?? new ProcessClusterOptions());
         try
         {
             await cluster.HealAsync();
@@ -89,10 +89,10 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Waits for a server that is ready and reports that it is the leader, and returns it.</summary>
-    public async Task<ServerProcess> LeaderAsync()
+    public async Task<ServerUnderTest> LeaderAsync()
     {
-        using var limit = new CancellationTokenSource(Patience);
-        while (!limit.IsCancellationRequested)
+        using var deadline = new CancellationTokenSource(Timeout);
+        while (!deadline.IsCancellationRequested)
         {
             foreach (var server in Servers)
             {
@@ -103,10 +103,10 @@ internal sealed class TestCluster : IAsyncDisposable
             await Task.Delay(25, CancellationToken.None);
         }
 
-        throw new TimeoutException("No server leads.");
+        throw new TimeoutException("No leader was elected in time.");
     }
 
-    public IEnumerable<ServerProcess> Others(ServerProcess server) => Servers.Where(other => other != server);
+    public IEnumerable<ServerUnderTest> Others(ServerUnderTest server) => Servers.Where(other => other != server);
 
     /// <summary>Heals the network, resumes or starts every server, and waits until all are ready.</summary>
     public async Task HealAsync()
@@ -122,7 +122,7 @@ internal sealed class TestCluster : IAsyncDisposable
         await WaitUntilReadyAsync();
     }
 
-    public Task WaitUntilReadyAsync() => Task.WhenAll(Servers.Select(server => server.WaitUntilReadyAsync(Patience)));
+    public Task WaitUntilReadyAsync() => Task.WhenAll(Servers.Select(server => server.WaitUntilReadyAsync(Timeout)));
 
     public ValueTask DisposeAsync()
     {
@@ -148,7 +148,7 @@ internal sealed class TestCluster : IAsyncDisposable
         foreach (var server in Servers ?? [])
             server.Dispose();
         foreach (var mount in _mounts)
-            Machine.Try("umount", mount);
+            HostSystem.TryRun("umount", mount);
         _mounts.Clear();
         _network?.Dispose();
         if (!HasFailed && Directory.Exists(Folder))
@@ -172,12 +172,12 @@ internal sealed class TestCluster : IAsyncDisposable
         return text.Append("  ]\n}\n").ToString();
     }
 
-    private string MountSmallDisks(IEnumerable<ServerProcess> servers)
+    private string MountSmallDisks(IEnumerable<ServerUnderTest> servers)
     {
         foreach (var server in servers)
         {
-            var (succeeded, output) = Machine.IsRoot
-                ? Machine.Try("mount", "-t", "tmpfs", "-o", DiskSize, "tmpfs", server.DataDirectory)
+            var (succeeded, output) = HostSystem.IsRoot
+                ? HostSystem.TryRun("mount", "-t", "tmpfs", "-o", DiskSize, "tmpfs", server.DataDirectory)
                 : (false, "mounting needs root");
             if (!succeeded)
                 return output.Trim();

@@ -4,47 +4,47 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
-public sealed class ChangesTests(ClusterFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
+public sealed class ChangeStreamFailoverTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
     /// <summary>The elements in the change stream must equal the list: none missing, duplicated or reordered.</summary>
     [Fact]
-    public Task Who_follows_the_changes_misses_none_and_gets_none_twice_when_his_server_dies() => PlayAsync(async () =>
+    public Task Change_stream_reader_sees_each_change_once_when_its_server_is_killed() => RunScenarioAsync(async () =>
     {
         var list = NewKey();
         using var stop = new CancellationTokenSource();
         var leader = await Cluster.LeaderAsync();
-        var followed = new List<string>();
-        var follower = FollowAsync(list, leader, await EndOfChangesAsync(leader), followed);
+        var received = new List<string>();
+        var consumer = ConsumeAsync(list, leader, await EndOfChangesAsync(leader), received);
         var writers = Cluster.Servers.Select(server => PushAsync(server, list, stop.Token)).ToList();
-        await UntilAsync(followed, 200);
+        await UntilAsync(received, 200);
         leader.Kill();
-        await UntilAsync(followed, followed.Count + 200);
+        await UntilAsync(received, received.Count + 200);
         await stop.CancelAsync();
         await Task.WhenAll(writers);
         await Cluster.HealAsync();
 
         using var reader = Connect(leader);
-        Assert.True((await reader.AskAsync("RPUSH", list, "end")).IsDone);
-        await follower;
-        var elements = (await reader.AskAsync("LRANGE", list, "0", "-1")).Reply!.Items.Select(element => element.Text);
-        Assert.Equal(elements, followed);
+        Assert.True((await reader.ExecuteAsync("RPUSH", list, "end")).IsDone);
+        await consumer;
+        var elements = (await reader.ExecuteAsync("LRANGE", list, "0", "-1")).Reply!.Items.Select(element => element.Text);
+        Assert.Equal(elements, received);
     });
 
-    private static async Task<string> EndOfChangesAsync(ServerProcess server)
+    private static async Task<string> EndOfChangesAsync(ServerUnderTest server)
     {
         using var client = Connect(server);
-        return (await client.AskAsync("XINFO", "STREAM", "akkakv:changes")).Reply!.Items[1].Text;
+        return (await client.ExecuteAsync("XINFO", "STREAM", "akkakv:changes")).Reply!.Items[1].Text;
     }
 
-    private async Task FollowAsync(string list, ServerProcess first, string after, List<string> followed)
+    private async Task ConsumeAsync(string list, ServerUnderTest first, string after, List<string> received)
     {
         var server = first;
-        while (followed is not [.., "end"])
+        while (received is not [.., "end"])
         {
             using var client = Connect(server);
-            while (followed is not [.., "end"])
+            while (received is not [.., "end"])
             {
-                var outcome = await client.AskAsync("XREAD", "BLOCK", "1000", "STREAMS", "akkakv:changes", after);
+                var outcome = await client.ExecuteAsync("XREAD", "BLOCK", "1000", "STREAMS", "akkakv:changes", after);
                 if (!outcome.IsDone)
                     break;
                 if (outcome.Reply!.IsNull)
@@ -53,7 +53,7 @@ public sealed class ChangesTests(ClusterFixture fixture, ITestOutputHelper outpu
                 {
                     after = change.Items[0].Text;
                     if (ElementOf(change.Items[1].Items, list) is { } element)
-                        lock (followed) followed.Add(element);
+                        lock (received) received.Add(element);
                 }
             }
 
@@ -68,25 +68,25 @@ public sealed class ChangesTests(ClusterFixture fixture, ITestOutputHelper outpu
         return values.GetValueOrDefault("key") == list ? values["request"].Split("\r\n")[^2] : null;
     }
 
-    private static async Task PushAsync(ServerProcess server, string list, CancellationToken stop)
+    private static async Task PushAsync(ServerUnderTest server, string list, CancellationToken stop)
     {
         using var client = Connect(server);
         for (var i = 0; !stop.IsCancellationRequested; i++)
         {
-            var outcome = await client.AskAsync("RPUSH", list, $"{server.Id}.{i}");
+            var outcome = await client.ExecuteAsync("RPUSH", list, $"{server.Id}.{i}");
             if (!outcome.IsDone)
                 await Task.Delay(20, CancellationToken.None);
         }
     }
 
-    private static async Task UntilAsync(List<string> followed, int count)
+    private static async Task UntilAsync(List<string> received, int count)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (true)
         {
-            lock (followed)
+            lock (received)
             {
-                if (followed.Count >= count)
+                if (received.Count >= count)
                     return;
             }
 

@@ -8,7 +8,7 @@ namespace AkkaKv.Verification;
 /// Clients at all servers that compete for locks the way lock libraries do. They acquire a lock with SET NX PX, or with a script that also
 /// returns a fencing token, and release it with a compare-and-delete script. Some clients sleep until their lock has expired.
 /// </summary>
-public sealed class LockLoad : IAsyncDisposable
+public sealed class LockWorkload : IAsyncDisposable
 {
     private const string Acquire =
         "if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return redis.call('incr', KEYS[2]) else return 0 end";
@@ -20,36 +20,36 @@ public sealed class LockLoad : IAsyncDisposable
     /// <summary>The time to live of a lock that is not released.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromMilliseconds(1_500);
 
-    private static readonly TimeSpan PauseBetween = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(10);
 
     /// <summary>
     /// How long a holder relies on its lock, measured from sending the request. The rest of <see cref="Lifetime"/> is a margin for clock
     /// drift and for a new leader's estimate of the time.
     /// </summary>
-    private static readonly TimeSpan Reliance = TimeSpan.FromMilliseconds(1_000);
+    private static readonly TimeSpan ValidityPeriod = TimeSpan.FromMilliseconds(1_000);
 
     private readonly string _name;
-    private readonly ConcurrentQueue<Hold> _holds = [];
-    private readonly ClientCrew _crew;
+    private readonly ConcurrentQueue<LockHold> _holds = [];
+    private readonly ClientGroup _clients;
 
     /// <summary>Starts the clients.</summary>
     /// <param name="servers">The servers that clients may use.</param>
     /// <param name="name">The key prefix, which must be unique among the cluster's workloads.</param>
     /// <param name="clients">The number of concurrent clients.</param>
     /// <param name="seed">Determines each client's servers, locks and delays.</param>
-    public LockLoad(IReadOnlyList<Target> servers, string name, int clients, int seed)
+    public LockWorkload(IReadOnlyList<ClientEndpoint> servers, string name, int clients, int seed)
     {
         _name = name;
-        _crew = new ClientCrew(servers, clients, seed, RunClientAsync);
+        _clients = new ClientGroup(servers, clients, seed, RunClientAsync);
     }
 
-    /// <summary>The recorded lock intervals, for <see cref="Hold.Check"/>.</summary>
-    public IReadOnlyCollection<Hold> Holds => _holds;
+    /// <summary>The recorded lock intervals, for <see cref="LockHold.Check"/>.</summary>
+    public IReadOnlyCollection<LockHold> Holds => _holds;
 
     /// <summary>Stops the clients after their in-flight commands complete.</summary>
-    public Task StopAsync() => _crew.StopAsync();
+    public Task StopAsync() => _clients.StopAsync();
 
-    public ValueTask DisposeAsync() => _crew.DisposeAsync();
+    public ValueTask DisposeAsync() => _clients.DisposeAsync();
 
     private async Task RunClientAsync(List<KvClient> connections, int number, Random random, CancellationToken stop)
     {
@@ -57,31 +57,31 @@ public sealed class LockLoad : IAsyncDisposable
         {
             var key = string.Create(CultureInfo.InvariantCulture, $"{_name}-lock-{random.Next(Locks)}");
             var value = string.Create(CultureInfo.InvariantCulture, $"{number}.{attempt}");
-            var (one, other) = (connections[random.Next(connections.Count)], connections[random.Next(connections.Count)]);
-            await TakeAsync(one, other, number, key, value, random);
-            await Task.Delay(PauseBetween, CancellationToken.None);
+            var (acquirer, releaser) = (connections[random.Next(connections.Count)], connections[random.Next(connections.Count)]);
+            await HoldLockAsync(acquirer, releaser, number, key, value, random);
+            await Task.Delay(RetryDelay, CancellationToken.None);
         }
     }
 
     /// <summary>Tries to acquire a lock, holds it briefly, and releases it over a second connection, usually to another server.</summary>
-    private async Task TakeAsync(KvClient one, KvClient other, int number, string key, string value, Random random)
+    private async Task HoldLockAsync(KvClient acquirer, KvClient releaser, int number, string key, string value, Random random)
     {
         var isFenced = random.Next(2) == 0;
         var lifetime = Lifetime.TotalMilliseconds.ToString(CultureInfo.InvariantCulture);
-        var end = Stopwatch.GetTimestamp() + TicksOf(Reliance);
-        var taken = isFenced
-            ? await one.AskAsync("EVAL", Acquire, "2", key, key + "-number", value, lifetime)
-            : await one.AskAsync("SET", key, value, "NX", "PX", lifetime);
+        var end = Stopwatch.GetTimestamp() + TicksOf(ValidityPeriod);
+        var acquired = isFenced
+            ? await acquirer.ExecuteAsync("EVAL", Acquire, "2", key, key + "-number", value, lifetime)
+            : await acquirer.ExecuteAsync("SET", key, value, "NX", "PX", lifetime);
         var from = Stopwatch.GetTimestamp();
-        if (!taken.IsDone || taken.Reply!.IsNull || taken.Reply.Text == "0") return;
+        if (!acquired.IsDone || acquired.Reply!.IsNull || acquired.Reply.Text == "0") return;
 
         // One holder in thirty sleeps until its lock has expired.
         await Task.Delay(random.Next(30) == 0 ? Lifetime : TimeSpan.FromMilliseconds(random.Next(50)), CancellationToken.None);
         var until = Stopwatch.GetTimestamp();
-        var released = await other.AskAsync("EVAL", Release, "1", key, value);
+        var released = await releaser.ExecuteAsync("EVAL", Release, "1", key, value);
         var wasLost = released is { IsDone: true, Reply.Text: "0" } && Stopwatch.GetTimestamp() < end;
-        var fence = isFenced ? long.Parse(taken.Reply.Text, CultureInfo.InvariantCulture) : (long?)null;
-        if (from < end) _holds.Enqueue(new Hold(number, key, fence, from, Math.Min(until, end), wasLost));
+        var fence = isFenced ? long.Parse(acquired.Reply.Text, CultureInfo.InvariantCulture) : (long?)null;
+        if (from < end) _holds.Enqueue(new LockHold(number, key, fence, from, Math.Min(until, end), wasLost));
     }
 
     private static long TicksOf(TimeSpan time) => (long)(time.TotalSeconds * Stopwatch.Frequency);

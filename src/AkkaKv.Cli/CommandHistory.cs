@@ -1,14 +1,14 @@
 namespace AkkaKv.Cli;
 
 /// <summary>The command history, stored in a file. If the file is inaccessible, the history lasts only for the current run.</summary>
-internal sealed class History
+internal sealed class CommandHistory
 {
     private const int LinesMax = 1_000;
 
     private readonly string? _file;
     private readonly List<string> _lines = [];
 
-    public History(string? file)
+    public CommandHistory(string? file)
     {
         _file = file;
         try

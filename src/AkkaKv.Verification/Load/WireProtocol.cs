@@ -12,21 +12,21 @@ public enum ReplyKind
     Value,
 
     /// <summary>The request succeeded, and the content of the reply is not verified.</summary>
-    Seen,
+    Unverified,
 
     /// <summary>A read found no value.</summary>
-    Nothing,
+    Nil,
 
     /// <summary>The request failed.</summary>
     Error,
 
     /// <summary>A message that completes no request, such as the reply to AUTH or a control frame.</summary>
-    Interlude,
+    Intermediate,
 }
 
 /// <summary>Encodes the requests and parses the replies of one connection. Replies arrive in request order.</summary>
 /// <param name="data">The keys and values.</param>
-public abstract class Wire(Dataset data)
+public abstract class WireProtocol(Dataset data)
 {
     protected Dataset Data { get; } = data;
 
@@ -55,5 +55,5 @@ public abstract class Wire(Dataset data)
 
     /// <summary>Encodes a pending protocol-level message, such as an HTTP/2 window update. Called repeatedly until it returns 0.</summary>
     /// <returns>Its length in bytes.</returns>
-    public virtual int WriteInterlude(Span<byte> output) => 0;
+    public virtual int WriteControlMessage(Span<byte> output) => 0;
 }
