@@ -13,7 +13,7 @@ namespace AkkaKv.Gateway;
 /// <param name="number">Distinguishes this backup from earlier ones.</param>
 internal sealed class Backup(long number) : IClientReadSink, IDisposable
 {
-    public const string Ended = "another one was begun, or nobody has asked for it for half a minute";
+    public const string Ended = "it was replaced by a newer one, or was not read for 30 seconds";
 
     /// <summary>The target size of a chunk, which takes a few milliseconds to encode. A chunk may be slightly larger.</summary>
     private const int PieceBytes = 1024 * 1024;

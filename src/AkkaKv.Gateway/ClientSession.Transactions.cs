@@ -99,7 +99,7 @@ internal sealed partial class ClientSession
 
             transaction.Watched.Truncate(before);
             if (!isAllowed)
-                Replies.Error("ERR too many keys are watched; say UNWATCH when they are needed no more");
+                Replies.Error("ERR too many keys are watched; release them with UNWATCH");
             return !isAllowed;
         }
 

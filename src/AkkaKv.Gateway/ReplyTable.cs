@@ -8,7 +8,7 @@ namespace AkkaKv.Gateway;
 /// </summary>
 public static class ReplyTable
 {
-    public const string ReplyTooLarge = "ERR the reply would be larger than this server allows; ask for less at once";
+    public const string ReplyTooLarge = "ERR the reply would be larger than this server allows; request less data at once";
 
     /// <summary>
     /// Returns the error for a submission or read that failed or has an unknown outcome. A full queue uses TRYAGAIN, which several clients
@@ -25,11 +25,11 @@ public static class ReplyTable
         ReplyStatus.Uncertain => "UNCERTAIN the outcome could not be learned in time; the command may or may not take effect",
         ReplyStatus.Busy => "TRYAGAIN too many requests are waiting on this server; the command was not executed",
         ReplyStatus.DiskFull => "MISCONF the disks of the servers are full; the command was not executed. "
-            + "Reads and deletions go on: delete something, or give the disks more room",
+            + "Reads and deletions still work: delete keys or add disk space",
         ReplyStatus.OutOfMemory => "OOM command not allowed when used memory > 'maxmemory'.",
         ReplyStatus.Killed => "ERR Script killed by user with SCRIPT KILL.",
         ReplyStatus.Committed => throw new UnreachableException("A committed request has results."),
-        _ => throw new UnreachableException($"There is no status {status}."),
+        _ => throw new UnreachableException($"Unknown reply status {status}."),
     };
 
     /// <summary>Returns the error for commands that need memory while disk or memory is full; otherwise null.</summary>

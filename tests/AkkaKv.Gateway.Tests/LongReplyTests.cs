@@ -70,7 +70,8 @@ public sealed class LongReplyTests
         using var fixture = new GatewayFixture();
         var client = fixture.Connect();
         Assert.StartsWith(
-            "-ERR names of clients cannot be longer", client.Do([.. command, new string('x', 1_000_000)]), StringComparison.Ordinal);
+            "-ERR client names and attributes cannot be longer", client.Do([.. command, new string('x', 1_000_000)]),
+            StringComparison.Ordinal);
         Assert.DoesNotContain("-ERR", client.Do([.. command, "x"]), StringComparison.Ordinal);
     }
 

@@ -41,7 +41,7 @@ public sealed class MemoryTests
         Assert.InRange(client.Ask("MEMORY", "USAGE", "k").Integer, 1_000_000, 1_001_000);
         Assert.Equal("nil", client.Do("MEMORY", "USAGE", "none"));
         Assert.Contains("total.allocated, 1", client.Do("MEMORY", "STATS"), StringComparison.Ordinal);
-        Assert.StartsWith("There is no limit", client.Do("MEMORY", "DOCTOR"), StringComparison.Ordinal);
+        Assert.StartsWith("No memory limit is set", client.Do("MEMORY", "DOCTOR"), StringComparison.Ordinal);
         Assert.Equal("[maxmemory, 0, maxmemory-policy, noeviction]", client.Do("CONFIG", "GET", "maxmemory*"));
     }
 

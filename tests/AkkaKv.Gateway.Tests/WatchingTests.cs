@@ -167,7 +167,7 @@ public sealed class WatchingTests : IDisposable
     {
         var monitors = Enumerable.Range(0, 33).Select(_ => _fixture.Connect()).ToList();
         Assert.All(monitors[..32], static monitor => Assert.Equal("OK", monitor.Do("MONITOR")));
-        Assert.Equal("-ERR 32 clients monitor this server already", monitors[32].Do("MONITOR"));
+        Assert.Equal("-ERR max number of MONITOR clients (32) reached", monitors[32].Do("MONITOR"));
         Assert.Equal("RESET", monitors[0].Do("RESET"));
         Assert.Equal("OK", monitors[32].Do("MONITOR"));
     }

@@ -15,7 +15,7 @@ internal static class AccessCommands
     private const CommandFlags Ruling = Asking | CommandFlags.Admin | CommandFlags.NoScript;
     private const int GeneratedBitsMax = 4096;
 
-    private const string NoFile = "ERR This server is not configured to use a file of users: see users-file";
+    private const string NoFile = "ERR This server is not configured to use an ACL file; set users-file";
 
     /// <summary>The ACL categories by name, in Redis's order.</summary>
     public static readonly OrderedDictionary<string, Categories> CategoryNames = new(
@@ -25,25 +25,25 @@ internal static class AccessCommands
 
     public static readonly LocalCommand[] Rows =
     [
-        new("server", "ACL|SETUSER username [rule ...]", "Makes or changes a user.", Ruling,
+        new("server", "ACL|SETUSER username [rule ...]", "Creates or modifies a user.", Ruling,
             static (session, arguments) => session.Replies.Error(UnknownCommand(arguments) ?? Errors.Syntax))
         { Compose = SetUser },
-        new("server", "ACL|DELUSER username [username ...]", "Removes users, and hangs up on their clients.", Ruling, static (_, _) => { })
+        new("server", "ACL|DELUSER username [username ...]", "Deletes users and disconnects their clients.", Ruling, static (_, _) => { })
         { Compose = static (session, arguments) => new("acl|deluser", [session.Gateway.Settings.Users.ToString(), .. From(arguments, 2)]) },
-        new("server", "ACL|LOAD", "Reads all users from the file of this server.", Ruling, RefuseToLoad) { Compose = Load },
-        new("server", "ACL|SAVE", "Writes all users to the file of this server.", Ruling, Save, static (_, _) => true),
+        new("server", "ACL|LOAD", "Replaces all users with those in this server's ACL file.", Ruling, RefuseToLoad) { Compose = Load },
+        new("server", "ACL|SAVE", "Writes all users to this server's ACL file.", Ruling, Save, static (_, _) => true),
         new("server", "ACL|GETUSER username", "Returns the rules of a user.", Ruling, GetUser),
         new("server", "ACL|LIST", "Returns the rules of all users.", Ruling,
             static (session, _) => Lines(session, session.Gateway.Users.Users.Select(static user => user.ToString()))),
         new("server", "ACL|USERS", "Returns the names of all users.", Ruling,
             static (session, _) => Lines(session, session.Gateway.Users.Users.Select(static user => user.Name))),
-        new("server", "ACL|LOG [count|RESET]", "Returns what this server has denied lately.", Ruling, Log),
-        new("server", "ACL|DRYRUN username command [arg ...]", "Says whether a user may do something.", Ruling, DryRun),
-        new("server", "ACL|WHOAMI", "Returns the name of the user.", Asking | CommandFlags.NoScript,
+        new("server", "ACL|LOG [count|RESET]", "Returns this server's recent access denials.", Ruling, Log),
+        new("server", "ACL|DRYRUN username command [arg ...]", "Checks whether a user may run a command.", Ruling, DryRun),
+        new("server", "ACL|WHOAMI", "Returns the user name of this connection.", Asking | CommandFlags.NoScript,
             static (session, _) => session.Replies.Bulk(Encoding.Latin1.GetBytes(session.Client.User!.Name))),
-        new("server", "ACL|CAT [category]", "Returns the categories of commands, or the commands of one.", Asking | CommandFlags.NoScript,
+        new("server", "ACL|CAT [category]", "Lists the ACL categories, or the commands in one.", Asking | CommandFlags.NoScript,
             Categorize),
-        new("server", "ACL|GENPASS [bits]", "Makes a password.", Asking | CommandFlags.NoScript, GeneratePassword),
+        new("server", "ACL|GENPASS [bits]", "Generates a random password.", Asking | CommandFlags.NoScript, GeneratePassword),
     ];
 
     /// <summary>Translates CONFIG SET requirepass into ACL SETUSER for the default user.</summary>

@@ -11,8 +11,8 @@ internal static class BackupCommands
 
     public static readonly LocalCommand[] Rows =
     [
-        new("server", "BACKUP|BEGIN", "Begins a copy of all data as of now, and returns its number. There is one at a time.", Flags, Begin),
-        new("server", "BACKUP|NEXT number", "Returns the next piece of a copy, nothing while there is none yet, or nil behind the last.",
+        new("server", "BACKUP|BEGIN", "Starts a point-in-time backup and returns its number. Cancels any earlier backup.", Flags, Begin),
+        new("server", "BACKUP|NEXT number", "Returns the next chunk of a backup: empty if none is ready yet, nil after the last.",
             Flags, Next, isLong: static (_, _) => true),
     ];
 

@@ -12,35 +12,35 @@ internal static class ClientCommands
 
     /// <summary>With more clients than this, a scan of all of them takes over a millisecond and runs on the thread pool.</summary>
     private const int FewClientsMax = 500;
-    private const string TooLong = "ERR names of clients cannot be longer than 1024 bytes";
+    private const string TooLong = "ERR client names and attributes cannot be longer than 1024 bytes";
 
     private const string Unblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
     public static readonly LocalCommand[] Rows =
     [
-        new("connection", "CLIENT|ID", "Returns the number of this connection.", Own,
+        new("connection", "CLIENT|ID", "Returns the ID of this connection.", Own,
             static (session, _) => session.Replies.Integer(session.Client.Id)),
         new("connection", "CLIENT|GETNAME", "Returns the name of this connection.", Own, GetName),
-        new("connection", "CLIENT|SETNAME connection-name", "Names this connection.", Own,
+        new("connection", "CLIENT|SETNAME connection-name", "Sets the name of this connection.", Own,
             static (session, arguments) => session.Confirm(SetName(session, arguments[2]))),
-        new("connection", "CLIENT|SETINFO LIB-NAME|LIB-VER value", "Says which library the client uses.", Own,
+        new("connection", "CLIENT|SETINFO LIB-NAME|LIB-VER value", "Sets the name or version of the client library.", Own,
             static (session, arguments) => session.Confirm(SetInfo(session.Client, arguments[2], arguments[3]))),
         new("connection", "CLIENT|INFO", "Describes this connection.", Own, Describe),
         new("connection", "CLIENT|LIST [filter value ...]", "Describes the connections to this server.",
             Others | CommandFlags.Walks | CommandFlags.NoMulti, List,
             AreMany),
-        new("connection", "CLIENT|KILL ip:port|filter [value ...]", "Ends connections to this server.",
+        new("connection", "CLIENT|KILL ip:port|filter [value ...]", "Closes connections to this server.",
             Others | CommandFlags.NoMulti, Kill, AreMany),
-        new("connection", "CLIENT|PAUSE timeout [WRITE|ALL]", "Has the clients of this server wait for so many milliseconds.", Others,
+        new("connection", "CLIENT|PAUSE timeout [WRITE|ALL]", "Pauses this server's clients for a time in milliseconds.", Others,
             Pause),
-        new("connection", "CLIENT|UNPAUSE", "Ends CLIENT PAUSE.", Others, Unpause),
-        new("connection", "CLIENT|UNBLOCK client-id [TIMEOUT|ERROR]", "Ends the waiting of another client.", Others, Unblock),
-        new("connection", "CLIENT|NO-EVICT ON|OFF", "Accepted: who holds most is hung up on all the same.", Others,
+        new("connection", "CLIENT|UNPAUSE", "Resumes paused clients.", Others, Unpause),
+        new("connection", "CLIENT|UNBLOCK client-id [TIMEOUT|ERROR]", "Unblocks a blocked client.", Others, Unblock),
+        new("connection", "CLIENT|NO-EVICT ON|OFF", "Accepted for compatibility; the client can still be evicted.", Others,
             static (session, arguments) => session.Confirm(ReadSwitch(arguments[2], on => session.Client.NoEvict = on))),
-        new("connection", "CLIENT|NO-TOUCH ON|OFF", "Whether what this client reads counts as used.", Own,
+        new("connection", "CLIENT|NO-TOUCH ON|OFF", "Sets whether this client's reads update LRU and LFU data.", Own,
             static (session, arguments) => session.Confirm(ReadSwitch(arguments[2], on => session.Client.NoTouch = on))),
-        new("connection", "CLIENT|REPLY ON|OFF|SKIP", "Whether this client wants answers.", Own, Reply),
-        new("connection", "CLIENT|CAPA capability [capability ...]", "Accepted: what clients can do makes no difference here.", Own,
+        new("connection", "CLIENT|REPLY ON|OFF|SKIP", "Sets whether the server replies to this client.", Own, Reply),
+        new("connection", "CLIENT|CAPA capability [capability ...]", "Accepted for compatibility; has no effect.", Own,
             static (session, _) => session.Replies.Ok()),
     ];
 

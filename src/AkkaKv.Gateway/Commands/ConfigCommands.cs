@@ -17,10 +17,10 @@ internal static class ConfigCommands
     public static readonly LocalCommand[] Rows =
     [
         new("server", "CONFIG|GET parameter [parameter ...]", "Returns the values of parameters whose names match patterns.", Flags, Get),
-        new("server", "CONFIG|SET parameter value [parameter value ...]", "Sets parameters while the server runs: all of them, or none.",
+        new("server", "CONFIG|SET parameter value [parameter value ...]", "Sets parameters at run time, either all or none.",
             Flags, Set) { Compose = SetPassword },
-        new("server", "CONFIG|RESETSTAT", "Has INFO count anew.", Flags, Reset),
-        new("server", "CONFIG|REWRITE", "Refused: people write the configuration file.", Flags,
+        new("server", "CONFIG|RESETSTAT", "Resets the statistics that INFO reports.", Flags, Reset),
+        new("server", "CONFIG|REWRITE", "Not supported: edit the configuration file instead.", Flags,
             static (session, _) => session.Replies.Error("ERR The server is running without a config file that it may write")),
     ];
 

@@ -8,11 +8,11 @@ internal static class MemoryCommands
 {
     public static readonly LocalCommand[] Rows =
     [
-        new("server", "MEMORY|STATS", "Returns figures about memory.", CommandFlags.None, Stats),
-        new("server", "MEMORY|DOCTOR", "Says what is wrong with memory.", CommandFlags.None, Doctor),
-        new("server", "MEMORY|PURGE", "Accepted: memory is given back without being asked for.", CommandFlags.None,
+        new("server", "MEMORY|STATS", "Returns memory usage statistics.", CommandFlags.None, Stats),
+        new("server", "MEMORY|DOCTOR", "Reports memory problems.", CommandFlags.None, Doctor),
+        new("server", "MEMORY|PURGE", "Does nothing: memory is released automatically.", CommandFlags.None,
             static (session, _) => session.Replies.Ok()),
-        new("server", "MEMORY|MALLOC-STATS", "Refers to MEMORY STATS.", CommandFlags.None,
+        new("server", "MEMORY|MALLOC-STATS", "Not supported: use MEMORY STATS.", CommandFlags.None,
             static (session, _) => session.Replies.Bulk("Stats not supported for the current allocator"u8)),
     ];
 
@@ -64,10 +64,10 @@ internal static class MemoryCommands
         var status = session.Gateway.View.Status;
         var (used, max) = (session.Gateway.View.State.MemoryBytes, status.Memory.Max);
         session.Replies.Verbatim(
-            max == 0 ? "There is no limit: set max-memory, or a client can fill all the memory of the servers."
-            : used < max * 0.9 ? "Nothing is wrong: the data takes less than nine tenths of max-memory."
+            max == 0 ? "No memory limit is set. Set max-memory, or clients can exhaust the memory of the servers."
+            : used < max * 0.9 ? "No problems found: the data uses less than 90% of max-memory."
             : status.EvictionPolicy == Core.Replication.EvictionPolicy.NoEviction
-                ? "The data takes nearly all of max-memory. When it does, commands that need memory are refused."
-            : "The data takes all of max-memory, and keys are removed to make room, as max-memory-policy says.");
+                ? "The data uses at least 90% of max-memory. At the limit, commands that need memory are rejected."
+            : "The data uses at least 90% of max-memory. At the limit, keys are evicted according to max-memory-policy.");
     }
 }

@@ -41,7 +41,7 @@ internal sealed record Parameter(
         new("proto-max-bulk-len", static gateway => Text(gateway.Settings.RespLimits.BulkBytesMax)),
         Fixed("replica-read-only", "no"),
         new("requirepass", static gateway => gateway.FirstUser is null ? "(hidden)" : "", static (_, _) => null,
-            "set it by itself: it holds at all servers"),
+            "set it in a separate CONFIG SET, because it applies to all servers"),
         Fixed("save", ""),
         Fixed("slave-read-only", "no"),
         Number("slowlog-log-slower-than", long.MaxValue, static gateway => gateway.SlowLog.Threshold,

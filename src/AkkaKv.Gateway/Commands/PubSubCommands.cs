@@ -18,26 +18,26 @@ internal static class PubSubCommands
 
     public static readonly LocalCommand[] Rows =
     [
-        new("pubsub", "SUBSCRIBE channel [channel ...]", "Listens to channels.", Listening,
+        new("pubsub", "SUBSCRIBE channel [channel ...]", "Subscribes to channels.", Listening,
             static (session, arguments) => Subscribe(session, arguments, ChannelKind.Channel, "subscribe")) { Channels = ChannelUse.All },
-        new("pubsub", "PSUBSCRIBE pattern [pattern ...]", "Listens to all channels whose names match patterns.", Listening,
+        new("pubsub", "PSUBSCRIBE pattern [pattern ...]", "Subscribes to channels that match patterns.", Listening,
             static (session, arguments) => Subscribe(session, arguments, ChannelKind.Pattern, "psubscribe"))
         { Channels = ChannelUse.Patterns },
-        new("pubsub", "SSUBSCRIBE shardchannel [shardchannel ...]", "Listens to shard channels.", Listening,
+        new("pubsub", "SSUBSCRIBE shardchannel [shardchannel ...]", "Subscribes to shard channels.", Listening,
             static (session, arguments) => Subscribe(session, arguments, ChannelKind.Shard, "ssubscribe")) { Channels = ChannelUse.All },
-        new("pubsub", "UNSUBSCRIBE [channel ...]", "Stops listening to channels, or to all.", Listening,
+        new("pubsub", "UNSUBSCRIBE [channel ...]", "Unsubscribes from the given channels, or from all.", Listening,
             static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Channel, "unsubscribe"), ListensToMuch),
-        new("pubsub", "PUNSUBSCRIBE [pattern ...]", "Stops listening to patterns, or to all.", Listening,
+        new("pubsub", "PUNSUBSCRIBE [pattern ...]", "Unsubscribes from the given patterns, or from all.", Listening,
             static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Pattern, "punsubscribe"), ListensToMuch),
-        new("pubsub", "SUNSUBSCRIBE [shardchannel ...]", "Stops listening to shard channels, or to all.", Listening,
+        new("pubsub", "SUNSUBSCRIBE [shardchannel ...]", "Unsubscribes from the given shard channels, or from all.", Listening,
             static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Shard, "sunsubscribe"), ListensToMuch),
-        new("pubsub", "PUBLISH channel message", "Sends a message to those who listen to a channel, at whatever server.", Speaking,
+        new("pubsub", "PUBLISH channel message", "Sends a message to a channel's subscribers on all servers.", Speaking,
             static (session, arguments) => Publish(session, arguments, ChannelKind.Channel), SaysMuch) { Channels = ChannelUse.First },
-        new("pubsub", "SPUBLISH shardchannel message", "Sends a message to those who listen to a shard channel, at whatever server.",
+        new("pubsub", "SPUBLISH shardchannel message", "Sends a message to a shard channel's subscribers on all servers.",
             Speaking, static (session, arguments) => Publish(session, arguments, ChannelKind.Shard), SaysMuch)
         { Channels = ChannelUse.First },
         new("pubsub", "PUBSUB CHANNELS|NUMPAT|NUMSUB|SHARDCHANNELS|SHARDNUMSUB|HELP [argument ...]",
-            "Says what clients of this server listen to.", Common, PubSub, AsksForMuch),
+            "Describes the subscriptions on this server.", Common, PubSub, AsksForMuch),
     ];
 
     /// <summary>Returns true if the client has so many subscriptions that removing them all is slow.</summary>

@@ -19,7 +19,7 @@ internal static class ScriptCommands
 
     public static readonly LocalCommand[] Rows =
     [
-        Row("SCRIPT|KILL", "Withdraws scripts of this server's clients that wait for a leader."),
+        Row("SCRIPT|KILL", "Cancels the scripts on this server that are waiting for a leader."),
         Row("FUNCTION|KILL", "Does the same as SCRIPT KILL."),
     ];
 

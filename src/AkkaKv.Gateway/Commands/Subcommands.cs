@@ -38,7 +38,7 @@ internal static class Subcommands
     {
         var name = rows.Key.ToUpperInvariant();
         var line = string.Create(CultureInfo.InvariantCulture, $"{name} subcommand [argument ...]");
-        return new(rows.First().Group, line, $"Has subcommands: {name} HELP lists them.", CommandFlags.None, Answer)
+        return new(rows.First().Group, line, $"A group of subcommands; see {name} HELP.", CommandFlags.None, Answer)
         {
             Subcommands = [.. rows],
         };

@@ -17,12 +17,12 @@ internal static class TrackingCommands
     public static readonly LocalCommand[] Rows =
     [
         new("connection", "CLIENT|TRACKING ON|OFF [REDIRECT client-id] [PREFIX prefix] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
-            "Whether this client is told of changes to what it has read.", Flags,
+            "Turns invalidation messages for client-side caching on or off.", Flags,
             static (session, arguments) => session.Confirm(Set(session, arguments))),
-        new("connection", "CLIENT|CACHING YES|NO", "Whether the next command is about keys to remember.", Flags,
+        new("connection", "CLIENT|CACHING YES|NO", "Sets whether the keys of the next command are tracked.", Flags,
             static (session, arguments) => session.Confirm(SetCaching(session.Client.Tracker, arguments[2]))),
-        new("connection", "CLIENT|TRACKINGINFO", "Says what CLIENT TRACKING has set.", Flags, Describe),
-        new("connection", "CLIENT|GETREDIR", "Returns the number of the connection that is told instead of this one.", Flags,
+        new("connection", "CLIENT|TRACKINGINFO", "Returns the tracking settings of this connection.", Flags, Describe),
+        new("connection", "CLIENT|GETREDIR", "Returns the ID of the client that receives this client's invalidations.", Flags,
             static (session, _) => session.Replies.Integer(session.Client.Tracker?.Redirect ?? -1)),
     ];
 

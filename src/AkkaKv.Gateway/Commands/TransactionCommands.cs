@@ -10,15 +10,15 @@ internal static class TransactionCommands
 
     public static readonly LocalCommand[] Rows =
     [
-        new("transactions", "MULTI", "Begins a transaction: what follows waits for EXEC.", Flags | CommandFlags.Fast | CommandFlags.NoMulti,
+        new("transactions", "MULTI", "Starts a transaction: queues commands until EXEC.", Flags | CommandFlags.Fast | CommandFlags.NoMulti,
             static (_, _) => { }),
-        new("transactions", "EXEC", "Carries out the transaction: all of it at one moment, or nothing.", Flags | CommandFlags.AtOnce,
+        new("transactions", "EXEC", "Executes the queued commands atomically.", Flags | CommandFlags.AtOnce,
             static (session, _) => session.Replies.Error("ERR EXEC without MULTI")),
-        new("transactions", "DISCARD", "Forgets the transaction, and the keys that are watched.",
+        new("transactions", "DISCARD", "Discards the queued commands and unwatches all keys.",
             Flags | CommandFlags.Fast | CommandFlags.AtOnce, Discard),
-        new("transactions", "WATCH key [key ...]", "Has the next EXEC do nothing if one of these keys changes before it.",
+        new("transactions", "WATCH key [key ...]", "Makes the next EXEC abort if any of the keys changes.",
             Flags | CommandFlags.Fast | CommandFlags.NoMulti | CommandFlags.Blind, static (_, _) => { }, keys: KeyPlaces.Every),
-        new("transactions", "UNWATCH", "Forgets the keys that are watched.", Flags | CommandFlags.Fast, Unwatch),
+        new("transactions", "UNWATCH", "Unwatches all keys.", Flags | CommandFlags.Fast, Unwatch),
     ];
 
     private static void Discard(ClientSession session, RequestArguments arguments)

@@ -16,12 +16,12 @@ internal static class WaitCommands
 
     public static readonly LocalCommand[] Rows =
     [
-        new("generic", "WAIT numreplicas timeout", "Waits until so many other servers have the writes before on disk; returns how many do.",
+        new("generic", "WAIT numreplicas timeout", "Waits until earlier writes are on disk on numreplicas other servers.",
             CommandFlags.None, Wait, isDone: static (session, arguments, since) =>
                 Objection(arguments) is not null || NumberAt(arguments, 1) <= OthersWith(session, since))
         { Categories = Categories.Connection },
         new("generic", "WAITAOF numlocal numreplicas timeout",
-            "Waits until this and so many other servers have the writes before on disk; returns which do.",
+            "Waits until earlier writes are on disk locally and on numreplicas other servers.",
             CommandFlags.None, WaitAof, isDone: static (session, arguments, since) =>
                 Objection(arguments) is not null
                 || (NumberAt(arguments, 1) <= HereWith(session, since) && NumberAt(arguments, 2) <= OthersWith(session, since)))

@@ -13,19 +13,20 @@ internal static class WatchingCommands
 
     public static readonly LocalCommand[] Rows =
     [
-        new("server", "SLOWLOG|GET [count]", "Returns the latest commands that took long.", Always, GetSlow,
+        new("server", "SLOWLOG|GET [count]", "Returns the most recent slow log entries.", Always, GetSlow,
             static (session, _) => session.Gateway.SlowLog.Count > Findings.QuickKeysMax),
-        new("server", "SLOWLOG|LEN", "Counts the commands that took long.", Always,
+        new("server", "SLOWLOG|LEN", "Returns the length of the slow log.", Always,
             static (session, _) => session.Replies.Integer(session.Gateway.SlowLog.Count)),
-        new("server", "SLOWLOG|RESET", "Forgets the commands that took long.", Always, ResetSlow),
-        new("server", "LATENCY|LATEST", "Returns when clients last had to wait long.", Always | CommandFlags.NoScript, Latest),
-        new("server", "LATENCY|HISTORY event", "Returns when clients had to wait long, and how long.", Always | CommandFlags.NoScript,
+        new("server", "SLOWLOG|RESET", "Clears the slow log.", Always, ResetSlow),
+        new("server", "LATENCY|LATEST", "Returns the most recent latency spike.", Always | CommandFlags.NoScript, Latest),
+        new("server", "LATENCY|HISTORY event", "Returns the recorded latency spikes of an event.", Always | CommandFlags.NoScript,
             History),
-        new("server", "LATENCY|RESET [event ...]", "Forgets when clients had to wait long.", Always | CommandFlags.NoScript, ResetLatency),
-        new("server", "LATENCY|DOCTOR", "Says in words how long clients had to wait.", Always | CommandFlags.NoScript, Diagnose),
-        new("server", "LATENCY|HISTOGRAM [command ...]", "Returns how many calls of commands took how long.",
+        new("server", "LATENCY|RESET [event ...]", "Clears the recorded latency spikes.", Always | CommandFlags.NoScript, ResetLatency),
+        new("server", "LATENCY|DOCTOR", "Summarizes the recorded latency spikes.", Always | CommandFlags.NoScript, Diagnose),
+        new("server", "LATENCY|HISTOGRAM [command ...]", "Returns the latency distribution of commands.",
             Always | CommandFlags.NoScript | CommandFlags.TakesLong, Histogram),
-        new("server", "MONITOR", "Shows what all clients say.", Always | CommandFlags.NoScript | CommandFlags.NoMulti, Monitor),
+        new("server", "MONITOR", "Streams the commands sent to this server.", Always | CommandFlags.NoScript | CommandFlags.NoMulti,
+            Monitor),
     ];
 
     private static void GetSlow(ClientSession session, RequestArguments arguments)
@@ -99,11 +100,11 @@ internal static class WatchingCommands
         var latency = session.Gateway.Latency;
         var samples = latency.Samples();
         session.Replies.Verbatim(
-            latency.Threshold == 0 ? "Nothing is noted: CONFIG SET latency-monitor-threshold <milliseconds> begins with it."
-            : samples.Length == 0 ? $"Nobody had to wait for {latency.Threshold} ms or longer."
+            latency.Threshold == 0 ? "Latency monitoring is off. Enable it with CONFIG SET latency-monitor-threshold <milliseconds>."
+            : samples.Length == 0 ? $"No command took {latency.Threshold} ms or longer."
             : string.Create(
                 CultureInfo.InvariantCulture,
-                $"In {samples.Length} seconds somebody had to wait for {latency.Threshold} ms or longer, "
+                $"Recorded {samples.Length} latency spikes of {latency.Threshold} ms or longer, "
                 + $"{samples.Average(static sample => sample.Milliseconds):0} ms on average and {latency.Longest} ms at worst. "
                 + $"SLOWLOG GET shows with which commands; a write waits for the disks of a majority, see akkakv_log_slow_syncs_total."));
     }
@@ -139,7 +140,7 @@ internal static class WatchingCommands
     {
         session.Client.ExpectMessages(session.Gateway.Channels);
         session.Confirm(
-            session.Gateway.Monitors.TryAdd(session) ? null : $"ERR {Monitors.ClientsMax} clients monitor this server already");
+            session.Gateway.Monitors.TryAdd(session) ? null : $"ERR max number of MONITOR clients ({Monitors.ClientsMax}) reached");
     }
 
     private static bool IsEvent(ReadOnlySpan<byte> name) => Words.Is(name, "COMMAND"u8);
