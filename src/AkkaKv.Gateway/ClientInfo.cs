@@ -10,13 +10,13 @@ namespace AkkaKv.Gateway;
 /// <summary>The identity and per-connection options of one client. Other sessions read it for CLIENT LIST.</summary>
 internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, User? user)
 {
-    private bool _skips;
+    private bool _skipsCurrent;
     private MessageQueue? _messages;
 
     public long Id { get; } = id;
 
     /// <summary>When the client connected, in milliseconds of <see cref="EventLoop.Clock"/>.</summary>
-    public long Connected { get; } = EventLoop.Clock;
+    public long ConnectedAt { get; } = EventLoop.Clock;
 
     /// <summary>The client's endpoint; null if the client had already disconnected when it was accepted.</summary>
     public EndPoint? Remote => remote;
@@ -38,7 +38,7 @@ internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, Use
 
     public long LastActive { get; set; } = EventLoop.Clock;
 
-    public long AgeSeconds => (EventLoop.Clock - Connected) / 1000;
+    public long AgeSeconds => (EventLoop.Clock - ConnectedAt) / 1000;
 
     public long IdleSeconds => Math.Max(0, EventLoop.Clock - LastActive) / 1000;
 
@@ -48,7 +48,7 @@ internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, Use
     public bool NoTouch { get; set; }
 
     /// <summary>CLIENT REPLY OFF: replies are suppressed until CLIENT REPLY ON.</summary>
-    public bool IsSilent { get; set; }
+    public bool AreRepliesOff { get; set; }
 
     /// <summary>CLIENT REPLY SKIP: the reply to the next command is suppressed.</summary>
     public bool SkipsNext { get; set; }
@@ -94,16 +94,16 @@ internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, Use
     }
 
     /// <summary>Returns true if the reply to the current command is suppressed. Must be called exactly once per command.</summary>
-    public bool TakeSilence()
+    public bool TakeReplySuppression()
     {
-        var isSilent = IsSilent || _skips;
-        _skips = SkipsNext;
+        var isSuppressed = AreRepliesOff || _skipsCurrent;
+        _skipsCurrent = SkipsNext;
         SkipsNext = false;
-        return isSilent;
+        return isSuppressed;
     }
 
     /// <summary>CLIENT REPLY ON: enables replies, starting with the current command.</summary>
-    public void Speak() => IsSilent = SkipsNext = _skips = false;
+    public void EnableReplies() => AreRepliesOff = SkipsNext = _skipsCurrent = false;
 
     /// <summary>Restores the default options, as RESET does.</summary>
     public void Reset(ReplyWriter replies)
@@ -113,7 +113,7 @@ internal sealed class ClientInfo(long id, EndPoint? remote, EndPoint? local, Use
         NoEvict = NoTouch = false;
         Transaction = null;
         Database = 0;
-        Speak();
+        EnableReplies();
         Subscriptions?.Clear();
     }
 }

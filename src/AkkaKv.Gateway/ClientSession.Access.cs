@@ -16,16 +16,17 @@ internal sealed partial class ClientSession
     private UserList? _users;
 
     /// <summary>True while the pending replica read only waits for a change of users to be applied.</summary>
-    private bool _asksForUsers;
+    private bool _isSyncingUsers;
 
     /// <summary>When the client became unauthenticated.</summary>
-    private long _strangeSince;
+    private long _unauthenticatedSince;
 
     /// <summary>The time by which the client must authenticate.</summary>
-    private long LoginLimit => Client.User is null ? _strangeSince + (long)Gateway.Settings.LoginDeadline.TotalMilliseconds : Never;
+    private long LoginDeadline =>
+        Client.User is null ? _unauthenticatedSince + (long)Gateway.Settings.LoginDeadline.TotalMilliseconds : Never;
 
     /// <summary>The bytes of replies that may accumulate before they are sent.</summary>
-    private int OutputRoom => Client.User is null ? StrangersOutputBytesMax : OutputBytesMax;
+    private int SendThreshold => Client.User is null ? UnauthenticatedOutputBytesMax : OutputBytesMax;
 
     /// <summary>Sets the authenticated user. The full request size limits apply from the next request.</summary>
     public void LogIn(User user)
@@ -40,19 +41,19 @@ internal sealed partial class ClientSession
     public void LogOut()
     {
         if (Client.User is not null)
-            _strangeSince = Loop.Now; // An unauthenticated client cannot extend its login timeout.
-        Client.User = Gateway.FirstUser;
+            _unauthenticatedSince = Loop.Now; // An unauthenticated client cannot extend its login timeout.
+        Client.User = Gateway.ImplicitUser;
         if (Client.User is null)
             _parser.SetLimits(RespLimits.BeforeAuthentication);
     }
 
     /// <summary>Notifies the session that the users have changed. Callable from any thread; the session rechecks on its loop.</summary>
-    public void LookAtUsers() => Post(Signals.Users);
+    public void NotifyUsersChanged() => Post(Signals.UsersChanged);
 
     /// <summary>Disconnects the client if its user was deleted, or may no longer access a channel that it subscribes to.</summary>
-    private void LeaveIfUnwanted()
+    private void DisconnectIfUnauthorized()
     {
-        if (_phase is not (Phase.Receiving or Phase.Waiting or Phase.Sending) || Client.User is not { } user)
+        if (_phase is not (SessionPhase.Receiving or SessionPhase.Blocked or SessionPhase.Sending) || Client.User is not { } user)
             return;
         var users = Gateway.Users;
         Client.User = users.Find(user.Name);
@@ -67,18 +68,18 @@ internal sealed partial class ClientSession
     /// it to be applied.
     /// </summary>
     /// <returns>The step to take before the current command; null if the user is resolved.</returns>
-    private Step? FindUser()
+    private SessionStep? ResolveUser()
     {
-        if (Gateway.View.State.AreUsersChanging && !_asksForUsers)
+        if (Gateway.View.State.AreUsersChanging && !_isSyncingUsers)
         {
-            if (!_run.IsEmpty)
-                return Step.Submit;
-            _asksForUsers = true;
-            _mark = Replies.Length;
-            return Step.AskStore;
+            if (!_batch.IsEmpty)
+                return SessionStep.Submit;
+            _isSyncingUsers = true;
+            _replyStart = Replies.Length;
+            return SessionStep.ReadStoreOnReplica;
         }
 
-        _asksForUsers = false;
+        _isSyncingUsers = false;
         _users = Gateway.Users;
         if (Client.User is not { } user)
             return null;
@@ -86,40 +87,40 @@ internal sealed partial class ClientSession
         if (Client.User is not null)
             return null;
         Close();
-        return _run.IsEmpty ? Step.Close : Step.Submit;
+        return _batch.IsEmpty ? SessionStep.Close : SessionStep.Submit;
     }
 
-    private void ForgetUsers()
+    private void InvalidateUserIfChanged()
     {
         if (!ReferenceEquals(_users, Gateway.Users) || Gateway.View.State.AreUsersChanging)
             _users = null;
     }
 
     /// <summary>Returns the NOAUTH or NOPERM error for a command, or null if the client may run it.</summary>
-    private string? ObjectionToUser(Declaration command, RequestArguments arguments)
+    private string? CheckPermissions(Declaration command, RequestArguments arguments)
     {
         if (Client.User is not { } user)
             return command.Is(CommandFlags.NoAuth) ? null : "NOAUTH Authentication required.";
         if (user.Refusal(command, arguments) is not { } denial)
             return null;
-        if (_run.IsEmpty || Client.Transaction is { IsOpen: true }) // Otherwise it is checked again after the batch.
+        if (_batch.IsEmpty || Client.Transaction is { IsOpen: true }) // Otherwise it is checked again after the batch.
             Gateway.Denials.Add(denial, user.Name, this);
         return denial.ToError(user.Name);
     }
 
     /// <summary>Returns the error that rejects a command before execution, or null if there is none.</summary>
-    private string? Objection(Declaration command, RequestArguments arguments)
+    private string? Validate(Declaration command, RequestArguments arguments)
     {
         if (command == CommandTable.Unknown)
             return UnknownCommand(arguments);
         if (!command.Accepts(arguments.Count))
             return Errors.WrongNumberOfArguments(command.Name);
-        if (command is LocalCommand { Subcommands.IsEmpty: false } parent && Subcommands.Objection(parent, arguments) is { } error)
+        if (command is LocalCommand { Subcommands.IsEmpty: false } parent && Subcommands.Validate(parent, arguments) is { } error)
             return error;
         if (command is Operation { Level: > 1 } newer && newer.Level > Gateway.View.State.Level)
             return Errors.NotYet(command.Name);
-        if (Client.User is not { MayDoAll: true } && ObjectionToUser(command, arguments) is { } refusal)
-            return refusal;
+        if (Client.User is not { MayDoAll: true } && CheckPermissions(command, arguments) is { } rejection)
+            return rejection;
         if (Client.IsSubscriber && !command.Is(CommandFlags.WhileSubscribed))
         {
             return $"ERR Can't execute '{command.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
@@ -142,10 +143,10 @@ internal sealed partial class ClientSession
 
         var shown = new StringBuilder();
         for (var i = 1; i < arguments.Count && shown.Length < ShownBytesMax; i++)
-            shown.Append('\'').Append(Shown(arguments[i], ShownBytesMax - shown.Length)).Append("' ");
-        return $"ERR unknown command '{Shown(name, ShownBytesMax)}', with args beginning with: {shown}";
+            shown.Append('\'').Append(Truncate(arguments[i], ShownBytesMax - shown.Length)).Append("' ");
+        return $"ERR unknown command '{Truncate(name, ShownBytesMax)}', with args beginning with: {shown}";
     }
 
-    private static string Shown(ReadOnlySpan<byte> bytes, int bytesMax) =>
+    private static string Truncate(ReadOnlySpan<byte> bytes, int bytesMax) =>
         Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, bytesMax)]);
 }

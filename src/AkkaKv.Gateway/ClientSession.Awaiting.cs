@@ -15,38 +15,38 @@ internal sealed partial class ClientSession
     /// <summary>
     /// A timeout within this many milliseconds gets a loop timer. For later ones, the gateway's periodic sweep is enough.
     /// </summary>
-    private const int NearTime = 1000;
+    private const int TimerHorizonMilliseconds = 1000;
 
-    private volatile Waiter? _waiter;
+    private volatile BlockedClient? _blocked;
 
     /// <summary>Set by CLIENT UNBLOCK: the error to reply with, or "" to reply as on a timeout.</summary>
-    private volatile string? _unblocked;
+    private volatile string? _unblockError;
 
     /// <summary>The blocking timeout has expired. One last attempt goes through the log before the reply is nil.</summary>
-    private bool _isLastTry;
+    private bool _isLastAttempt;
 
     /// <summary>True if the client has left its wait queues temporarily. Its timeout keeps running.</summary>
-    private bool _isAside;
+    private bool _hasLeftQueues;
 
     /// <summary>
     /// The current command with relative arguments, such as the <c>$</c> of XREAD, replaced by absolute ones; null if it has none.
     /// </summary>
-    private OwnedArguments? _fixed;
+    private OwnedArguments? _resolvedArguments;
 
     /// <summary>True once the relative arguments, or the end of the change log that the command reads, have been resolved.</summary>
-    private bool _isFixed;
+    private bool _isResolved;
 
     /// <summary>True while the replica is resolving the arguments.</summary>
-    private bool _isFixing;
+    private bool _isResolving;
 
     /// <summary>
     /// True if the entries that the client waits for are still being written to disk. No notification follows, so the session polls.
     /// </summary>
-    private volatile bool _isEarly;
+    private volatile bool _isWaitingForDisk;
     private Item? _found;
 
     /// <summary>True while the client is blocked on keys.</summary>
-    public bool IsAwaiting => _waiter is not null;
+    public bool IsBlocked => _blocked is not null;
 
     /// <summary>Makes a waiting session recheck its condition. Callable from any thread.</summary>
     public void Wake() => Post(Signals.Woken);
@@ -56,206 +56,206 @@ internal sealed partial class ClientSession
     /// <returns>False if the client is not blocked.</returns>
     public bool Unblock(string? error)
     {
-        if (!IsAwaiting)
+        if (!IsBlocked)
             return false;
-        _unblocked = error ?? "";
+        _unblockError = error ?? "";
         Wake();
         return true;
     }
 
     /// <summary>Returns the next step for a blocking command, or null to execute it like any other command.</summary>
-    private Step? Await(Operation operation, IAwaiting awaiting, RequestArguments arguments)
+    private SessionStep? ExecuteBlocking(Operation operation, IAwaiting blocking, RequestArguments arguments)
     {
-        if (_waiter is null)
+        if (_blocked is null)
         {
             var settings = Gateway.Settings;
             if (operation.Objection(arguments, settings.KeyBytesMax, settings.ValueBytesMax, Gateway.View.State.Level) is not null)
                 return null;
-            if (awaiting.PatienceIn(arguments) is not { } patience)
+            if (blocking.PatienceIn(arguments) is not { } timeout)
                 return null;
-            if (!_run.IsEmpty)
-                return Step.Submit;
+            if (!_batch.IsEmpty)
+                return SessionStep.Submit;
             if (Replies.Length > 0)
-                return Step.Send; // A client that does not read its replies must not hold up a wait queue.
-            if (!_isFixed && awaiting.MeansNow(arguments) && !TryFix())
-                return Step.AskStore;
+                return SessionStep.Send; // A client that does not read its replies must not hold up a wait queue.
+            if (!_isResolved && blocking.MeansNow(arguments) && !TryResolveArguments())
+                return SessionStep.ReadStoreOnReplica;
 
             arguments = CurrentArguments;
-            BeginToWait(awaiting, arguments, patience);
+            Block(blocking, arguments, timeout);
         }
 
-        if (Gateway.Waiting.HasTurn(_waiter!, arguments, Gateway.View.State))
-            return Try(operation, arguments);
-        if (_unblocked is null && Loop.Now < _waitsUntil && !_isDraining)
+        if (Gateway.BlockedClients.ShouldAttempt(_blocked!, arguments, Gateway.View.State))
+            return SubmitAttempt(operation, arguments);
+        if (_unblockError is null && Loop.Now < _waitDeadline && !_isDraining)
         {
-            Volatile.Write(ref _looksAt, _isEarly ? Math.Min(_waitsUntil, Loop.Now + LookAtDiskAfter) : _waitsUntil);
-            return Step.Wait;
+            Volatile.Write(ref _recheckAt, _isWaitingForDisk ? Math.Min(_waitDeadline, Loop.Now + DiskPollMilliseconds) : _waitDeadline);
+            return SessionStep.Wait;
         }
 
-        if (_unblocked is null or "" && !_isLastTry && !IsSurelyNothingThere())
+        if (_unblockError is null or "" && !_isLastAttempt && !AreKeysProvenEmpty())
         {
-            _isLastTry = true;
-            _isFixed = false;
-            return Try(operation, arguments);
+            _isLastAttempt = true;
+            _isResolved = false;
+            return SubmitAttempt(operation, arguments);
         }
 
-        if (_unblocked is { Length: > 0 } error)
-            return AnswerAwaiting(error);
-        _mark = Replies.Length;
+        if (_unblockError is { Length: > 0 } error)
+            return FailBlocking(error);
+        _replyStart = Replies.Length;
         Replies.NullArray();
-        return EndAwaiting();
+        return EndBlocking();
     }
 
     /// <summary>Resolves the command's relative arguments under the lease. Returns false if the replica must do it.</summary>
-    private bool TryFix()
+    private bool TryResolveArguments()
     {
-        (_isFixing, _mark) = (true, Replies.Length);
+        (_isResolving, _replyStart) = (true, Replies.Length);
         if (!Gateway.View.Reads.TryRead(this, ReadStoreOfSession))
             return false;
-        (_isFixing, _isFixed) = (false, true);
+        (_isResolving, _isResolved) = (false, true);
         return true;
     }
 
     /// <summary>Resolves the command's relative arguments against a state. May run several times; the last result counts.</summary>
-    private void Fix(KeyValueState state)
+    private void ResolveArguments(KeyValueState state)
     {
-        if (_current is not IAwaiting awaiting)
+        if (_current is not IAwaiting blocking)
             return;
-        if (!IsAwaiting)
-            _fixed = null;
-        _fixed = awaiting.Fix(CurrentArguments, state, Client.Database);
+        if (!IsBlocked)
+            _resolvedArguments = null;
+        _resolvedArguments = blocking.Fix(CurrentArguments, state, Client.Database);
     }
 
     /// <summary>Completes the resolution after the replica has replied. Returns false if the reply is for another kind of read.</summary>
-    private bool EndFixing()
+    private bool EndResolving()
     {
-        var wasFixing = _isFixing;
-        _isFixing = false;
-        _isFixed |= wasFixing;
-        return wasFixing;
+        var wasResolving = _isResolving;
+        _isResolving = false;
+        _isResolved |= wasResolving;
+        return wasResolving;
     }
 
     /// <summary>Reads the change log. Runs on the thread pool.</summary>
-    private Step ReadLog(RequestArguments arguments)
+    private SessionStep ReadLog(RequestArguments arguments)
     {
         var log = new ChangeLog(Gateway.View.State, Gateway.Log);
         var rest = ((ILogReading)_current!).ReadLog(arguments, log, Replies, Gateway.Settings.ReplyBytesMax);
-        _fixed = rest ?? _fixed;
-        _isEarly = log.IsEarly;
-        if (log.IsAtEnd && (!log.IsEarly || IsAwaiting))
-            return Step.Next;
-        Replies.Truncate(_mark);
+        _resolvedArguments = rest ?? _resolvedArguments;
+        _isWaitingForDisk = log.IsEarly;
+        if (log.IsAtEnd && (!log.IsEarly || IsBlocked))
+            return SessionStep.Next;
+        Replies.Truncate(_replyStart);
         if (log.IsEarly)
             Thread.Sleep(1);
-        _waiter?.Wake(0);
-        return Step.Again;
+        _blocked?.Wake(0);
+        return SessionStep.Yield;
     }
 
-    private void BeginToWait(IAwaiting awaiting, RequestArguments arguments, long patience)
+    private void Block(IAwaiting blocking, RequestArguments arguments, long timeout)
     {
-        var places = awaiting.AwaitedKeys;
-        var first = places.FirstIn(arguments);
-        var keys = new byte[((places.LastIn(arguments) - first) / places.Step) + 1][];
+        var keySpec = blocking.AwaitedKeys;
+        var first = keySpec.FirstIn(arguments);
+        var keys = new byte[((keySpec.LastIn(arguments) - first) / keySpec.Step) + 1][];
         for (var i = 0; i < keys.Length; i++)
-            keys[i] = arguments[first + (i * places.Step)].ToArray();
-        if (!_isAside)
-            _waitsUntil = patience == 0 || patience > Never - Loop.Now ? Never : Loop.Now + patience;
-        _isAside = _isLastTry = false;
-        _unblocked = null;
-        var waiter = new Waiter(this, awaiting, ChangeLog.IsReadBy(_current!, arguments) ? 0 : Client.Database, keys);
-        Gateway.Waiting.Enter(waiter, arguments);
-        _waiter = waiter;
+            keys[i] = arguments[first + (i * keySpec.Step)].ToArray();
+        if (!_hasLeftQueues)
+            _waitDeadline = timeout == 0 || timeout > Never - Loop.Now ? Never : Loop.Now + timeout;
+        _hasLeftQueues = _isLastAttempt = false;
+        _unblockError = null;
+        var blocked = new BlockedClient(this, blocking, ChangeLog.IsReadBy(_current!, arguments) ? 0 : Client.Database, keys);
+        Gateway.BlockedClients.Enter(blocked, arguments);
+        _blocked = blocked;
     }
 
     /// <summary>Submits one attempt to the log. Returns null for a read-only command, which is executed like any other read.</summary>
-    private Step? Try(Operation operation, RequestArguments arguments)
+    private SessionStep? SubmitAttempt(Operation operation, RequestArguments arguments)
     {
         if (operation.OnlyReads(arguments))
             return null;
-        var refusal = operation.Is(CommandFlags.DenyOutOfMemory) ? ReplyTable.RefusalOfGrowth(Gateway.View.Status) : null;
-        if (refusal is not null)
-            return AnswerAwaiting(refusal);
-        _run.Add(operation, arguments, Gateway.View.State.Level, null, Client.Database, isMuted: false, Client.User!);
-        return Step.Submit;
+        var rejection = operation.Is(CommandFlags.DenyOutOfMemory) ? StatusErrors.ForGrowth(Gateway.View.Status) : null;
+        if (rejection is not null)
+            return FailBlocking(rejection);
+        _batch.Add(operation, arguments, Gateway.View.State.Level, null, Client.Database, isSuppressed: false, Client.User!);
+        return SessionStep.Submit;
     }
 
     /// <summary>Handles the result of an attempt. If it found nothing and the timeout has not expired, the client stays blocked.</summary>
-    private void FinishTry()
+    private void FinishAttempt()
     {
         var results = _call.Results.Span;
         var hasNothing = _call.Status == ReplyStatus.Committed && IsNull(results);
-        _mark = Replies.Length;
-        _run.WriteReplies(Replies, _call.Status, results);
+        _replyStart = Replies.Length;
+        _batch.WriteReplies(Replies, _call.Status, results);
         if (hasNothing)
-            Replies.Truncate(_mark);
-        if (hasNothing || _run.HasRest)
+            Replies.Truncate(_replyStart);
+        if (hasNothing || _batch.HasDeferred)
             return;
-        EndAwaiting();
+        EndBlocking();
         FinishCommand();
     }
 
     /// <summary>Returns true if the completed read found nothing and the client stays blocked.</summary>
-    private bool MustWaitAfterRead()
+    private bool StaysBlockedAfterRead()
     {
-        if (!IsAwaiting)
+        if (!IsBlocked)
             return false;
-        if (!_isLastTry && IsNull(Replies.From(_mark).Span))
+        if (!_isLastAttempt && IsNull(Replies.From(_replyStart).Span))
         {
-            Replies.Truncate(_mark);
-            Volatile.Write(ref _looksAt, _waitsUntil);
+            Replies.Truncate(_replyStart);
+            Volatile.Write(ref _recheckAt, _waitDeadline);
             return true;
         }
 
-        LeaveWaitingRoom();
+        LeaveWaitQueues();
         return false;
     }
 
     private static bool IsNull(ReadOnlySpan<byte> reply) => reply.SequenceEqual("*-1\r\n"u8) || reply.SequenceEqual("_\r\n"u8);
 
-    private Step AnswerAwaiting(string error)
+    private SessionStep FailBlocking(string error)
     {
-        _mark = Replies.Length;
+        _replyStart = Replies.Length;
         Replies.Error(error);
-        return EndAwaiting();
+        return EndBlocking();
     }
 
-    private Step EndAwaiting()
+    private SessionStep EndBlocking()
     {
-        LeaveWaitingRoom();
+        LeaveWaitQueues();
         Complete();
-        return Step.Next;
+        return SessionStep.Next;
     }
 
     /// <summary>
     /// Leaves the wait queues, so that a client that does not read its messages does not hold up others. The client rejoins at the back
     /// once it has read them.
     /// </summary>
-    private void StepAside()
+    private void SuspendBlocking()
     {
-        _isAside |= IsAwaiting;
-        LeaveWaitingRoom();
+        _hasLeftQueues |= IsBlocked;
+        LeaveWaitQueues();
     }
 
-    private void LeaveWaitingRoom()
+    private void LeaveWaitQueues()
     {
-        if (Interlocked.Exchange(ref _waiter, null) is { } waiter)
-            Gateway.Waiting.Leave(waiter);
+        if (Interlocked.Exchange(ref _blocked, null) is { } blocked)
+            Gateway.BlockedClients.Leave(blocked);
     }
 
     /// <summary>
     /// Returns true if the lease proves that no key has data. A nil reply must be linearizable like any other, so without that proof it
     /// goes through the log.
     /// </summary>
-    private bool IsSurelyNothingThere()
+    private bool AreKeysProvenEmpty()
     {
-        var waiter = _waiter!;
-        if (waiter.Keys.Length > Findings.QuickKeysMax || ChangeLog.IsReadBy(_current!, CurrentArguments))
+        var blocked = _blocked!;
+        if (blocked.Keys.Length > Findings.QuickKeysMax || ChangeLog.IsReadBy(_current!, CurrentArguments))
             return false;
-        for (var i = 0; i < waiter.Keys.Length; i++)
+        for (var i = 0; i < blocked.Keys.Length; i++)
         {
-            if (!Gateway.View.Reads.TryGet(waiter.Keys[i], NoteItem, waiter.Database))
+            if (!Gateway.View.Reads.TryGet(blocked.Keys[i], PinItem, blocked.Database))
                 return false;
-            var offer = waiter.Awaiting.OfferIn(CurrentArguments, i, _found, Gateway.View.State.AppliedIndex);
+            var offer = blocked.Command.OfferIn(CurrentArguments, i, _found, Gateway.View.State.AppliedIndex);
             _found = null;
             if (offer > 0)
                 return false;
@@ -264,5 +264,5 @@ internal sealed partial class ClientSession
         return true;
     }
 
-    private void NoteItem(Item? item) => _found = item?.Keep();
+    private void PinItem(Item? item) => _found = item?.Keep();
 }

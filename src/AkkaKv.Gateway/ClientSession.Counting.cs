@@ -15,9 +15,9 @@ namespace AkkaKv.Gateway;
 internal sealed partial class ClientSession
 {
     /// <summary>The capacity of <see cref="_writes"/> above which its memory is released after a batch.</summary>
-    private const int UsualWrites = 64;
+    private const int RetainedWritesMax = 64;
 
-    private const double MicrosecondsOfSecond = 1e6;
+    private const double MicrosecondsPerSecond = 1e6;
 
     private readonly ClientLoop _loop;
 
@@ -27,19 +27,19 @@ internal sealed partial class ClientSession
     /// <summary>The element of <see cref="_writes"/> that had the last error, and the number of commands up to its end.</summary>
     private (int Index, int End) _failing = (-1, 0);
 
-    /// <summary>The command that was completed since the clock was last read; <see cref="_answers"/> counts how often.</summary>
-    private Declaration? _answered;
-    private int _answers;
+    /// <summary>The command that was completed since the clock was last read; <see cref="_completedCount"/> counts how often.</summary>
+    private Declaration? _completed;
+    private int _completedCount;
     private long _since;
 
     /// <summary>True if the current command has been counted, which means that it is not in the write batch.</summary>
     private bool _isCounted;
 
     /// <summary>True if the current command was rejected before execution.</summary>
-    private bool _isRefused;
+    private bool _isRejected;
 
     /// <summary>The numbers of keys that the current command looked up and found.</summary>
-    private (int Sought, int Found) _keys;
+    private (int LookedUp, int Found) _keys;
     private int _hits;
     private int _misses;
 
@@ -53,73 +53,73 @@ internal sealed partial class ClientSession
     public long CommandsServed { get; private set; }
 
     /// <summary>Counts the current command, whose reply has been written.</summary>
-    private void CountAnswer()
+    private void CountReply()
     {
-        var reply = Replies.From(_mark).Span;
+        var reply = Replies.From(_replyStart).Span;
         if (!reply.IsEmpty && reply[0] == (byte)'-')
-            CountError(_current!, reply, _isRefused);
-        (_answered, _isCounted) = (_current, true);
-        _answers++;
+            CountError(_current!, reply, _isRejected);
+        (_completed, _isCounted) = (_current, true);
+        _completedCount++;
         _hits += _keys.Found;
-        _misses += _keys.Sought - _keys.Found;
+        _misses += _keys.LookedUp - _keys.Found;
         _keys = default;
     }
 
     /// <summary>Reads the clock and attributes the elapsed time to the commands completed since the last reading.</summary>
     private void CountTime()
     {
-        if (_answers == 0)
+        if (_completedCount == 0)
             return;
-        var (now, answers) = (Stopwatch.GetTimestamp(), _answers);
-        if (CommandActivities.AreWanted)
-            Trace(_answered!.Name, answers);
+        var (now, count) = (Stopwatch.GetTimestamp(), _completedCount);
+        if (CommandActivities.HasListeners)
+            Trace(_completed!.Name, count);
         var ticks = now - _since;
-        (_since, _answers) = (now, 0);
-        _loop.Figures.Of(_answered!).Add(answers, ticks);
-        if (answers == 1 && _current == _answered)
-            NoteIfSlow(ticks, _current!, CurrentArguments);
+        (_since, _completedCount) = (now, 0);
+        _loop.Statistics.Of(_completed!).Add(count, ticks);
+        if (count == 1 && _current == _completed)
+            RecordIfSlow(ticks, _current!, CurrentArguments);
     }
 
     /// <summary>Counts a completed write batch. Its commands share the elapsed time equally.</summary>
     /// <param name="submitted">The encoded commands.</param>
-    private void CountRun(ReadOnlyMemory<byte> submitted)
+    private void CountBatch(ReadOnlyMemory<byte> submitted)
     {
-        if (!_run.IsEmpty)
+        if (!_batch.IsEmpty)
             return;
         var (now, count) = (Stopwatch.GetTimestamp(), 0);
         foreach (var write in _writes)
             count += write.Count;
         var share = (now - _since) / Math.Max(1, count);
         foreach (var write in _writes)
-            _loop.Figures.Of(write.Command).Add(write.Count, share * write.Count);
-        if (CommandActivities.AreWanted && count > 0)
+            _loop.Statistics.Of(write.Command).Add(write.Count, share * write.Count);
+        if (CommandActivities.HasListeners && count > 0)
             Trace(_writes.Count == 1 ? _writes[0].Command.Name : "", count);
         _since = now;
         _failing = (-1, 0);
         _writes.Clear();
-        if (_writes.Capacity > UsualWrites)
+        if (_writes.Capacity > RetainedWritesMax)
             _writes.Capacity = 0;
         if (IsSlow(share))
-            NoteSlowRun(share, submitted.Span);
+            RecordSlowBatch(share, submitted.Span);
     }
 
     /// <summary>Emits a tracing activity.</summary>
     /// <param name="name">The command name; "" for a mix of commands.</param>
     private void Trace(string name, int count)
     {
-        var words = (count > 1 ? $"PIPELINE {name}" : name).TrimEnd().ToUpperInvariant().Replace('|', ' ');
-        CommandActivities.Add(words, count, _error, _since, Client, _call.Trace);
+        var operationName = (count > 1 ? $"PIPELINE {name}" : name).TrimEnd().ToUpperInvariant().Replace('|', ' ');
+        CommandActivities.Add(operationName, count, _error, _since, Client, _call.Trace);
         _error = null;
     }
 
-    private void NoteSlowRun(long share, ReadOnlySpan<byte> submitted)
+    private void RecordSlowBatch(long share, ReadOnlySpan<byte> submitted)
     {
         var reader = new OperationReader();
         while (reader.TryRead(ref submitted, out var command))
         {
             if (command.Operation is ScriptEnvelope)
                 command = ScriptEnvelope.ScriptIn(command.Arguments);
-            NoteIfSlow(share, command.Operation is Transaction ? CommandTable.Exec : command.Operation, command.Arguments);
+            RecordIfSlow(share, command.Operation is Transaction ? CommandTable.Exec : command.Operation, command.Arguments);
         }
     }
 
@@ -133,54 +133,54 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>Counts an error of a command in the write batch.</summary>
-    /// <param name="place">The command's index in the batch.</param>
-    private void CountError(int place, ReadOnlySpan<byte> error, bool isRefused)
+    /// <param name="index">The command's index in the batch.</param>
+    private void CountError(int index, ReadOnlySpan<byte> error, bool isRejected)
     {
-        if (IsAwaiting)
+        if (IsBlocked)
             return; // An attempt of a blocked command is not its final reply.
-        while (place >= _failing.End && _failing.Index + 1 < _writes.Count)
+        while (index >= _failing.End && _failing.Index + 1 < _writes.Count)
             _failing = (_failing.Index + 1, _failing.End + _writes[_failing.Index + 1].Count);
         if (_failing.Index >= 0)
-            CountError(_writes[_failing.Index].Command, error, isRefused);
+            CountError(_writes[_failing.Index].Command, error, isRejected);
     }
 
     /// <summary>Counts a keyspace hit or miss for a read in the write batch. The outcome is inferred from the reply.</summary>
-    private void CountSearch(bool hasFound)
+    private void CountLookup(bool hasFound)
     {
         if (hasFound) _hits++;
         else _misses++;
     }
 
-    private void CountError(Declaration command, ReadOnlySpan<byte> error, bool isRefused)
+    private void CountError(Declaration command, ReadOnlySpan<byte> error, bool isRejected)
     {
-        if (CommandActivities.AreWanted)
+        if (CommandActivities.HasListeners)
             _error ??= Encoding.ASCII.GetString(error[1..Math.Max(1, error.IndexOfAny(" \r"u8))]);
-        _loop.Figures.Of(command).AddError(isRefused);
-        Gateway.Figures.CountError(error);
+        _loop.Statistics.Of(command).AddError(isRejected);
+        Gateway.Statistics.CountError(error);
     }
 
     /// <summary>Adds the counts of this time slice to the loop's statistics. Runs on the loop's thread.</summary>
-    private void CountTurn()
+    private void CountTimeSlice()
     {
         if (_commandsServed == 0)
             return;
-        var figures = _loop.Figures;
-        figures.Commands += _commandsServed;
-        figures.Hits += _hits;
-        figures.Misses += _misses;
+        var statistics = _loop.Statistics;
+        statistics.Commands += _commandsServed;
+        statistics.Hits += _hits;
+        statistics.Misses += _misses;
         CommandsServed += _commandsServed;
         _commandsServed = _hits = _misses = 0;
     }
 
-    private bool IsSlow(long ticks) => Gateway.SlowLog.IsSlow(ticks * MicrosecondsOfSecond / Stopwatch.Frequency)
-        || Gateway.Latency.IsLong(ticks * 1000.0 / Stopwatch.Frequency);
+    private bool IsSlow(long ticks) => Gateway.SlowLog.IsSlow(ticks * MicrosecondsPerSecond / Stopwatch.Frequency)
+        || Gateway.Latency.IsSpike(ticks * 1000.0 / Stopwatch.Frequency);
 
-    private void NoteIfSlow(long ticks, Declaration command, RequestArguments arguments)
+    private void RecordIfSlow(long ticks, Declaration command, RequestArguments arguments)
     {
         if (!IsSlow(ticks))
             return;
-        var (microseconds, time) = (ticks * MicrosecondsOfSecond / Stopwatch.Frequency, Gateway.View.UnixMicroseconds / 1_000_000);
-        Gateway.Latency.Note(time, microseconds / 1000);
+        var (microseconds, time) = (ticks * MicrosecondsPerSecond / Stopwatch.Frequency, Gateway.View.UnixMicroseconds / 1_000_000);
+        Gateway.Latency.Record(time, microseconds / 1000);
         if (Gateway.SlowLog.IsSlow(microseconds))
             Gateway.SlowLog.Add(time, microseconds, command, arguments, Client);
     }

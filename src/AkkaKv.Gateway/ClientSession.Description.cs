@@ -11,15 +11,15 @@ namespace AkkaKv.Gateway;
 internal sealed partial class ClientSession
 {
     /// <summary>True if the client subscribes to channels or runs MONITOR.</summary>
-    public bool IsListener => Client.Subscriptions is { Total: > 0 } || IsMonitor;
+    public bool IsSubscriberOrMonitor => Client.Subscriptions is { Total: > 0 } || IsMonitor;
 
     /// <summary>The bytes of input that were received but not yet processed.</summary>
-    public long UnusedBytes => _input.UnreadBytes + _ahead.Bytes;
+    public long PendingInputBytes => _input.UnreadBytes + _backlog.Bytes;
 
     /// <summary>The bytes of replies and messages that wait to be sent.</summary>
-    public long WaitingBytes => _unsentBytes + (Client.Messages?.Bytes ?? 0);
+    public long PendingOutputBytes => _unsentBytes + (Client.Messages?.Bytes ?? 0);
 
-    private bool IsMonitor => Gateway.Monitors.AreThereAny && Gateway.Monitors.Has(this);
+    private bool IsMonitor => Gateway.Monitors.IsActive && Gateway.Monitors.Has(this);
 
     /// <summary>The <c>flags</c> field of CLIENT LIST.</summary>
     public string Flags
@@ -29,8 +29,8 @@ internal sealed partial class ClientSession
             var (tracker, transaction) = (Client.Tracker, Client.Transaction);
             Span<char> flags =
             [
-                IsMonitor ? 'O' : IsListener ? 'P' : ' ',
-                transaction is { IsOpen: true } ? 'x' : ' ', IsAwaiting || _phase == Phase.Waiting ? 'b' : ' ',
+                IsMonitor ? 'O' : IsSubscriberOrMonitor ? 'P' : ' ',
+                transaction is { IsOpen: true } ? 'x' : ' ', IsBlocked || _phase == SessionPhase.Blocked ? 'b' : ' ',
                 tracker is null ? ' ' : 't',
                 tracker is { IsRedirectBroken: true } ? 'R' : ' ', tracker is { IsBroadcast: true } ? 'B' : ' ',
                 _isClosing ? 'c' : ' ', Client.NoEvict ? 'e' : ' ', Client.NoTouch ? 'T' : ' ',
@@ -43,8 +43,8 @@ internal sealed partial class ClientSession
     /// <summary>Appends the line that CLIENT LIST shows. Callable from any thread.</summary>
     public void Describe(StringBuilder text)
     {
-        var (client, transaction, listens, messages) = (Client, Client.Transaction, Client.Subscriptions, Client.Messages);
-        var (unsent, unread) = (_unsentBytes, UnusedBytes);
+        var (client, transaction, subscriptions, messages) = (Client, Client.Transaction, Client.Subscriptions, Client.Messages);
+        var (unsent, unread) = (_unsentBytes, PendingInputBytes);
         var free = Math.Max(0, _input.Bytes - unread);
         var watched = _connection?.Interest ?? 0;
         var interest = ((watched & NativeSocket.In) != 0 ? "r" : "") + ((watched & NativeSocket.Out) != 0 ? "w" : "");
@@ -54,17 +54,17 @@ internal sealed partial class ClientSession
         text.Append(CultureInfo.InvariantCulture, $"age={client.AgeSeconds} idle={client.IdleSeconds} flags={Flags} db={client.Database} ");
         text.Append(
             CultureInfo.InvariantCulture,
-            $"sub={listens?.Count(ChannelKind.Channel) ?? 0} psub={listens?.Count(ChannelKind.Pattern) ?? 0} ");
+            $"sub={subscriptions?.Count(ChannelKind.Channel) ?? 0} psub={subscriptions?.Count(ChannelKind.Pattern) ?? 0} ");
         text.Append(
             CultureInfo.InvariantCulture,
-            $"ssub={listens?.Count(ChannelKind.Shard) ?? 0} multi={(transaction is { IsOpen: true } ? transaction.Count : -1)} ");
+            $"ssub={subscriptions?.Count(ChannelKind.Shard) ?? 0} multi={(transaction is { IsOpen: true } ? transaction.Count : -1)} ");
         text.Append(
             CultureInfo.InvariantCulture,
             $"watch={transaction?.Watched.Count ?? 0} qbuf={unread} qbuf-free={free} argv-mem={_parser.ExcessBytes} "
             + $"multi-mem={transaction?.Bytes ?? 0} ");
         text.Append(
             CultureInfo.InvariantCulture,
-            $"rbs=0 rbp=0 obl={unsent} oll={messages?.Count ?? 0} omem={WaitingBytes} tot-mem={HeldBytes + free} ");
+            $"rbs=0 rbp=0 obl={unsent} oll={messages?.Count ?? 0} omem={PendingOutputBytes} tot-mem={HeldBytes + free} ");
         text.Append(
             CultureInfo.InvariantCulture,
             $"events={interest} cmd={(_current ?? _last)?.Name ?? "NULL"} user={client.User?.Name ?? User.DefaultName} ");
@@ -76,7 +76,7 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>Replies with the error, or with OK if it is null.</summary>
-    public void Confirm(string? error)
+    public void ReplyOkOrError(string? error)
     {
         if (error is null)
             Replies.Ok();
@@ -84,5 +84,5 @@ internal sealed partial class ClientSession
             Replies.Error(error);
     }
 
-    private static bool IsAboutClients(Declaration command) => command.Name.StartsWith("client|", StringComparison.Ordinal);
+    private static bool IsClientSubcommand(Declaration command) => command.Name.StartsWith("client|", StringComparison.Ordinal);
 }

@@ -2,42 +2,43 @@ using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>Admission of expensive reads and large writes, which need a permit from a <see cref="LongLine"/>.</summary>
+/// <summary>Admission of expensive reads and large writes, which need a permit from a <see cref="ConcurrencyLimiter"/>.</summary>
 internal sealed partial class ClientSession
 {
     /// <summary>
     /// The maximum bytes that are copied into new memory on the loop's thread. Faulting in fresh pages is much slower than the copy itself,
     /// and would stall the loop's other sessions.
     /// </summary>
-    private const int CopiedAtOnceMax = 1024 * 1024;
+    private const int InlineCopyBytesMax = 1024 * 1024;
 
     /// <summary>The bytes that an encoded command may need beyond its request, for limits, the database and the user name.</summary>
-    private const int AroundCommandBytes = 4096;
+    private const int CommandOverheadBytes = 4096;
 
     /// <summary>
-    /// The limiter that the session waits for in <see cref="Phase.InLine"/>, or otherwise holds a permit of; null if there is none.
+    /// The limiter that the session waits for in <see cref="SessionPhase.WaitingForPermit"/>, or otherwise holds a permit of; null if there
+    /// is none.
     /// </summary>
-    private LongLine? _line;
+    private ConcurrencyLimiter? _limiter;
 
-    /// <summary>The bytes that <see cref="MakeRoom"/> is to reserve.</summary>
-    private int _roomWanted;
+    /// <summary>The bytes that <see cref="ReserveBuffer"/> is to reserve.</summary>
+    private int _bytesToReserve;
 
     /// <summary>True once the buffer for the current command has been reserved under the current permit.</summary>
-    private bool _hasRoom;
+    private bool _isBufferReserved;
 
     /// <summary>Notifies the session that it has been granted its permit. Callable from any thread.</summary>
-    public void CallToTurn() => Post(Signals.Turn);
+    public void GrantPermit() => Post(Signals.PermitGranted);
 
-    private void TakeTurn()
+    private void OnPermitGranted()
     {
-        if (_phase != Phase.InLine)
+        if (_phase != SessionPhase.WaitingForPermit)
         {
-            LeaveLine(); // The client disconnected while it waited.
+            ReleasePermit(); // The client disconnected while it waited.
             return;
         }
 
-        _roomWanted = 0;
-        BeginTurn();
+        _bytesToReserve = 0;
+        BeginTimeSlice();
         Continue();
     }
 
@@ -45,57 +46,57 @@ internal sealed partial class ClientSession
     /// Returns false if the command is expensive and must wait for a permit. The command restarts when the permit is granted, so that a
     /// waiting session does not pin old values.
     /// </summary>
-    private bool MayGoOn()
+    private bool TryAdmitRead()
     {
-        var isLong = _findings?.IsLong == true
+        var isExpensive = _readSet?.IsLong == true
             || (_current is Operation operation ? operation.AsksForMuch(CurrentArguments) : _current!.Is(CommandFlags.Walks));
-        if (!isLong || _line is not null || HasTurnIn(Gateway.LongLine))
+        if (!isExpensive || _limiter is not null || TryAcquirePermit(Gateway.ExpensiveReads))
             return true;
-        _findings?.Dispose();
-        _findings = null;
+        _readSet?.Dispose();
+        _readSet = null;
         return false;
     }
 
     /// <summary>Acquires a permit. On false the session is queued, and restarts the current command when the permit is granted.</summary>
-    private bool HasTurnIn(LongLine line)
+    private bool TryAcquirePermit(ConcurrencyLimiter limiter)
     {
-        if (_line == line)
+        if (_limiter == limiter)
             return true;
-        LeaveLine();
-        (_line, _phase) = (line, Phase.InLine);
-        if (!line.TryEnter(this))
+        ReleasePermit();
+        (_limiter, _phase) = (limiter, SessionPhase.WaitingForPermit);
+        if (!limiter.TryAcquire(this))
             return false;
-        _phase = Phase.Running;
+        _phase = SessionPhase.Running;
         return true;
     }
 
-    private void LeaveLine()
+    private void ReleasePermit()
     {
-        if (_line is not { } line)
+        if (_limiter is not { } limiter)
             return;
-        (_line, _hasRoom) = (null, false);
-        _run.Unreserve();
-        line.Leave();
+        (_limiter, _isBufferReserved) = (null, false);
+        _batch.CancelReservation();
+        limiter.Release();
     }
 
     /// <summary>
     /// Returns true if a copy is too large for the loop's thread, so its buffer must first be reserved on the thread pool.
     /// </summary>
     /// <param name="moved">The existing bytes that growing the buffer would also copy.</param>
-    private bool LacksRoom(int bytes, int moved = 0)
+    private bool NeedsReservedBuffer(int bytes, int moved = 0)
     {
-        if (bytes + moved <= CopiedAtOnceMax || _hasRoom)
+        if (bytes + moved <= InlineCopyBytesMax || _isBufferReserved)
             return false;
-        _roomWanted = bytes + AroundCommandBytes;
+        _bytesToReserve = bytes + CommandOverheadBytes;
         return true;
     }
 
     /// <summary>Reserves the buffer for a large command. Runs on the thread pool.</summary>
-    private void MakeRoom()
+    private void ReserveBuffer()
     {
         var queue = _current != CommandTable.Exec && Client.Transaction is { IsOpen: true } open ? open : null;
-        var room = queue is null ? _run.Reserve(_roomWanted) : queue.Reserve(_roomWanted);
-        room.Clear(); // The first write faults the pages in.
-        (_roomWanted, _hasRoom) = (0, true);
+        var buffer = queue is null ? _batch.Reserve(_bytesToReserve) : queue.Reserve(_bytesToReserve);
+        buffer.Clear(); // The first write faults the pages in.
+        (_bytesToReserve, _isBufferReserved) = (0, true);
     }
 }

@@ -12,24 +12,24 @@ internal sealed partial class ClientSession
     private const int CopiedBytesMax = 16 * 1024;
 
     /// <summary>Delivering a message to this many receivers costs as much as one command.</summary>
-    private const int ReceiversOfAnswer = 4;
+    private const int ReceiversPerCommand = 4;
 
     /// <summary>
     /// The maximum time that a command waits for earlier invalidations, in milliseconds. Other clients may keep the publisher busy.
     /// </summary>
-    internal const int InvalidationsLateMax = 100;
+    internal const int InvalidationWaitMax = 100;
 
     /// <summary>The <see cref="ChangeRelay.Mark"/> whose invalidations must precede the next reply; null once they do.</summary>
-    private long? _changesBefore;
+    private long? _invalidationMark;
 
     /// <summary>When the session stops waiting for invalidations; <see cref="Never"/> while it is not waiting.</summary>
-    private long _hearsUntil = Never;
+    private long _invalidationDeadline = Never;
 
     /// <summary>The large message at the end of the output that is being sent, if any.</summary>
-    private ClientMessage? _long;
+    private ClientMessage? _largeMessage;
 
     /// <summary>False if the client never expected messages, or its queue was closed.</summary>
-    public bool TakesMessages => Client.Messages is { IsClosed: false };
+    public bool AcceptsMessages => Client.Messages is { IsClosed: false };
 
     /// <summary>Prepares the client to receive messages, and returns its subscriptions.</summary>
     public Subscriptions ExpectMessages()
@@ -46,15 +46,15 @@ internal sealed partial class ClientSession
     /// <param name="isMemoryShort">
     /// True if all clients together hold too much memory. A client with any message still queued is then disconnected.
     /// </param>
-    public void Tell(ClientMessage message, bool isMemoryShort)
+    public void EnqueueMessage(ClientMessage message, bool isMemoryShort)
     {
         switch (Client.Messages?.Add(message, isMemoryShort ? 0 : Gateway.Settings.MessageBytesMax))
         {
-            case MessageQueue.Outcome.First:
+            case MessageQueue.AddResult.First:
                 Post(Signals.Message);
                 break;
-            case MessageQueue.Outcome.TooMuch:
-                Gateway.Figures.CountOutputDisconnection();
+            case MessageQueue.AddResult.Overflow:
+                Gateway.Statistics.CountOutputDisconnection();
                 Abort();
                 break;
         }
@@ -64,59 +64,59 @@ internal sealed partial class ClientSession
     public bool IsOrigin(IClientReplySink? sink) => sink == _call;
 
     /// <summary>The tracker that records the keys of the current read; null if they are not tracked.</summary>
-    private Tracker? Remembering => Client.Tracker is { Remembers: true } tracker ? tracker : null;
+    private Tracker? ActiveTracker => Client.Tracker is { TracksNextRead: true } tracker ? tracker : null;
 
     /// <summary>
     /// Returns false if the command must wait for the next batch: the reads of a batch's scripts and transactions are either all tracked or
     /// all untracked.
     /// </summary>
-    private bool IsObservedLikeRun()
+    private bool MatchesBatchTracking()
     {
-        if (_run.Count == 0)
-            _call.Observer = Remembering;
-        return _call.Observer == Remembering;
+        if (_batch.Count == 0)
+            _call.Observer = ActiveTracker;
+        return _call.Observer == ActiveTracker;
     }
 
     /// <summary>
     /// Records the current change mark. Called after input or write results arrive, because the client's next request may depend on any
     /// change so far.
     /// </summary>
-    private void MarkChanges() => _changesBefore = Gateway.TrackedKeys?.Mark;
+    private void MarkChanges() => _invalidationMark = Gateway.TrackedKeys?.Mark;
 
     /// <summary>
     /// Delays a command until earlier invalidations are written. As in Redis, a tracking client receives the invalidation for a write
     /// before the reply to any request sent after that write was acknowledged. Returns null when the command may run.
     /// </summary>
-    private Step? HearInvalidations(Declaration command)
+    private SessionStep? WaitForInvalidations(Declaration command)
     {
-        if (_changesBefore is not { } mark || !_run.IsEmpty || IsAwaiting)
+        if (_invalidationMark is not { } mark || !_batch.IsEmpty || IsBlocked)
             return null;
         if (Client.Tracker is null && command != CommandTable.Tracking)
             return null;
-        _hearsUntil = Math.Min(_hearsUntil, Loop.Now + InvalidationsLateMax);
-        if (Loop.Now < _hearsUntil && !Gateway.TrackedKeys!.HasTold(mark, this))
+        _invalidationDeadline = Math.Min(_invalidationDeadline, Loop.Now + InvalidationWaitMax);
+        if (Loop.Now < _invalidationDeadline && !Gateway.TrackedKeys!.HasPublished(mark, this))
         {
-            Volatile.Write(ref _looksAt, _hearsUntil);
-            return Step.Wait;
+            Volatile.Write(ref _recheckAt, _invalidationDeadline);
+            return SessionStep.Wait;
         }
 
-        (_changesBefore, _hearsUntil) = (null, Never);
+        (_invalidationMark, _invalidationDeadline) = (null, Never);
         WriteMessages();
-        return _long is null ? null : Step.Send;
+        return _largeMessage is null ? null : SessionStep.Send;
     }
 
     /// <summary>Charges the receivers of a published message to the time slice, and returns their number.</summary>
     public int CountReceivers(int receivers)
     {
-        _answersLeft -= Math.Min(receivers / ReceiversOfAnswer, AnswersOfTurn);
+        _commandsLeft -= Math.Min(receivers / ReceiversPerCommand, CommandsPerTimeSlice);
         return receivers;
     }
 
     /// <summary>True if <c>keymiss</c> notifications are enabled.</summary>
-    private bool TellsOfMisses => (Gateway.NotifiedEvents.Kinds & KeyEvents.Missed) != 0;
+    private bool NotifiesMisses => (Gateway.NotifiedEvents.Kinds & KeyEvents.Missed) != 0;
 
     /// <summary>Publishes <c>keymiss</c> notifications for the keys that the current command did not find.</summary>
-    private void TellOfMisses()
+    private void NotifyMisses()
     {
         if (_current is not Operation operation || !operation.Is(CommandFlags.ReadOnly))
             return;
@@ -133,9 +133,9 @@ internal sealed partial class ClientSession
     public void Deliver()
     {
         if (!ReferenceEquals(_users, Gateway.Users))
-            LeaveIfUnwanted();
-        if (_phase is Phase.Receiving or Phase.Waiting)
-            LookAgain();
+            DisconnectIfUnauthorized();
+        if (_phase is SessionPhase.Receiving or SessionPhase.Blocked)
+            Recheck();
     }
 
     /// <summary>Appends as many messages as one time slice may send. The reply buffer must end with a complete reply.</summary>
@@ -146,15 +146,15 @@ internal sealed partial class ClientSession
 
         while (Replies.Length < OutputBytesMax && messages.Take() is { } message)
         {
-            message.Begin(Replies);
+            message.WriteTypeByte(Replies);
             if (message.Bytes > CopiedBytesMax)
             {
-                _long = message;
-                Replies.RawBorrowed(message.Rest);
+                _largeMessage = message;
+                Replies.RawBorrowed(message.Body);
                 break;
             }
 
-            Replies.Raw(message.Rest.Span);
+            Replies.Raw(message.Body.Span);
             Gateway.Channels.Release(message);
         }
 
@@ -162,20 +162,20 @@ internal sealed partial class ClientSession
             _loop.Deliveries.Add(this);
     }
 
-    private void LetLongMessageGo()
+    private void ReleaseLargeMessage()
     {
-        if (_long is not null)
-            Gateway.Channels.Release(_long);
-        _long = null;
+        if (_largeMessage is not null)
+            Gateway.Channels.Release(_largeMessage);
+        _largeMessage = null;
     }
 
-    private void LetMessagesGo()
+    private void ReleaseMessaging()
     {
         if (Client.Tracker is { } tracker)
             Gateway.TrackedKeys!.End(tracker);
         Gateway.Monitors.Remove(this);
         Client.Messages?.Close();
-        LetLongMessageGo();
+        ReleaseLargeMessage();
         if (Client.Subscriptions is not { Total: > 0 } subscriptions)
             return;
         if (subscriptions.Total <= Findings.QuickKeysMax)
@@ -187,6 +187,6 @@ internal sealed partial class ClientSession
     /// <summary>
     /// True if the reply confirms a subscription change. CLIENT REPLY does not suppress these, as it does not suppress messages.
     /// </summary>
-    private bool IsMessage =>
-        _current!.Is(CommandFlags.PubSub) && _current.Is(CommandFlags.WhileSubscribed) && Replies.From(_mark).Span[0] != (byte)'-';
+    private bool IsSubscriptionReply =>
+        _current!.Is(CommandFlags.PubSub) && _current.Is(CommandFlags.WhileSubscribed) && Replies.From(_replyStart).Span[0] != (byte)'-';
 }

@@ -8,7 +8,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>Parsing and dispatch of requests. This part decides the next <see cref="Step"/> and never waits.</summary>
+/// <summary>Parsing and dispatch of requests. This part decides the next <see cref="SessionStep"/> and never waits.</summary>
 internal sealed partial class ClientSession
 {
     private static readonly Action<KeyValueState, ClientSession> ReadStoreOfSession = static (state, session) => session.ReadStore(state);
@@ -17,49 +17,50 @@ internal sealed partial class ClientSession
     private const int OutputBytesMax = 256 * 1024;
 
     /// <summary>The send threshold for unauthenticated clients, in bytes: enough for a few errors.</summary>
-    private const int StrangersOutputBytesMax = 1024;
+    private const int UnauthenticatedOutputBytesMax = 1024;
 
     /// <summary>The number of commands in a time slice, about 100 microseconds of work. The session then yields to the others.</summary>
-    private const int AnswersOfTurn = 512;
+    private const int CommandsPerTimeSlice = 512;
 
     /// <summary>The units of read work that count as one more command, about a microsecond.</summary>
-    private const int WorkOfAnswer = 4096;
+    private const int WorkPerCommand = 4096;
 
     private readonly Action<Item?> _readKey;
     private Declaration? _current;
     private Declaration? _last;
     private int _currentBytes;
-    private int _mark;
+    private int _replyStart;
 
     /// <summary>The items that the current command reads, pinned while the slow part of the read runs on the thread pool.</summary>
-    private Findings? _findings;
+    private Findings? _readSet;
 
     /// <summary>True if the current command is a read-only script that is too slow to run outside the log.</summary>
     private bool _belongsInLog;
 
     /// <summary>The error for commands of this write batch that need memory; null if they are allowed.</summary>
-    private string? _refusal;
+    private string? _growthError;
     private volatile bool _isClosing;
-    private int _answersLeft;
+    private int _commandsLeft;
 
     /// <summary>True if the current reply already exceeds the size limit, so the rest need not be written.</summary>
-    public bool IsReplyTooLarge => Replies.Length - _mark > Gateway.Settings.ReplyBytesMax;
+    public bool IsReplyTooLarge => Replies.Length - _replyStart > Gateway.Settings.ReplyBytesMax;
 
-    private RequestArguments CurrentArguments => _fixed is null ? _parser.Arguments(_input.Unread) : _fixed.Arguments;
+    private RequestArguments CurrentArguments =>
+        _resolvedArguments is null ? _parser.Arguments(_input.Unread) : _resolvedArguments.Arguments;
 
     /// <summary>Executes buffered requests until the session has to wait, and returns what for.</summary>
-    private Step Advance()
+    private SessionStep Advance()
     {
         while (true)
         {
-            if (Replies.Length >= OutputRoom)
-                return Step.Send;
-            if (_run.HasRest)
-                return Step.Submit;
+            if (Replies.Length >= SendThreshold)
+                return SessionStep.Send;
+            if (_batch.HasDeferred)
+                return SessionStep.Submit;
             if (_isClosing)
-                return _run.IsEmpty ? Step.Close : Step.Submit;
-            if (_answersLeft <= 0)
-                return _run.IsEmpty ? Step.Send : Step.Submit;
+                return _batch.IsEmpty ? SessionStep.Close : SessionStep.Submit;
+            if (_commandsLeft <= 0)
+                return _batch.IsEmpty ? SessionStep.Send : SessionStep.Submit;
 
             if (_current is null)
             {
@@ -67,92 +68,108 @@ internal sealed partial class ClientSession
                 if (status == RequestStatus.NeedMoreData && TryGather())
                     continue;
                 if (status == RequestStatus.NeedMoreData)
-                    return _run.IsEmpty ? Step.Receive : Step.Submit;
+                    return _batch.IsEmpty ? SessionStep.Receive : SessionStep.Submit;
                 if (status == RequestStatus.Malformed)
                 {
-                    if (!_run.IsEmpty)
-                        return Step.Submit;
+                    if (!_batch.IsEmpty)
+                        return SessionStep.Submit;
                     Replies.Error("ERR " + _parser.Error);
                     Close();
-                    return Step.Close;
+                    return SessionStep.Close;
                 }
 
                 _requestBegan = Never;
                 if (CurrentArguments.Count == 0)
                 {
                     _input.Consume(_currentBytes);
-                    _answersLeft--; // Empty requests also use up the time slice.
+                    _commandsLeft--; // Empty requests also use up the time slice.
                     continue;
                 }
 
                 _current = FindCommand();
             }
 
-            var step = HearInvalidations(_current) ?? Execute(_current);
-            if (step != Step.Next)
+            var step = WaitForInvalidations(_current) ?? Execute(_current);
+            if (step != SessionStep.Next)
                 return step;
             FinishCommand();
         }
     }
 
-    private Step Execute(Declaration command)
+    private SessionStep Execute(Declaration command)
     {
-        if (_users is null && FindUser() is { } first)
+        if (_users is null && ResolveUser() is { } first)
             return first;
         var arguments = CurrentArguments;
         if (Gateway.Pause is { } pause && IsPaused(pause, command, arguments))
-            return _run.IsEmpty ? Step.Wait : Step.Submit;
-        var objection = Objection(command, arguments);
-        _isRefused = objection is not null;
-        if (command != _answered)
+            return _batch.IsEmpty ? SessionStep.Wait : SessionStep.Submit;
+        var validationError = Validate(command, arguments);
+        _isRejected = validationError is not null;
+        if (command != _completed)
             CountTime();
-        if (objection is null && command is LocalCommand { Compose: { } compose } && compose(this, arguments) is { } composed)
+        if (validationError is null && command is LocalCommand { Compose: { } compose } && compose(this, arguments) is { } composed)
         {
             command = composed.Operation;
             arguments = composed.Arguments;
         }
 
-        if ((Client.Transaction is not null || command == CommandTable.Multi) && Queue(command, arguments, objection) is { } queued)
+        if ((Client.Transaction is not null || command == CommandTable.Multi) && Queue(command, arguments, validationError) is { } queued)
             return queued;
-        if (objection is null && command is IAwaiting awaiting && Await((Operation)command, awaiting, arguments) is { } awaited)
-            return awaited;
-        if (objection is null && command is Operation operation && GoesThroughLog(operation, arguments))
+        if (validationError is null && command is IAwaiting blocking
+            && ExecuteBlocking((Operation)command, blocking, arguments) is { } blockingStep)
         {
-            if (_run.IsFull(_currentBytes) || !IsObservedLikeRun())
-                return Step.Submit;
-            if (LacksRoom(_currentBytes))
-                return Step.MakeRoom;
-            if (_run.IsEmpty)
-                _refusal = ReplyTable.RefusalOfGrowth(Gateway.View.Status);
-            _run.Add(operation, arguments, Gateway.View.State.Level, _refusal, Client.Database, Client.TakeSilence(), Client.User!);
-            return Step.Next;
+            return blockingStep;
         }
 
-        if (!_run.IsEmpty)
-            return Step.Submit; // Replies follow request order, and a read must see the preceding writes.
+        if (validationError is null && command is Operation operation && GoesThroughLog(operation, arguments))
+        {
+            if (_batch.IsFull(_currentBytes) || !MatchesBatchTracking())
+                return SessionStep.Submit;
+            if (NeedsReservedBuffer(_currentBytes))
+                return SessionStep.ReserveBuffer;
+            if (_batch.IsEmpty)
+                _growthError = StatusErrors.ForGrowth(Gateway.View.Status);
+            _batch.Add(
+                operation, arguments, Gateway.View.State.Level, _growthError, Client.Database, Client.TakeReplySuppression(), Client.User!);
+            return SessionStep.Next;
+        }
 
-        if (Remembering is { } tracker && command is Operation read)
-            Gateway.TrackedKeys!.Remember(tracker, read, arguments);
-        _mark = Replies.Length;
-        var step = Step.Next;
-        if (objection is not null)
-            Replies.Error(objection);
+        if (!_batch.IsEmpty)
+            return SessionStep.Submit; // Replies follow request order, and a read must see the preceding writes.
+
+        if (ActiveTracker is { } tracker && command is Operation read)
+            Gateway.TrackedKeys!.Track(tracker, read, arguments);
+        _replyStart = Replies.Length;
+        var step = SessionStep.Next;
+        if (validationError is not null)
+        {
+            Replies.Error(validationError);
+        }
         else if (ChangeLog.IsReadBy(command, arguments))
-            step = _isFixed || (IsAwaiting && !_isLastTry) || TryFix() ? Step.GoAway : Step.AskStore;
-        else if (TakesLong(command, arguments) || (command == CommandTable.Exec && Client.Transaction?.Count > Findings.QuickKeysMax))
-            step = Step.GoAway;
+        {
+            step = _isResolved || (IsBlocked && !_isLastAttempt) || TryResolveArguments()
+                ? SessionStep.RunOnThreadPool
+                : SessionStep.ReadStoreOnReplica;
+        }
+        else if (IsSlowRequest(command, arguments) || (command == CommandTable.Exec && Client.Transaction?.Count > Findings.QuickKeysMax))
+        {
+            step = SessionStep.RunOnThreadPool;
+        }
         else
-            step = Answer(command, arguments);
-        if (step != Step.Next)
+        {
+            step = ExecuteLocally(command, arguments);
+        }
+
+        if (step != SessionStep.Next)
             return step;
         if (_belongsInLog)
             return Execute(command);
-        if (MustWaitAfterRead())
-            return Step.Wait;
+        if (StaysBlockedAfterRead())
+            return SessionStep.Wait;
         Complete();
-        if (Gateway.SlowLog.IsFine)
+        if (Gateway.SlowLog.TimesEachCommand)
             CountTime();
-        return Step.Next;
+        return SessionStep.Next;
     }
 
     /// <summary>
@@ -161,68 +178,79 @@ internal sealed partial class ClientSession
     /// may notify a miss; otherwise a mixed pipeline would wait for the disk before every read.
     /// </summary>
     private bool GoesThroughLog(Operation operation, RequestArguments arguments) => operation.OnlyReads(arguments)
-        ? !_run.IsEmpty && operation.Is(CommandFlags.Fast) && IsOfOneKey(operation, arguments)
-            && !TellsOfMisses && Remembering is null
+        ? !_batch.IsEmpty && operation.Is(CommandFlags.Fast) && IsSingleKey(operation, arguments)
+            && !NotifiesMisses && ActiveTracker is null
         : operation is not ScriptOperation { IsTriedOutside: true } || _belongsInLog || !Client.User!.MayDoAll;
 
     /// <summary>Executes the current command on the thread pool.</summary>
-    private Step AnswerLong()
+    private SessionStep ExecuteOnThreadPool()
     {
-        var wasFound = _findings is not null;
-        var step = wasFound ? Step.GoAway : Answer(_current!, CurrentArguments);
-        if (!wasFound && _line is null && _findings?.IsLong == true)
+        var wasFound = _readSet is not null;
+        var step = wasFound ? SessionStep.RunOnThreadPool : ExecuteLocally(_current!, CurrentArguments);
+        if (!wasFound && _limiter is null && _readSet?.IsLong == true)
             return step; // The read turned out to be expensive, and needs a permit first.
-        if (step is Step.Next or Step.GoAway)
+        if (step is SessionStep.Next or SessionStep.RunOnThreadPool)
             FinishRead(ReplyStatus.Committed);
         return step;
     }
 
     /// <summary>Returns true if a request is too slow for the event loop's thread.</summary>
-    private bool TakesLong(Declaration command, RequestArguments arguments) =>
+    private bool IsSlowRequest(Declaration command, RequestArguments arguments) =>
         arguments.Count > Findings.QuickKeysMax || command.Is(CommandFlags.TakesLong)
-        || (command is LocalCommand { IsLong: { } isLong } && isLong(this, arguments));
+        || (command is LocalCommand { IsSlow: { } isSlow } && isSlow(this, arguments));
 
     /// <summary>
     /// Executes a command that does not write, or returns the step that it needs first: a replica read, the thread pool or a wait.
     /// </summary>
-    private Step Answer(Declaration command, RequestArguments arguments)
+    private SessionStep ExecuteLocally(Declaration command, RequestArguments arguments)
     {
         if (ChangeLog.IsReadBy(command, arguments))
             return ReadLog(arguments);
         if (command == CommandTable.Watch)
-            return TryWatch(arguments) ? Step.Next : Step.AskStore;
+            return TryWatch(arguments) ? SessionStep.Next : SessionStep.ReadStoreOnReplica;
         if (command == CommandTable.Exec && Client.Transaction is { IsOpen: true })
         {
-            _isExecLong = false;
+            _isExecSlow = false;
             var isRead = Gateway.View.Reads.TryRead(this, ReadStoreOfSession);
-            return _isExecLong ? Step.GoAway : isRead ? Step.Next : Step.AskStore;
+            return _isExecSlow ? SessionStep.RunOnThreadPool : isRead ? SessionStep.Next : SessionStep.ReadStoreOnReplica;
         }
 
         if (command is LocalCommand { IsDone: { } isDone } && MustWait(isDone, arguments))
-            return Step.Wait;
+            return SessionStep.Wait;
         if (command is not Operation operation)
+        {
             ((LocalCommand)command).Run(this, arguments);
+        }
         else if (operation.Check(arguments) is { } error)
+        {
             Replies.Error(error);
+        }
         else if (operation.Is(CommandFlags.Walks))
-            return Step.AskStore; // Only the replica's thread can open a point-in-time view.
-        else if (IsOfOneKey(operation, arguments))
-            return StepAfter(Gateway.View.Reads.TryGet(FirstKey(operation, arguments), _readKey, Client.Database), Step.AskKey);
+        {
+            return SessionStep.ReadStoreOnReplica; // Only the replica's thread can open a point-in-time view.
+        }
+        else if (IsSingleKey(operation, arguments))
+        {
+            return StepAfter(
+                Gateway.View.Reads.TryGet(FirstKey(operation, arguments), _readKey, Client.Database), SessionStep.ReadKeyOnReplica);
+        }
         else
-            return StepAfter(Gateway.View.Reads.TryRead(this, ReadStoreOfSession), Step.AskStore);
+        {
+            return StepAfter(Gateway.View.Reads.TryRead(this, ReadStoreOfSession), SessionStep.ReadStoreOnReplica);
+        }
 
-        return Step.Next;
+        return SessionStep.Next;
     }
 
-    private Step StepAfter(bool isRead, Step otherwise)
+    private SessionStep StepAfter(bool isRead, SessionStep otherwise)
     {
         if (isRead)
-            return _findings is null ? Step.Next : Step.GoAway;
-        _findings = null; // The read was not valid, so its result is discarded.
+            return _readSet is null ? SessionStep.Next : SessionStep.RunOnThreadPool;
+        _readSet = null; // The read was not valid, so its result is discarded.
         return otherwise;
     }
 
-    private static bool IsOfOneKey(Operation operation, RequestArguments arguments)
+    private static bool IsSingleKey(Operation operation, RequestArguments arguments)
     {
         var first = operation.Keys.FirstIn(arguments);
         return first > 0 && first == operation.Keys.LastIn(arguments) && !operation.Keys.AreNotAll;
@@ -234,20 +262,20 @@ internal sealed partial class ClientSession
     /// <summary>Runs the current single-key read, or its fast part. May run several times.</summary>
     private void ReadKey(Item? item)
     {
-        Replies.Truncate(_mark);
-        _findings = null;
+        Replies.Truncate(_replyStart);
+        _readSet = null;
         _keys = (1, item is null ? 0 : 1);
         var operation = (Operation)_current!;
         if (Findings.IsQuickFor(operation, CurrentArguments, item))
         {
-            var isDone = operation.TryReadQuickly(CurrentArguments, item, Replies, CircumstancesOf(operation), out var work);
+            var isDone = operation.TryReadQuickly(CurrentArguments, item, Replies, EnvironmentFor(operation), out var work);
             CountWork(work);
             if (isDone)
                 return;
-            Replies.Truncate(_mark);
+            Replies.Truncate(_replyStart);
         }
 
-        _findings = Findings.Of(operation, item!);
+        _readSet = Findings.Of(operation, item!);
     }
 
     /// <summary>
@@ -257,77 +285,77 @@ internal sealed partial class ClientSession
     private void ReadStore(KeyValueState state)
     {
         Debug.Assert(_current is not null);
-        if (_asksForUsers)
+        if (_isSyncingUsers)
             return;
-        if (_isFixing)
+        if (_isResolving)
         {
-            Fix(state);
+            ResolveArguments(state);
             return;
         }
 
         if (_current is not Operation operation)
         {
-            Replies.Truncate(_mark);
+            Replies.Truncate(_replyStart);
             ReadForTransaction(state);
             return;
         }
 
         var arguments = CurrentArguments;
-        if (IsOfOneKey(operation, arguments))
+        if (IsSingleKey(operation, arguments))
         {
             ReadKey(state.Peek(FirstKey(operation, arguments), Client.Database));
             return;
         }
 
-        Replies.Truncate(_mark);
+        Replies.Truncate(_replyStart);
         _belongsInLog = false;
-        var findings = Findings.Of(operation, arguments, state, Client.Database);
-        _keys = findings.CountKeys();
-        if (findings.IsQuick)
+        var readSet = Findings.Of(operation, arguments, state, Client.Database);
+        _keys = readSet.CountKeys();
+        if (readSet.IsQuick)
         {
-            var isDone = operation.TryReadQuickly(arguments, findings, Replies, CircumstancesOf(operation), out var work);
+            var isDone = operation.TryReadQuickly(arguments, readSet, Replies, EnvironmentFor(operation), out var work);
             CountWork(work);
-            _findings = null;
+            _readSet = null;
             if (isDone)
                 return;
-            Replies.Truncate(_mark);
+            Replies.Truncate(_replyStart);
         }
 
         _belongsInLog = operation is ScriptOperation;
         if (!_belongsInLog)
-            _findings = findings;
+            _readSet = readSet;
     }
 
     /// <summary>Charges read work to the time slice, so that expensive commands with short replies also yield.</summary>
-    private void CountWork(long work) => _answersLeft -= (int)Math.Min(work / WorkOfAnswer, AnswersOfTurn);
+    private void CountWork(long work) => _commandsLeft -= (int)Math.Min(work / WorkPerCommand, CommandsPerTimeSlice);
 
-    private Circumstances CircumstancesOf(Operation operation) => operation.Is(CommandFlags.Varies)
-        ? AllCircumstances
+    private Circumstances EnvironmentFor(Operation operation) => operation.Is(CommandFlags.Varies)
+        ? FullEnvironment
         : new(Gateway.Settings.ReplyBytesMax, 0, Random.Shared.NextInt64(), Gateway.View.State.UsageClock, Client.NoTouch);
 
-    private Circumstances AllCircumstances => new(
+    private Circumstances FullEnvironment => new(
         Gateway.Settings.ReplyBytesMax, Gateway.View.UnixMicroseconds / 1000, Random.Shared.NextInt64(), Gateway.View.State.UsageClock,
-        Client.NoTouch, Gateway.View.Status.EvictionPolicy, Remembering);
+        Client.NoTouch, Gateway.View.Status.EvictionPolicy, ActiveTracker);
 
     private void FinishRead(ReplyStatus status)
     {
-        if ((EndFixing() || _belongsInLog) && status == ReplyStatus.Committed)
+        if ((EndResolving() || _belongsInLog) && status == ReplyStatus.Committed)
             return;
         if (status != ReplyStatus.Committed)
         {
-            Replies.Truncate(_mark);
-            Replies.Error(ReplyTable.Refusal(status));
+            Replies.Truncate(_replyStart);
+            Replies.Error(StatusErrors.For(status));
         }
 
-        if (_findings is { } findings)
+        if (_readSet is { } readSet)
         {
             var operation = (Operation)_current!;
-            _findings = null;
-            using (findings)
-                operation.Read(CurrentArguments, findings, Replies, CircumstancesOf(operation));
+            _readSet = null;
+            using (readSet)
+                operation.Read(CurrentArguments, readSet, Replies, EnvironmentFor(operation));
         }
 
-        if (MustWaitAfterRead())
+        if (StaysBlockedAfterRead())
             return;
         Complete();
         CountTime();
@@ -339,38 +367,38 @@ internal sealed partial class ClientSession
     /// </summary>
     private void Complete()
     {
-        _answersLeft--;
-        if (TellsOfMisses && _keys.Sought > _keys.Found)
-            TellOfMisses();
+        _commandsLeft--;
+        if (NotifiesMisses && _keys.LookedUp > _keys.Found)
+            NotifyMisses();
         if (IsReplyTooLarge)
         {
-            Replies.Truncate(_mark);
-            Replies.Error(ReplyTable.ReplyTooLarge);
+            Replies.Truncate(_replyStart);
+            Replies.Error(StatusErrors.ReplyTooLarge);
         }
 
-        CountAnswer();
-        if (Client.TakeSilence() && !IsMessage)
-            Replies.Truncate(_mark);
+        CountReply();
+        if (Client.TakeReplySuppression() && !IsSubscriptionReply)
+            Replies.Truncate(_replyStart);
     }
 
     private void FinishCommand()
     {
         if (_current == CommandTable.Exec)
             Client.Transaction = null;
-        if (_line is not null && _run.Frame.IsEmpty)
-            LeaveLine(); // A large write holds its permit until the replica replies.
+        if (_limiter is not null && _batch.Frame.IsEmpty)
+            ReleasePermit(); // A large write holds its permit until the replica replies.
         if (!_isCounted)
             CountWrite(_current!);
         _isCounted = false;
-        if (Gateway.Monitors.AreThereAny && !_isRefused)
-            Gateway.Monitors.Tell(this, _current!, CurrentArguments);
-        if (Client.Tracker is { } tracker && !IsAboutClients(_current!) && Client.Transaction is not { IsOpen: true })
+        if (Gateway.Monitors.IsActive && !_isRejected)
+            Gateway.Monitors.Publish(this, _current!, CurrentArguments);
+        if (Client.Tracker is { } tracker && !IsClientSubcommand(_current!) && Client.Transaction is not { IsOpen: true })
             tracker.EndCommand();
-        _waitsSince = null;
+        _waitIndex = null;
         _last = _current;
         _commandsServed++;
         _input.Consume(_currentBytes);
         _current = null;
-        (_fixed, _isFixed, _belongsInLog) = (null, false, false);
+        (_resolvedArguments, _isResolved, _belongsInLog) = (null, false, false);
     }
 }

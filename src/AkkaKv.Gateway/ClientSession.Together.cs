@@ -6,34 +6,34 @@ namespace AkkaKv.Gateway;
 internal sealed partial class ClientSession
 {
     /// <summary>
-    /// The maximum bytes of replies that wait for the rest of the <see cref="Arrivals"/>. Larger replies gain nothing from waiting.
+    /// The maximum bytes of replies that wait for the rest of the <see cref="SessionBatch"/>. Larger replies gain nothing from waiting.
     /// </summary>
-    private const int HeldRepliesMax = 16 * 1024;
+    private const int HeldReplyBytesMax = 16 * 1024;
 
     /// <summary>The number of upcoming requests that <see cref="Lookahead"/> has already scanned.</summary>
-    private int _lookedAhead;
+    private int _scannedRequests;
 
-    /// <summary>True while the session waits for the <see cref="Arrivals"/> to continue it.</summary>
-    private bool _hasArrived;
+    /// <summary>True while the session waits for the <see cref="SessionBatch"/> to continue it.</summary>
+    private bool _isInSessionBatch;
 
     /// <summary>Collects the keys of the upcoming reads for prefetching.</summary>
-    public void LookAhead() => _lookedAhead = _loop.Lookahead.Look(_input.Unread, Gateway.View.State, Client.Database);
+    public void ScanAhead() => _scannedRequests = _loop.Lookahead.Scan(_input.Unread, Gateway.View.State, Client.Database);
 
-    /// <summary>Runs one step of the <see cref="Arrivals"/>. Does nothing if the session left the batch in the previous step.</summary>
-    public void GoOnWithOthers(bool holdsReplies)
+    /// <summary>Runs one step of the <see cref="SessionBatch"/>. Does nothing if the session left the batch in the previous step.</summary>
+    public void ContinueInBatch(bool holdsReplies)
     {
-        if (!_hasArrived || _phase == Phase.Ended)
+        if (!_isInSessionBatch || _phase == SessionPhase.Ended)
             return;
-        _hasArrived = false;
+        _isInSessionBatch = false;
         Continue(holdsReplies);
     }
 
     /// <summary>Processes the received input: in a batch if the loop is handling socket events, otherwise immediately.</summary>
-    private void Arrive()
+    private void ProcessInput()
     {
-        _hasArrived = Loop.IsDispatchingBatch;
-        if (_hasArrived)
-            _loop.Arrivals.Add(this);
+        _isInSessionBatch = Loop.IsDispatchingBatch;
+        if (_isInSessionBatch)
+            _loop.Batch.Add(this);
         else
             Continue();
     }
@@ -44,13 +44,13 @@ internal sealed partial class ClientSession
     private Declaration FindCommand()
     {
         var command = CommandTable.Find(CurrentArguments) ?? CommandTable.Unknown;
-        if (_lookedAhead == 0 && _input.UnreadBytes > 2 * _currentBytes && command.Is(CommandFlags.ReadOnly) && _run.IsEmpty)
+        if (_scannedRequests == 0 && _input.UnreadBytes > 2 * _currentBytes && command.Is(CommandFlags.ReadOnly) && _batch.IsEmpty)
         {
-            LookAhead();
+            ScanAhead();
             _loop.Lookahead.Fetch(Gateway.View.State);
         }
 
-        _lookedAhead = Math.Max(0, _lookedAhead - 1);
+        _scannedRequests = Math.Max(0, _scannedRequests - 1);
         return command;
     }
 }

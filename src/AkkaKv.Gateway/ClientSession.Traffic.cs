@@ -7,7 +7,7 @@ namespace AkkaKv.Gateway;
 internal sealed partial class ClientSession
 {
     /// <summary>A client that got a reply within this many milliseconds is likely to send another request.</summary>
-    private const int BusyMilliseconds = 50;
+    private const int ActiveMilliseconds = 50;
 
     /// <summary>A write batch of this many bytes is worth one more read to see whether its pipeline continues.</summary>
     private const int PipelineBytesMin = 2 * 1024;
@@ -15,17 +15,17 @@ internal sealed partial class ClientSession
     private int _sent;
     private long _heldBytes;
     private long _unsentBytes;
-    private long _leavingBytes;
-    private long _tookAt;
+    private long _evictedBytes;
+    private long _lastProgressAt;
 
     /// <summary>The value of <see cref="_sent"/> when the send deadline was last restarted.</summary>
-    private int _sentInTime;
+    private int _sentAtDeadlineStart;
     private long _requestBegan = Never;
-    private long _restUntil = Never;
-    private long _partUntil = Never;
+    private long _drainDeadline = Never;
+    private long _lingerDeadline = Never;
 
     /// <summary>While the server drains, an active client may send its next request until this time.</summary>
-    private long _nextUntil;
+    private long _nextRequestDeadline;
 
     /// <summary>True if the socket was reported readable and has not been read since.</summary>
     private bool _isReadable;
@@ -45,20 +45,20 @@ internal sealed partial class ClientSession
     /// When the client last made progress reading its output, or when memory was first held for it, in milliseconds of the loop's clock.
     /// Readable from any thread.
     /// </summary>
-    public long TookAt => Volatile.Read(ref _tookAt);
+    public long LastProgressAt => Volatile.Read(ref _lastProgressAt);
 
     /// <summary>True if the client has been evicted for holding too much memory.</summary>
-    public bool IsLeaving => Volatile.Read(ref _leavingBytes) != 0;
+    public bool IsEvicted => Volatile.Read(ref _evictedBytes) != 0;
 
     /// <summary>
     /// Evicts the client to free the memory that it holds. Returns false if it holds none or is already evicted. Callable from any thread.
     /// </summary>
-    public bool TryDismiss(out long bytes)
+    public bool TryEvict(out long bytes)
     {
         bytes = Math.Max(1, Volatile.Read(ref _heldBytes));
-        if (HeldBytes == 0 || Interlocked.CompareExchange(ref _leavingBytes, bytes, 0) != 0)
+        if (HeldBytes == 0 || Interlocked.CompareExchange(ref _evictedBytes, bytes, 0) != 0)
             return false;
-        Gateway.Figures.CountOutputDisconnection();
+        Gateway.Statistics.CountOutputDisconnection();
         Client.Messages?.Close(); // Frees the queued messages immediately.
         Abort();
         return true;
@@ -71,13 +71,13 @@ internal sealed partial class ClientSession
         if (Replies.Length == 0)
             return HoldOrEnd(0);
 
-        for (var left = _loop.MaySend(); _sent < Replies.Length;)
+        for (var left = _loop.GetSendBudget(); _sent < Replies.Length;)
         {
-            var piece = Replies.From(_sent).Span;
-            var sent = left <= 0 ? NativeSocket.WouldBlock : _connection!.Send(piece[..Math.Min(piece.Length, left)]);
+            var chunk = Replies.From(_sent).Span;
+            var sent = left <= 0 ? NativeSocket.WouldBlock : _connection!.Send(chunk[..Math.Min(chunk.Length, left)]);
             if (sent == NativeSocket.WouldBlock)
             {
-                WaitForRoom();
+                WaitUntilWritable();
                 return false;
             }
 
@@ -94,9 +94,9 @@ internal sealed partial class ClientSession
         }
 
         _sent = 0;
-        _lacksRoom = false;
+        _isReadAheadSuspended = false;
         Replies.Clear();
-        LetLongMessageGo();
+        ReleaseLargeMessage();
         return HoldOrEnd(0);
     }
 
@@ -104,24 +104,24 @@ internal sealed partial class ClientSession
     /// Waits for the socket to become writable. The send deadline starts when the replies are ready and restarts after every 256 KiB, so a
     /// slow link can receive a large reply but reading a few bytes at a time does not extend it.
     /// </summary>
-    private void WaitForRoom()
+    private void WaitUntilWritable()
     {
-        if (_phase != Phase.Sending || _sent - _sentInTime >= OutputBytesMax)
+        if (_phase != SessionPhase.Sending || _sent - _sentAtDeadlineStart >= OutputBytesMax)
         {
-            _sentInTime = _sent;
-            Volatile.Write(ref _tookAt, Loop.Now);
+            _sentAtDeadlineStart = _sent;
+            Volatile.Write(ref _lastProgressAt, Loop.Now);
             SetSendDeadline();
         }
 
-        _phase = Phase.Sending;
-        _stuckAt = Loop.Now + StuckAfter;
-        StepAside();
-        if (HoldOrEnd(Replies.Length - (_long?.Rest.Length ?? 0))) // A shared message is counted only once.
-            ListenWhileSending();
+        _phase = SessionPhase.Sending;
+        _stalledAt = Loop.Now + StalledAfterMilliseconds;
+        SuspendBlocking();
+        if (HoldOrEnd(Replies.Length - (_largeMessage?.Body.Length ?? 0))) // A shared message is counted only once.
+            WatchWhileSending();
     }
 
     private void SetSendDeadline() =>
-        Volatile.Write(ref _abortAt, Math.Min(Loop.Now + (long)Gateway.Settings.OutputDeadline.TotalMilliseconds, LoginLimit));
+        Volatile.Write(ref _abortAt, Math.Min(Loop.Now + (long)Gateway.Settings.OutputDeadline.TotalMilliseconds, LoginDeadline));
 
     /// <summary>
     /// Updates the memory held for this client. Returns false if the total exceeds the limit and this client was disconnected.
@@ -129,7 +129,7 @@ internal sealed partial class ClientSession
     private bool HoldOrEnd(long replyBytes)
     {
         _unsentBytes = replyBytes;
-        var request = UnusedBytes + _parser.ExcessBytes;
+        var request = PendingInputBytes + _parser.ExcessBytes;
         if (TryHold(replyBytes + request + (Client.Transaction?.Bytes ?? 0) + (Client.Subscriptions?.Bytes ?? 0)))
             return true;
         End(null);
@@ -142,9 +142,9 @@ internal sealed partial class ClientSession
         if (change == 0)
             return true;
         if (_heldBytes == 0)
-            Volatile.Write(ref _tookAt, Loop.Now);
+            Volatile.Write(ref _lastProgressAt, Loop.Now);
         Volatile.Write(ref _heldBytes, bytes);
-        return Gateway.MayHold(this, change);
+        return Gateway.TryHold(this, change);
     }
 
     /// <summary>
@@ -154,16 +154,16 @@ internal sealed partial class ClientSession
     /// <returns>False if there is no input to process.</returns>
     private bool TryReceive()
     {
-        CountTurn();
+        CountTimeSlice();
         if (_isDraining)
-            return TryReceiveRest();
-        if (_ahead.Bytes > 0 && _hasReceived)
+            return TryReceiveWhileDraining();
+        if (_backlog.Bytes > 0 && _hasReceived)
         {
-            Queue();
+            Yield();
             return false;
         }
 
-        if (!_isReadable && _ahead.Bytes == 0)
+        if (!_isReadable && _backlog.Bytes == 0)
         {
             WaitForInput();
             return false;
@@ -185,39 +185,39 @@ internal sealed partial class ClientSession
 
     /// <summary>Receives input while the server drains: what has already arrived, and the rest of a partial request.</summary>
     /// <returns>False if there is no input to process.</returns>
-    private bool TryReceiveRest()
+    private bool TryReceiveWhileDraining()
     {
-        if (_restUntil == Never)
+        if (_drainDeadline == Never)
         {
-            _restUntil = Loop.Now + (long)Gateway.Settings.DrainGrace.TotalMilliseconds;
-            Loop.ScheduleTimer(this, _restUntil);
+            _drainDeadline = Loop.Now + (long)Gateway.Settings.DrainGrace.TotalMilliseconds;
+            Loop.ScheduleTimer(this, _drainDeadline);
         }
 
-        if (Loop.Now >= _restUntil)
+        if (Loop.Now >= _drainDeadline)
         {
-            Part();
+            CloseGracefully();
             return false;
         }
 
         if (_hasReceived)
         {
-            Queue();
+            Yield();
             return false;
         }
 
         switch (Receive())
         {
             case > 0:
-                _nextUntil = 0;
+                _nextRequestDeadline = 0;
                 return true;
-            case NativeSocket.WouldBlock when !_input.IsEmpty || Loop.Now < _nextUntil:
+            case NativeSocket.WouldBlock when !_input.IsEmpty || Loop.Now < _nextRequestDeadline:
                 WaitForInput();
                 return false;
             case NativeSocket.Broken:
                 End(null);
                 return false;
             default:
-                Part();
+                CloseGracefully();
                 return false;
         }
     }
@@ -226,25 +226,25 @@ internal sealed partial class ClientSession
     private bool TryGather()
     {
         // A read under TLS ends with its record, so a short read does not prove that nothing waits.
-        var isMoreLikely = !_input.IsEmpty || _input.WasFilled || _ahead.Bytes > 0 || _run.Bytes >= PipelineBytesMin;
-        if (!isMoreLikely || !_run.MayGather || _isDraining)
+        var isMoreLikely = !_input.IsEmpty || _input.WasFilled || _backlog.Bytes > 0 || _batch.Bytes >= PipelineBytesMin;
+        if (!isMoreLikely || !_batch.MayGather || _isDraining)
             return false;
 
         // A closed or broken connection is reported again by the next receive, after the run has been answered.
         var received = Receive();
-        _run.CountGathered(Math.Max(0, received));
+        _batch.CountGathered(Math.Max(0, received));
         return received > 0;
     }
 
     private int Receive()
     {
         _hasReceived = true;
-        var received = _ahead.Bytes > 0 ? _ahead.Take(_input.GetSpan()) : CountReceived(_connection!.Receive(_input.GetSpan()));
+        var received = _backlog.Bytes > 0 ? _backlog.Take(_input.GetSpan()) : CountReceived(_connection!.Receive(_input.GetSpan()));
         if (received <= 0)
             return received;
 
         _input.Advance(received);
-        ForgetUsers();
+        InvalidateUserIfChanged();
         MarkChanges();
         return received;
     }
@@ -254,7 +254,7 @@ internal sealed partial class ClientSession
         if (received <= 0)
             return received;
         BytesReceived += received;
-        _loop.Figures.BytesReceived += received;
+        _loop.Statistics.BytesReceived += received;
         Client.LastActive = Loop.Now;
         return received;
     }
@@ -265,7 +265,7 @@ internal sealed partial class ClientSession
         _parser.TrimExcess();
         _loop.Replies.Return(Replies);
         _replies = null;
-        _phase = Phase.Receiving;
+        _phase = SessionPhase.Receiving;
         Watch(NativeSocket.In);
         SetReceiveDeadline();
     }
@@ -277,14 +277,14 @@ internal sealed partial class ClientSession
         if (_input.IsEmpty)
         {
             _requestBegan = Never;
-            var idle = IsListener ? 0 : Gateway.IdleTimeoutMilliseconds; // Subscribers have no idle timeout.
-            Volatile.Write(ref _abortAt, Math.Min(idle > 0 ? Loop.Now + idle : Never, LoginLimit));
+            var idle = IsSubscriberOrMonitor ? 0 : Gateway.IdleTimeoutMilliseconds; // Subscribers have no idle timeout.
+            Volatile.Write(ref _abortAt, Math.Min(idle > 0 ? Loop.Now + idle : Never, LoginDeadline));
             return;
         }
 
         // The deadline of a partial request runs from its first byte, so a trickle of bytes does not extend it.
         _requestBegan = _requestBegan == Never ? Loop.Now : _requestBegan;
-        Volatile.Write(ref _abortAt, Math.Min(_requestBegan + (long)Gateway.Settings.RequestDeadline.TotalMilliseconds, LoginLimit));
+        Volatile.Write(ref _abortAt, Math.Min(_requestBegan + (long)Gateway.Settings.RequestDeadline.TotalMilliseconds, LoginDeadline));
     }
 
     /// <summary>
@@ -296,23 +296,23 @@ internal sealed partial class ClientSession
         _isDraining = true;
         if (_connection is { } connection)
             connection.IsCorked = true;
-        if (_phase == Phase.Receiving && Stopwatch.GetElapsedTime(_since).TotalMilliseconds < BusyMilliseconds)
+        if (_phase == SessionPhase.Receiving && Stopwatch.GetElapsedTime(_since).TotalMilliseconds < ActiveMilliseconds)
         {
-            _nextUntil = Loop.Now + (2 * BusyMilliseconds);
-            Loop.ScheduleTimer(this, _nextUntil);
+            _nextRequestDeadline = Loop.Now + (2 * ActiveMilliseconds);
+            Loop.ScheduleTimer(this, _nextRequestDeadline);
         }
 
-        if (_phase == Phase.Waiting)
+        if (_phase == SessionPhase.Blocked)
             Wake();
-        GoOnDraining();
+        ContinueDraining();
     }
 
-    private void GoOnDraining()
+    private void ContinueDraining()
     {
-        if (_phase != Phase.Receiving)
+        if (_phase != SessionPhase.Receiving)
             return;
 
-        BeginTurn();
+        BeginTimeSlice();
         Continue();
     }
 
@@ -320,15 +320,15 @@ internal sealed partial class ClientSession
     /// Closes the connection gracefully. Unread input on a closed socket makes TCP reset the connection, which can destroy replies already
     /// sent. The session therefore discards all further input, without executing it, until the client disconnects.
     /// </summary>
-    private void Part()
+    private void CloseGracefully()
     {
-        _phase = Phase.Parting;
-        LetMessagesGo();
+        _phase = SessionPhase.Lingering;
+        ReleaseMessaging();
         _connection!.ShutdownSend();
         Watch(NativeSocket.In);
         Volatile.Write(ref _abortAt, Never);
-        _partUntil = Loop.Now + (long)Gateway.Settings.PartingGrace.TotalMilliseconds;
-        Loop.ScheduleTimer(this, _partUntil);
+        _lingerDeadline = Loop.Now + (long)Gateway.Settings.LingerTimeout.TotalMilliseconds;
+        Loop.ScheduleTimer(this, _lingerDeadline);
     }
 
     private void Discard()

@@ -12,75 +12,77 @@ internal sealed partial class ClientSession
 {
     private const string NotInTransaction = "ERR Command not allowed inside a transaction";
 
-    private static readonly byte[] Aborted = ReadyReply.Error("EXECABORT Transaction discarded because of previous errors.");
+    private static readonly byte[] Aborted = ImmediateReply.Error("EXECABORT Transaction discarded because of previous errors.");
 
-    private static readonly byte[] TooLargeWithContext = ReadyReply.Error(
+    private static readonly byte[] TooLargeWithContext = ImmediateReply.Error(
         $"ERR the transaction exceeds {TransactionQueue.PreparedBytesMax} bytes with the permissions of its scripts; queue fewer scripts");
 
     /// <summary>True if a read-only EXEC is too slow for the loop's thread and must restart on the thread pool.</summary>
-    private bool _isExecLong;
+    private bool _isExecSlow;
 
     /// <summary>
     /// Handles a command that opens, belongs to or ends a transaction. Returns null for a command that is executed normally.
     /// </summary>
-    private Step? Queue(Declaration command, RequestArguments arguments, string? objection)
+    private SessionStep? Queue(Declaration command, RequestArguments arguments, string? validationError)
     {
-        if (_run.IsFull(_currentBytes))
-            return Step.Submit;
+        if (_batch.IsFull(_currentBytes))
+            return SessionStep.Submit;
 
         if (Client.Transaction is not { IsOpen: true } transaction)
         {
-            if (objection is not null || command != CommandTable.Multi)
+            if (validationError is not null || command != CommandTable.Multi)
                 return null;
             transaction = Client.Transaction ??= new TransactionQueue(Gateway);
             transaction.Open(Client.Database);
-            _run.Answer(ReadyReply.Ok, Client.TakeSilence());
-            return Step.Next;
+            _batch.AddReply(ImmediateReply.Ok, Client.TakeReplySuppression());
+            return SessionStep.Next;
         }
 
-        if (objection is null && command == CommandTable.Exec)
+        if (validationError is null && command == CommandTable.Exec)
             return Submit(transaction);
-        if (objection is null && command.Is(CommandFlags.AtOnce))
+        if (validationError is null && command.Is(CommandFlags.AtOnce))
             return null;
 
-        var isAside = command is LocalCommand && !command.Is(CommandFlags.PubSub) && objection is null && TakesLong(command, arguments);
-        objection ??= isAside || command.Is(CommandFlags.NoMulti)
+        var isSlowLocal = command is LocalCommand && !command.Is(CommandFlags.PubSub) && validationError is null
+            && IsSlowRequest(command, arguments);
+        validationError ??= isSlowLocal || command.Is(CommandFlags.NoMulti)
             ? NotInTransaction
-            : transaction.Objection(command, arguments, _currentBytes);
-        if (objection is not null)
-            transaction.Refuse();
-        else if (command is Operation && LacksRoom(_currentBytes, transaction.MovedFor(_currentBytes)))
-            return Step.MakeRoom;
+            : transaction.Validate(command, arguments, _currentBytes);
+        if (validationError is not null)
+            transaction.Abort();
+        else if (command is Operation && NeedsReservedBuffer(_currentBytes, transaction.BytesMovedToFit(_currentBytes)))
+            return SessionStep.ReserveBuffer;
         else
             transaction.Add(command, arguments, _currentBytes);
-        _run.Answer(objection is null ? ReadyReply.Queued : ReadyReply.Error(objection), Client.TakeSilence());
-        return Step.Next;
+        _batch.AddReply(
+            validationError is null ? ImmediateReply.Queued : ImmediateReply.Error(validationError), Client.TakeReplySuppression());
+        return SessionStep.Next;
     }
 
     /// <summary>Handles EXEC: adds the transaction to the write batch, or returns null if it is executed as a read.</summary>
-    private Step? Submit(TransactionQueue transaction)
+    private SessionStep? Submit(TransactionQueue transaction)
     {
-        if (transaction.OnlyReads && Remembering is { } tracker)
-            transaction.Remember(Gateway.TrackedKeys!, tracker);
-        var ready = transaction.IsRefused ? Aborted
-            : transaction.Refusal(Client.User!) is { } denial ? ReadyReply.Error(denial.ToError(Client.User!.Name))
-            : transaction.Watched.IsViolated ? ReadyReply.NullArray
-            : transaction.NeedsMemory && ReplyTable.RefusalOfGrowth(Gateway.View.Status) is { } refusal ? ReadyReply.Error(refusal)
+        if (transaction.OnlyReads && ActiveTracker is { } tracker)
+            transaction.Track(Gateway.TrackedKeys!, tracker);
+        var ready = transaction.IsAborted ? Aborted
+            : transaction.CheckPermissions(Client.User!) is { } denial ? ImmediateReply.Error(denial.ToError(Client.User!.Name))
+            : transaction.Watched.IsViolated ? ImmediateReply.NullArray
+            : transaction.NeedsMemory && StatusErrors.ForGrowth(Gateway.View.Status) is { } rejection ? ImmediateReply.Error(rejection)
             : !transaction.TryPrepare(Client.User!) ? TooLargeWithContext
             : null;
         if (ready is null && transaction.OnlyReads)
             return null;
-        if (ready is null && (_run.IsFull((int)transaction.Bytes) || !IsObservedLikeRun()))
-            return Step.Submit;
-        if (ready is null && LacksRoom((int)transaction.Bytes))
-            return Step.MakeRoom;
+        if (ready is null && (_batch.IsFull((int)transaction.Bytes) || !MatchesBatchTracking()))
+            return SessionStep.Submit;
+        if (ready is null && NeedsReservedBuffer((int)transaction.Bytes))
+            return SessionStep.ReserveBuffer;
 
-        var isMuted = Client.TakeSilence();
+        var isSuppressed = Client.TakeReplySuppression();
         if (ready is not null)
-            _run.Answer(ready, isMuted);
+            _batch.AddReply(ready, isSuppressed);
         else
-            _run.Add(transaction, transaction.LocalCommands is { } locals ? new(this, transaction.Count, locals) : null, isMuted);
-        return Step.Next;
+            _batch.Add(transaction, transaction.LocalCommands is { } locals ? new(this, transaction.Count, locals) : null, isSuppressed);
+        return SessionStep.Next;
     }
 
     /// <summary>Watches keys, each as of some instant during this command.</summary>
@@ -116,8 +118,8 @@ internal sealed partial class ClientSession
             return;
         }
 
-        var isHere = _phase == Phase.Running; // True on the event loop's thread.
-        var work = Client.Transaction!.Read(state, Replies, isHere ? AllCircumstances.Quickly : AllCircumstances);
-        _isExecLong = isHere && !Findings.WasQuick(work, Replies.Length - _mark);
+        var isOnLoop = _phase == SessionPhase.Running; // True on the event loop's thread.
+        var work = Client.Transaction!.Read(state, Replies, isOnLoop ? FullEnvironment.Quickly : FullEnvironment);
+        _isExecSlow = isOnLoop && !Findings.WasQuick(work, Replies.Length - _replyStart);
     }
 }

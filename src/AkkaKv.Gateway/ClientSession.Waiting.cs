@@ -11,116 +11,118 @@ namespace AkkaKv.Gateway;
 internal sealed partial class ClientSession : IThreadPoolWorkItem
 {
     /// <summary>The interval for polling the progress of other servers, in milliseconds. The leader reports it at that rate.</summary>
-    private const int LookAgainAfter = 50;
+    private const int PeerPollMilliseconds = 50;
 
     /// <summary>The interval for polling entries that are being written to the local disk, in milliseconds.</summary>
-    private const int LookAtDiskAfter = 5;
+    private const int DiskPollMilliseconds = 5;
 
-    private bool _wantsStore;
-    private volatile bool _isHeldUp;
-    private LogIndex? _waitsSince;
-    private long _waitsUntil;
+    private bool _needsReplicaRead;
+    private volatile bool _isHeldByPause;
+    private LogIndex? _waitIndex;
+    private long _waitDeadline;
 
     /// <summary>
     /// The latest time at which the session must recheck its condition; <see cref="Never"/> if it is not waiting or has no timeout.
     /// </summary>
-    private long _looksAt = Never;
+    private long _recheckAt = Never;
 
     /// <summary>
     /// The time of the most recently scheduled loop timer. One timer is enough, however often the session rechecks meanwhile.
     /// </summary>
-    private long _calledAt;
+    private long _timerAt;
 
     /// <summary>True while the client waits for the end of CLIENT PAUSE. Readable from any thread.</summary>
-    public bool IsHeldUp => _isHeldUp;
+    public bool IsHeldByPause => _isHeldByPause;
 
     /// <summary>The applied index of this server when the current command arrived.</summary>
-    public LogIndex Since => _waitsSince ?? Gateway.View.State.AppliedIndex;
+    public LogIndex WaitIndex => _waitIndex ?? Gateway.View.State.AppliedIndex;
 
     /// <summary>Runs on the thread pool.</summary>
     void IThreadPoolWorkItem.Execute()
     {
         try
         {
-            if (_roomWanted > 0)
-                MakeRoom();
+            if (_bytesToReserve > 0)
+                ReserveBuffer();
             else if (_call.Results.Length > 0)
                 WriteResults();
             else
-                _wantsStore = AnswerLong() is Step.AskStore or Step.AskKey;
+                _needsReplicaRead = ExecuteOnThreadPool() is SessionStep.ReadStoreOnReplica or SessionStep.ReadKeyOnReplica;
         }
         catch (Exception failure)
         {
             _failure = failure; // The loop ends the session, as for a failure on its own thread.
         }
 
-        Post(Signals.Returned);
+        Post(Signals.ThreadPoolDone);
     }
 
     private bool MustWait(WaitPredicate isDone, RequestArguments arguments)
     {
-        if (_waitsSince is null)
+        if (_waitIndex is null)
         {
-            _waitsSince = Since;
-            _waitsUntil = ((LocalCommand)_current!).PatienceIn(arguments) is not { } timeout ? Loop.Now
+            _waitIndex = WaitIndex;
+            _waitDeadline = ((LocalCommand)_current!).GetTimeout(arguments) is not { } timeout ? Loop.Now
                 : timeout == 0 || timeout > Never - Loop.Now ? Never
                 : Loop.Now + timeout;
         }
 
-        _looksAt = Math.Min(_waitsUntil, Loop.Now + LookAgainAfter);
-        return !isDone(this, arguments, Since) && Loop.Now < _waitsUntil && !_isDraining;
+        _recheckAt = Math.Min(_waitDeadline, Loop.Now + PeerPollMilliseconds);
+        return !isDone(this, arguments, WaitIndex) && Loop.Now < _waitDeadline && !_isDraining;
     }
 
     /// <summary>
     /// Returns true if CLIENT PAUSE delays the command. CLIENT and authentication commands are exempt, so that a pause can always be ended.
     /// </summary>
-    private bool IsPaused(Pause pause, Declaration command, RequestArguments arguments)
+    private bool IsPaused(ClientPause pause, Declaration command, RequestArguments arguments)
     {
         if (Loop.Now >= pause.Until || _isDraining || !command.Accepts(arguments.Count))
             return false;
         var isQueued = Client.Transaction is { IsOpen: true } && command != CommandTable.Exec;
-        var writes = command == CommandTable.Exec ? Client.Transaction is { Writes: true } : !isQueued && Pause.IsWrite(command, arguments);
-        if (!writes && (!pause.IsOfAll || IsAboutClients(command) || command.Is(CommandFlags.NoAuth)))
+        var writes = command == CommandTable.Exec
+            ? Client.Transaction is { Writes: true }
+            : !isQueued && ClientPause.IsWrite(command, arguments);
+        if (!writes && (!pause.IncludesReads || IsClientSubcommand(command) || command.Is(CommandFlags.NoAuth)))
             return false;
-        Volatile.Write(ref _looksAt, pause.Until);
-        _isHeldUp = true;
+        Volatile.Write(ref _recheckAt, pause.Until);
+        _isHeldByPause = true;
         return true;
     }
 
-    private void WaitForOthers()
+    private void WaitUntilWoken()
     {
         _loop.Replies.Return(Replies);
         _replies = null;
-        _phase = Phase.Waiting;
-        LeaveLine(); // A blocked session must not hold a permit that others need.
-        ListenMeanwhile();
-        if (_looksAt - Loop.Now > NearTime || (_calledAt > Loop.Now && _calledAt <= _looksAt))
+        _phase = SessionPhase.Blocked;
+        ReleasePermit(); // A blocked session must not hold a permit that others need.
+        WatchWhileBlocked();
+        if (_recheckAt - Loop.Now > TimerHorizonMilliseconds || (_timerAt > Loop.Now && _timerAt <= _recheckAt))
             return;
-        _calledAt = _looksAt;
-        Loop.ScheduleTimer(this, _calledAt);
+        _timerAt = _recheckAt;
+        Loop.ScheduleTimer(this, _timerAt);
     }
 
-    private void LookAgain()
+    private void Recheck()
     {
-        Volatile.Write(ref _looksAt, Never);
-        _isHeldUp = false;
-        if (_isEarly)
-            _waiter?.Wake(0);
-        _isEarly = false;
-        BeginTurn();
+        Volatile.Write(ref _recheckAt, Never);
+        _isHeldByPause = false;
+        if (_isWaitingForDisk)
+            _blocked?.Wake(0);
+        _isWaitingForDisk = false;
+        BeginTimeSlice();
         Continue();
     }
 
-    private void GoAway()
+    private void RunReadOnThreadPool()
     {
-        if (MayGoOn())
-            GoOnElsewhere();
+        if (TryAdmitRead())
+            RunOnThreadPool();
     }
 
-    private void GoOnElsewhere()
+    private void RunOnThreadPool()
     {
-        _phase = Phase.Away;
-        _wantsStore = false;
+        _phase = SessionPhase.OnThreadPool;
+        _needsReplicaRead = false;
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
@@ -128,28 +130,28 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
     /// <returns>False if the session must wait for the replica's reply.</returns>
     private bool Submit()
     {
-        if (_run.Count == 0)
+        if (_batch.Count == 0)
         {
-            _run.WriteReplies(Replies, ReplyStatus.Committed, default);
-            CountRun(default);
+            _batch.WriteReplies(Replies, ReplyStatus.Committed, default);
+            CountBatch(default);
             return true;
         }
 
-        _phase = Phase.Asking;
+        _phase = SessionPhase.WaitingForReplica;
         Volatile.Write(ref _giveUpAt, Loop.Now + _giveUpMilliseconds);
-        var (count, frame) = (_run.Count, _run.Frame);
-        _call.Submit(Gateway.KeyValue, _run.Take(), count, frame);
-        if (_waiter is { } waiter)
-            Gateway.Waiting.Pass(waiter);
+        var (count, frame) = (_batch.Count, _batch.Frame);
+        _call.Submit(Gateway.KeyValue, _batch.Take(), count, frame);
+        if (_blocked is { } blocked)
+            Gateway.BlockedClients.WakeNext(blocked);
         return false;
     }
 
     private ReadOnlyMemory<byte> CurrentKey(ReadScope scope) =>
         scope == ReadScope.Key ? FirstKey(_current!, CurrentArguments).ToArray() : default;
 
-    private void Ask(ReadScope scope)
+    private void RequestRead(ReadScope scope)
     {
-        _phase = Phase.Asking;
+        _phase = SessionPhase.WaitingForReplica;
         Volatile.Write(ref _giveUpAt, Loop.Now + _giveUpMilliseconds);
         _call.Read(Gateway.KeyValue, scope, CurrentKey(scope));
     }
@@ -157,26 +159,26 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
     /// <summary>Continues after the replica has replied or the thread pool has finished.</summary>
     private void Resume()
     {
-        if (_isHungUp)
+        if (_isDisconnected)
         {
             Finish(_failure);
             return;
         }
 
-        var was = _phase;
-        if (was is not (Phase.Asking or Phase.Away))
+        var previous = _phase;
+        if (previous is not (SessionPhase.WaitingForReplica or SessionPhase.OnThreadPool))
             return; // The session is no longer waiting for this signal.
 
-        BeginTurn();
-        _phase = Phase.Running;
-        if (was == Phase.Away)
+        BeginTimeSlice();
+        _phase = SessionPhase.Running;
+        if (previous == SessionPhase.OnThreadPool)
         {
             if (_failure is not null)
                 End(_failure);
-            else if (_wantsStore)
-                Ask(ReadScope.WholeStore);
-            else if (_findings is not null)
-                GoAway();
+            else if (_needsReplicaRead)
+                RequestRead(ReadScope.WholeStore);
+            else if (_readSet is not null)
+                RunReadOnThreadPool();
             else
                 Continue();
             return;
@@ -184,21 +186,21 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
 
         Volatile.Write(ref _giveUpAt, Never);
         if (!_call.IsRead)
-            LeaveLine();
-        if (_findings is not null)
+            ReleasePermit();
+        if (_readSet is not null)
         {
-            GoAway();
+            RunReadOnThreadPool();
             return;
         }
 
         if (_call.IsRead)
         {
-            if (!_asksForUsers || _call.Status != ReplyStatus.Committed)
+            if (!_isSyncingUsers || _call.Status != ReplyStatus.Committed)
                 FinishRead(_call.Status);
         }
-        else if (_call.Results.Length > CopiedAtOnceMax)
+        else if (_call.Results.Length > InlineCopyBytesMax)
         {
-            GoOnElsewhere();
+            RunOnThreadPool();
             return;
         }
         else
@@ -211,18 +213,18 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
 
     private void WriteResults()
     {
-        if (IsAwaiting)
+        if (IsBlocked)
         {
-            FinishTry();
+            FinishAttempt();
         }
         else
         {
-            var submitted = _run.Submitted;
-            _run.WriteReplies(Replies, _call.Status, _call.Results.Span);
-            CountRun(submitted);
+            var submitted = _batch.Submitted;
+            _batch.WriteReplies(Replies, _call.Status, _call.Results.Span);
+            CountBatch(submitted);
         }
 
-        _call.Forget();
+        _call.ClearResults();
         MarkChanges();
     }
 }

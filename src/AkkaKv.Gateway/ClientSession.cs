@@ -12,56 +12,57 @@ namespace AkkaKv.Gateway;
 /// </summary>
 /// <remarks>
 /// A session never blocks its thread: it records in its phase what it waits for, and returns to the loop. Its buffers belong to one thread
-/// at a time: the replica's in <see cref="Phase.Asking"/>, because the replica may run a read, a pool thread's in <see cref="Phase.Away"/>,
-/// and otherwise the loop's.
+/// at a time: the replica's in <see cref="SessionPhase.WaitingForReplica"/>, because the replica may run a read, a pool thread's in
+/// <see cref="SessionPhase.OnThreadPool"/>, and otherwise the loop's.
 /// </remarks>
 internal sealed partial class ClientSession : LoopMember, IDisposable
 {
     private const long Never = long.MaxValue;
 
-    private readonly Caller _caller;
+    private readonly IncomingClient _incoming;
     private PolledConnection? _connection;
-    private readonly Action<ClientSession, Exception?> _ended;
+    private readonly Action<ClientSession, Exception?> _onEnded;
     private readonly ReceiveBuffer _input = new();
     private readonly RequestParser _parser;
-    private readonly WriteRun _run;
+    private readonly WriteBatch _batch;
     private ReplyWriter? _replies;
     private readonly ReplicaCall _call;
     private readonly long _giveUpMilliseconds;
-    private Phase _phase;
+    private SessionPhase _phase;
     private long _abortAt = Never;
     private long _giveUpAt = Never;
     private bool _isDraining;
-    private bool _isHungUp;
+    private bool _isDisconnected;
     private volatile bool _isAborted;
     private int _commandsServed;
     private Exception? _failure;
 
     /// <summary>Creates a session, which is inactive until <see cref="Begin"/>.</summary>
     /// <param name="loop">The loop that runs the session.</param>
-    /// <param name="caller">The client to serve.</param>
-    /// <param name="ended">Called when the connection is closed, with the exception that ended the session, if any.</param>
-    public ClientSession(GatewayContext gateway, ClientLoop loop, Caller caller, long id, Action<ClientSession, Exception?> ended)
+    /// <param name="incoming">The client to serve.</param>
+    /// <param name="onEnded">Called when the connection is closed, with the exception that ended the session, if any.</param>
+    public ClientSession(
+        GatewayContext gateway, ClientLoop loop, IncomingClient incoming, long id, Action<ClientSession, Exception?> onEnded)
         : base(loop)
     {
         Gateway = gateway;
-        _caller = caller;
+        _incoming = incoming;
         _loop = loop;
-        _ended = ended;
-        Client = new ClientInfo(id, caller.Remote, caller.Local, gateway.FirstUser);
-        _strangeSince = Client.Connected;
+        _onEnded = onEnded;
+        Client = new ClientInfo(id, incoming.Remote, incoming.Local, gateway.ImplicitUser);
+        _unauthenticatedSince = Client.ConnectedAt;
         _parser = new RequestParser(Client.User is null ? RespLimits.BeforeAuthentication : gateway.Settings.RespLimits);
-        _run = new WriteRun(gateway, CountError, CountSearch);
+        _batch = new WriteBatch(gateway, CountError, CountLookup);
         _readKey = ReadKey;
-        _call = new ReplicaCall(ReadStore, () => Post(Signals.Answered));
+        _call = new ReplicaCall(ReadStore, () => Post(Signals.ReplicaReplied));
 
         // The replica replies within its request timeout, or within two for a read. Well beyond that, no reply will come.
-        var deadline = gateway.Settings.AnswerDeadline ?? ((3 * gateway.Settings.RequestTimeout) + TimeSpan.FromSeconds(5));
+        var deadline = gateway.Settings.ReplicaReplyDeadline ?? ((3 * gateway.Settings.RequestTimeout) + TimeSpan.FromSeconds(5));
         _giveUpMilliseconds = (long)deadline.TotalMilliseconds;
     }
 
     /// <summary>What a session is waiting for.</summary>
-    private enum Phase : byte
+    private enum SessionPhase : byte
     {
         /// <summary>Waits for <see cref="Begin"/>.</summary>
         New,
@@ -76,29 +77,29 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         Sending,
 
         /// <summary>Waits for the replica's reply.</summary>
-        Asking,
+        WaitingForReplica,
 
-        /// <summary>Waits for a permit from a <see cref="LongLine"/>.</summary>
-        InLine,
+        /// <summary>Waits for a permit from a <see cref="ConcurrencyLimiter"/>.</summary>
+        WaitingForPermit,
 
         /// <summary>Waits for slow work on the thread pool.</summary>
-        Away,
+        OnThreadPool,
 
         /// <summary>Waits for a key, other servers or the end of a pause, and rechecks when woken or on a timer.</summary>
-        Waiting,
+        Blocked,
 
         /// <summary>Has yielded to other sessions, and waits for its next time slice.</summary>
-        Queueing,
+        Yielded,
 
         /// <summary>Has shut down its side of the connection, and waits for the client to disconnect.</summary>
-        Parting,
+        Lingering,
 
         /// <summary>Has ended.</summary>
         Ended,
     }
 
     /// <summary>True if the connection is closed or is being aborted.</summary>
-    public bool IsGone => _isAborted || _isHungUp;
+    public bool IsDisconnected => _isAborted || _isDisconnected;
 
     /// <summary>True if the connection closes after the replies written so far.</summary>
     public bool IsClosing => _isClosing;
@@ -134,10 +135,10 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     public void CheckDeadlines(long now)
     {
         if (now >= Volatile.Read(ref _abortAt))
-            Post(Signals.Late);
+            Post(Signals.DeadlineExceeded);
         if (now >= Volatile.Read(ref _giveUpAt))
             _call.GiveUp();
-        if (Volatile.Read(ref _looksAt) - now <= NearTime || (_lacksRoom && Gateway.HasRoomAhead))
+        if (Volatile.Read(ref _recheckAt) - now <= TimerHorizonMilliseconds || (_isReadAheadSuspended && Gateway.CanReadAhead))
             Wake();
     }
 
@@ -153,33 +154,34 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     {
         switch (_phase)
         {
-            case Phase.Receiving:
-                BeginTurn();
+            case SessionPhase.Receiving:
+                BeginTimeSlice();
                 _isReadable = true;
                 if (TryReceive())
-                    Arrive();
+                    ProcessInput();
                 break;
-            case Phase.Sending when ready == NativeSocket.In:
+            case SessionPhase.Sending when ready == NativeSocket.In:
                 ReadWhileSending();
                 break;
-            case Phase.Sending:
-                BeginTurn();
+            case SessionPhase.Sending:
+                BeginTimeSlice();
                 if (TrySend())
                     Continue();
                 break;
-            case Phase.Parting:
+            case SessionPhase.Lingering:
                 Discard();
                 break;
-            case Phase.Waiting when (ready & ~NativeSocket.In) != 0:
+            case SessionPhase.Blocked when (ready & ~NativeSocket.In) != 0:
                 End(null); // The blocked client has disconnected.
                 break;
-            case Phase.Waiting:
-                ReadWhileWaiting();
+            case SessionPhase.Blocked:
+                ReadWhileBlocked();
                 break;
-            case Phase.Asking or Phase.Away or Phase.InLine when (ready & (NativeSocket.Error | NativeSocket.HangUp)) != 0:
+            case SessionPhase.WaitingForReplica or SessionPhase.OnThreadPool
+                or SessionPhase.WaitingForPermit when (ready & (NativeSocket.Error | NativeSocket.HangUp)) != 0:
                 End(null); // The connection was reset, so no reply can be delivered.
                 break;
-            case Phase.Asking or Phase.Away or Phase.InLine:
+            case SessionPhase.WaitingForReplica or SessionPhase.OnThreadPool or SessionPhase.WaitingForPermit:
                 Watch(0); // Further input is not read until the pending replies are written.
                 break;
             default:
@@ -191,45 +193,45 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     {
         if ((signals & Signals.Begin) != 0)
             Join();
-        if ((signals & (Signals.Answered | Signals.Returned)) != 0)
+        if ((signals & (Signals.ReplicaReplied | Signals.ThreadPoolDone)) != 0)
             Resume();
-        if ((signals & Signals.Woken) != 0 && _phase == Phase.Waiting)
-            LookAgain();
-        if ((signals & Signals.Woken) != 0 && _phase == Phase.Sending)
-            ListenWhileSending();
-        if ((signals & Signals.Turn) != 0)
-            TakeTurn();
+        if ((signals & Signals.Woken) != 0 && _phase == SessionPhase.Blocked)
+            Recheck();
+        if ((signals & Signals.Woken) != 0 && _phase == SessionPhase.Sending)
+            WatchWhileSending();
+        if ((signals & Signals.PermitGranted) != 0)
+            OnPermitGranted();
         if ((signals & Signals.Message) != 0)
             _loop.Deliveries.Add(this);
         if ((signals & Signals.Drain) != 0)
             StartDraining();
-        var isWaitedFor = _phase is Phase.Receiving or Phase.Sending;
-        if ((signals & Signals.Late) != 0 && ((isWaitedFor && Loop.Now >= _abortAt) || Loop.Now >= LoginLimit))
+        var isWaitingForClient = _phase is SessionPhase.Receiving or SessionPhase.Sending;
+        if ((signals & Signals.DeadlineExceeded) != 0 && ((isWaitingForClient && Loop.Now >= _abortAt) || Loop.Now >= LoginDeadline))
             End(null); // Deadline exceeded. Activity does not extend the authentication timeout.
-        if ((signals & Signals.Users) != 0)
-            LeaveIfUnwanted();
+        if ((signals & Signals.UsersChanged) != 0)
+            DisconnectIfUnauthorized();
         if ((signals & Signals.Abort) != 0)
             End(null);
     }
 
     public override void OnTimer()
     {
-        if (_phase == Phase.Parting && Loop.Now >= _partUntil)
+        if (_phase == SessionPhase.Lingering && Loop.Now >= _lingerDeadline)
             End(null); // The client did not disconnect within the grace period.
-        else if (_phase == Phase.Waiting && Loop.Now >= _calledAt)
-            LookAgain();
-        else if (_phase == Phase.Sending)
-            ListenWhileSending();
+        else if (_phase == SessionPhase.Blocked && Loop.Now >= _timerAt)
+            Recheck();
+        else if (_phase == SessionPhase.Sending)
+            WatchWhileSending();
         else if (_isDraining)
-            GoOnDraining();
+            ContinueDraining();
     }
 
     public override void OnTimeSlice()
     {
-        if (_phase != Phase.Queueing)
+        if (_phase != SessionPhase.Yielded)
             return;
 
-        BeginTurn();
+        BeginTimeSlice();
         Continue();
     }
 
@@ -237,14 +239,14 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
 
     private void Join()
     {
-        if (_phase != Phase.New)
+        if (_phase != SessionPhase.New)
             return; // The session was aborted before it began.
-        _connection = _caller.Connect(this);
-        _phase = Phase.Receiving;
+        _connection = _incoming.Connect(this);
+        _phase = SessionPhase.Receiving;
         SetReceiveDeadline();
     }
 
-    private void BeginTurn()
+    private void BeginTimeSlice()
     {
         if (_replies is null)
         {
@@ -252,18 +254,18 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
             _replies.IsResp3 = Client.IsResp3;
         }
 
-        ForgetUsers();
-        _answersLeft = AnswersOfTurn;
+        InvalidateUserIfChanged();
+        _commandsLeft = CommandsPerTimeSlice;
         _hasReceived = false;
     }
 
     /// <summary>Executes commands until the session has to wait, and sets the phase accordingly.</summary>
-    /// <param name="holdsReplies">True to stop before sending short replies and remain in the <see cref="Arrivals"/>.</param>
+    /// <param name="holdsReplies">True to stop before sending short replies and remain in the <see cref="SessionBatch"/>.</param>
     private void Continue(bool holdsReplies = false)
     {
-        if (_phase != Phase.Running)
+        if (_phase != SessionPhase.Running)
             _since = Stopwatch.GetTimestamp(); // Time spent waiting does not count toward the next command's latency.
-        _phase = Phase.Running;
+        _phase = SessionPhase.Running;
         while (true)
         {
             if (_call.IsAbandoned)
@@ -273,70 +275,70 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
             CountTime();
             switch (step)
             {
-                case Step.Submit:
+                case SessionStep.Submit:
                     if (!Submit())
                         return;
                     break;
-                case Step.AskKey:
-                    Ask(ReadScope.Key);
+                case SessionStep.ReadKeyOnReplica:
+                    RequestRead(ReadScope.Key);
                     return;
-                case Step.AskStore:
-                    if (MayGoOn())
-                        Ask(ReadScope.WholeStore);
+                case SessionStep.ReadStoreOnReplica:
+                    if (TryAdmitRead())
+                        RequestRead(ReadScope.WholeStore);
                     return;
-                case Step.GoAway:
-                    GoAway();
+                case SessionStep.RunOnThreadPool:
+                    RunReadOnThreadPool();
                     return;
-                case Step.MakeRoom:
-                    if (HasTurnIn(Gateway.LongWrites))
-                        GoOnElsewhere();
+                case SessionStep.ReserveBuffer:
+                    if (TryAcquirePermit(Gateway.LargeWrites))
+                        RunOnThreadPool();
                     return;
-                case Step.Wait:
+                case SessionStep.Wait:
                     WriteMessages();
                     if (TrySend())
-                        WaitForOthers();
+                        WaitUntilWoken();
                     return;
-                case Step.Send:
+                case SessionStep.Send:
                     if (TrySend())
-                        Queue();
+                        Yield();
                     return;
-                case Step.Receive when holdsReplies && Replies.Length <= HeldRepliesMax:
-                    _hasArrived = true;
+                case SessionStep.Receive when holdsReplies && Replies.Length <= HeldReplyBytesMax:
+                    _isInSessionBatch = true;
                     return;
-                case Step.Receive:
+                case SessionStep.Receive:
                     WriteMessages();
                     if (!TrySend() || !TryReceive())
                         return;
                     break;
                 default:
                     if (TrySend())
-                        Part();
+                        CloseGracefully();
                     return;
             }
         }
     }
 
-    private void Queue()
+    private void Yield()
     {
-        _phase = Phase.Queueing;
+        _phase = SessionPhase.Yielded;
         Loop.ScheduleSlice(this);
     }
 
     /// <summary>Closes the connection. No other method does, because the connection belongs to the loop's thread.</summary>
     private void End(Exception? failure)
     {
-        if (_phase == Phase.Ended)
+        if (_phase == SessionPhase.Ended)
             return;
 
-        if (!_isHungUp)
+        if (!_isDisconnected)
         {
-            _isHungUp = true;
-            LeaveWaitingRoom();
-            (_connection ?? _caller.Connect(this)).Dispose();
+            _isDisconnected = true;
+            LeaveWaitQueues();
+            (_connection ?? _incoming.Connect(this)).Dispose();
         }
 
         _failure ??= failure;
-        var isBusy = _phase == Phase.Away || (_phase == Phase.Asking && !_call.TryCancel());
+        var isBusy = _phase == SessionPhase.OnThreadPool || (_phase == SessionPhase.WaitingForReplica && !_call.TryCancel());
         if (!isBusy)
             Finish(_failure); // Otherwise the session finishes when the other thread releases the buffers.
     }
@@ -345,42 +347,42 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
     public void Dispose()
     {
         _input.Dispose();
-        _ahead.Dispose();
+        _backlog.Dispose();
         _replies?.Dispose();
-        _findings?.Dispose();
+        _readSet?.Dispose();
     }
 
     private void Finish(Exception? failure)
     {
-        if (_phase == Phase.Ended)
+        if (_phase == SessionPhase.Ended)
             return;
 
-        if (_phase != Phase.Parting)
-            LetMessagesGo();
-        if (_phase != Phase.InLine)
-            LeaveLine(); // Otherwise the permit is released when it is granted.
-        _phase = Phase.Ended;
+        if (_phase != SessionPhase.Lingering)
+            ReleaseMessaging();
+        if (_phase != SessionPhase.WaitingForPermit)
+            ReleasePermit(); // Otherwise the permit is released when it is granted.
+        _phase = SessionPhase.Ended;
         Client.Transaction = null;
-        CountTurn();
+        CountTimeSlice();
         TryHold(0);
-        Gateway.CountLeft(Interlocked.Exchange(ref _leavingBytes, -1)); // The value -1 prevents a later eviction.
+        Gateway.ReleaseEvicted(Interlocked.Exchange(ref _evictedBytes, -1)); // The value -1 prevents a later eviction.
         Dispose();
         Loop.RemoveMember();
-        _ended(this, failure);
+        _onEnded(this, failure);
     }
 
     /// <summary>The signals that other threads post to a session.</summary>
     private static class Signals
     {
         public const int Begin = 1;
-        public const int Answered = 2;
-        public const int Returned = 4;
+        public const int ReplicaReplied = 2;
+        public const int ThreadPoolDone = 4;
         public const int Message = 8;
         public const int Drain = 16;
-        public const int Late = 32;
+        public const int DeadlineExceeded = 32;
         public const int Abort = 64;
         public const int Woken = 128;
-        public const int Turn = 256;
-        public const int Users = 512;
+        public const int PermitGranted = 256;
+        public const int UsersChanged = 512;
     }
 }

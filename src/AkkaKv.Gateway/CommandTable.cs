@@ -15,12 +15,13 @@ internal static class CommandTable
 {
     private const int NameBytesMax = 32;
 
-    private static readonly ImmutableArray<Declaration> Known = Subcommands.Gather(
+    private static readonly ImmutableArray<Declaration> Known = Subcommands.Group(
     [
         .. OperationTable.All.Where(operation => !operation.Is(CommandFlags.Internal | CommandFlags.Composed)),
-        .. ConnectionCommands.Rows, .. AccessCommands.Rows, .. ClientCommands.Rows, .. TrackingCommands.Rows,
-        .. ServerCommands.Rows, .. ConfigCommands.Rows, .. MemoryCommands.Rows, .. WatchingCommands.Rows, .. PubSubCommands.Rows,
-        .. TransactionCommands.Rows, .. WaitCommands.Rows, .. BackupCommands.Rows, .. ScriptCommands.Rows,
+        .. ConnectionCommands.Commands, .. AccessCommands.Commands, .. ClientCommands.Commands, .. TrackingCommands.Commands,
+        .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
+        .. PubSubCommands.Commands,
+        .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
     ]);
 
     private static readonly FrozenDictionary<string, Declaration> ByName =
@@ -33,7 +34,8 @@ internal static class CommandTable
     public static readonly ImmutableArray<Declaration> All = [.. Known.Where(command => !command.Flags.HasFlag(CommandFlags.NotOffered))];
 
     /// <summary>The supported commands and their subcommands.</summary>
-    public static IEnumerable<Declaration> Rows => All.SelectMany(static row => (row as LocalCommand)?.Subcommands.Prepend(row) ?? [row]);
+    public static IEnumerable<Declaration> AllWithSubcommands =>
+        All.SelectMany(static entry => (entry as LocalCommand)?.Subcommands.Prepend(entry) ?? [entry]);
 
     /// <summary>The placeholder for any name that is not in the table, so that dispatch needs no null check.</summary>
     public static readonly Declaration Unknown =
@@ -51,12 +53,12 @@ internal static class CommandTable
 
     public static readonly Declaration Watch = Find("watch"u8)!;
 
-    public static readonly Declaration Tracking = Rows.Single(static row => row.Name == "client|tracking");
+    public static readonly Declaration Tracking = AllWithSubcommands.Single(static entry => entry.Name == "client|tracking");
 
     /// <summary>Returns true if an ACL rule names an existing command or subcommand.</summary>
     public static bool IsKnown(CommandRule rule) => ByName.TryGetValue(rule.Command, out var command)
         && (rule.Command == rule.Name || command is not LocalCommand { Subcommands.IsEmpty: false } parent
-            || parent.Subcommands.Any(row => row.Name == rule.Name));
+            || parent.Subcommands.Any(entry => entry.Name == rule.Name));
 
     /// <summary>Returns the command or subcommand of a request; null if the command is unknown.</summary>
     public static Declaration? Find(RequestArguments arguments)
@@ -76,8 +78,8 @@ internal static class CommandTable
         Span<char> lower = stackalloc char[NameBytesMax];
         for (var i = 0; i < name.Length; i++)
         {
-            var letter = (char)name[i];
-            lower[i] = char.IsAsciiLetterUpper(letter) ? (char)(letter | 0x20) : letter;
+            var character = (char)name[i];
+            lower[i] = char.IsAsciiLetterUpper(character) ? (char)(character | 0x20) : character;
         }
 
         return BySpan.TryGetValue(lower[..name.Length], out var command) ? command : null;

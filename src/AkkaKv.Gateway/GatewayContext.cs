@@ -31,11 +31,11 @@ internal sealed class GatewayContext
     private long _heldBytes;
 
     /// <summary>The part of <see cref="_heldBytes"/> that belongs to evicted sessions.</summary>
-    private long _leavingBytes;
+    private long _evictedBytes;
     private int _maxClients;
     private long _idleTimeoutMilliseconds;
     private volatile NotifiedEvents _notifiedEvents;
-    private volatile Pause? _pause;
+    private volatile ClientPause? _pause;
 
     public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
@@ -44,7 +44,7 @@ internal sealed class GatewayContext
         _idleTimeoutMilliseconds = (long)settings.IdleTimeout.TotalMilliseconds;
         _notifiedEvents = settings.NotifiedEvents;
         Channels = new Channels(this);
-        settings.Figures.CountFor(this);
+        settings.Statistics.Attach(this);
         Monitors = new Monitors(this);
         Publications = new Publications(keyValue);
         Log = new RecentLog(view);
@@ -65,7 +65,7 @@ internal sealed class GatewayContext
     public UserList Users => View.State.Users ?? Settings.Users;
 
     /// <summary>The user of a client that has not authenticated; null if authentication is required.</summary>
-    public User? FirstUser => Users.Find(User.DefaultName) is { IsOpen: true } user ? user : null;
+    public User? ImplicitUser => Users.Find(User.DefaultName) is { IsOpen: true } user ? user : null;
 
     /// <summary>The entries of ACL LOG.</summary>
     public DenialLog Denials { get; } = new();
@@ -90,10 +90,10 @@ internal sealed class GatewayContext
     public AbsentKeyMonitor AbsentKeys { get; }
 
     /// <summary>The clients that are blocked on keys.</summary>
-    public WaitingRoom Waiting { get; } = new();
+    public BlockedClientRegistry BlockedClients { get; } = new();
 
     /// <summary>The counters that INFO reports.</summary>
-    public ServerFigures Figures { get; } = new();
+    public ServerStatistics Statistics { get; } = new();
 
     public SlowLog SlowLog { get; } = new();
 
@@ -103,19 +103,19 @@ internal sealed class GatewayContext
     public Monitors Monitors { get; }
 
     /// <summary>Limits reads that may take 100 ms or more to half of the CPUs, which leaves the rest for other clients.</summary>
-    public LongLine LongLine { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
+    public ConcurrencyLimiter ExpensiveReads { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     /// <summary>
     /// Limits the writes of more than 1 MiB that are in flight. Four keep the leader busy (rule R18); more would only be copied and then
     /// queued or rejected there.
     /// </summary>
-    public LongLine LongWrites { get; } = new(4);
+    public ConcurrencyLimiter LargeWrites { get; } = new(4);
 
     /// <summary>Runs the CPU-intensive part of TLS handshakes.</summary>
-    public HandshakeScheduler Greeter { get; } = HandshakeScheduler.ForThisMachine();
+    public HandshakeScheduler HandshakePool { get; } = HandshakeScheduler.ForThisMachine();
 
     /// <summary>The backup that a client is downloading; null if there is none.</summary>
-    public Backup? Backup { get; private set; }
+    public BackupDownload? Backup { get; private set; }
 
     /// <summary>The listening port, once the gateway is bound.</summary>
     public int Port { get; set; }
@@ -148,7 +148,7 @@ internal sealed class GatewayContext
     public TrackedKeys? TrackedKeys { get; set; }
 
     /// <summary>The most recent CLIENT PAUSE, which may have expired; null if there is none.</summary>
-    public Pause? Pause => _pause;
+    public ClientPause? Pause => _pause;
 
     /// <summary>The time after which an idle client is disconnected; 0 disables the timeout.</summary>
     public long IdleTimeoutMilliseconds
@@ -158,9 +158,9 @@ internal sealed class GatewayContext
     }
 
     /// <summary>Starts a backup, and cancels the previous one.</summary>
-    public Backup BeginBackup()
+    public BackupDownload BeginBackup()
     {
-        var backup = new Backup(Interlocked.Increment(ref _backups));
+        var backup = new BackupDownload(Interlocked.Increment(ref _backups));
         lock (_backupLock)
         {
             Backup?.Dispose();
@@ -172,43 +172,43 @@ internal sealed class GatewayContext
     }
 
     /// <summary>Cancels the backup if its client has stopped requesting chunks.</summary>
-    public void ForgetBackup(long now)
+    public void ExpireBackup(long now)
     {
         lock (_backupLock)
         {
-            if (Backup?.IsForgotten(now) != true)
+            if (Backup?.IsExpired(now) != true)
                 return;
             Backup.Dispose();
             Backup = null;
         }
     }
 
-    /// <summary>The bytes held for all clients; see <see cref="MayHold"/>.</summary>
+    /// <summary>The bytes held for all clients; see <see cref="TryHold"/>.</summary>
     public long HeldBytes => Volatile.Read(ref _heldBytes);
 
     /// <summary>
     /// True if sessions may read ahead. Unprocessed requests may use half of the memory limit; the other half is reserved for replies.
     /// </summary>
-    public bool HasRoomAhead => HeldBytes < Settings.OutputBytesMax / 2;
+    public bool CanReadAhead => HeldBytes < Settings.OutputBytesMax / 2;
 
     /// <summary>The client endpoint of the leader's server; null while no leader is known.</summary>
     public string? LeaderEndpoint =>
         View.Status.Leader is { } leader && leader.Slot < Settings.ClientEndpoints.Length ? Settings.ClientEndpoints[leader.Slot] : null;
 
     /// <summary>Sends this server's notify-keyspace-events value to all other servers.</summary>
-    public void TellNotifiedEvents() =>
+    public void BroadcastNotifiedEvents() =>
         Publications.TryAdd(PublicationKind.Events, default, Encoding.ASCII.GetBytes(NotifiedEvents.Text));
 
     /// <summary>
     /// Pauses the clients of this server. A new pause never shortens or weakens an active one; only CLIENT UNPAUSE ends it early.
     /// </summary>
-    /// <param name="isOfAll">True to pause reads as well as writes.</param>
-    public void PauseClients(long milliseconds, bool isOfAll)
+    /// <param name="includesReads">True to pause reads as well as writes.</param>
+    public void PauseClients(long milliseconds, bool includesReads)
     {
         var now = EventLoop.Clock;
-        var before = _pause is { } pause && pause.Until > now ? pause : new Pause(0, false);
+        var before = _pause is { } pause && pause.Until > now ? pause : new ClientPause(0, false);
         var until = milliseconds > long.MaxValue - now ? long.MaxValue : now + milliseconds;
-        _pause = new Pause(Math.Max(before.Until, until), before.IsOfAll || isOfAll);
+        _pause = new ClientPause(Math.Max(before.Until, until), before.IncludesReads || includesReads);
     }
 
     public void UnpauseClients()
@@ -222,7 +222,7 @@ internal sealed class GatewayContext
 
     /// <summary>Returns the client with this ID; null if it is unknown or can no longer receive messages.</summary>
     public ClientSession? Find(long id) =>
-        Sessions.TryGetValue(id, out var session) && !session.IsGone && !session.IsClosing ? session : null;
+        Sessions.TryGetValue(id, out var session) && !session.IsDisconnected && !session.IsClosing ? session : null;
 
     public long NextClientId() => Interlocked.Increment(ref _nextClientId);
 
@@ -234,30 +234,30 @@ internal sealed class GatewayContext
     /// <param name="session">The owner of the memory; null for a message, which many clients may share.</param>
     /// <param name="change">The change in bytes, positive or negative.</param>
     /// <returns>False if the calling session itself must disconnect.</returns>
-    public bool MayHold(ClientSession? session, long change)
+    public bool TryHold(ClientSession? session, long change)
     {
-        var held = Interlocked.Add(ref _heldBytes, change) - Volatile.Read(ref _leavingBytes);
+        var held = Interlocked.Add(ref _heldBytes, change) - Volatile.Read(ref _evictedBytes);
         if (change <= 0 || held <= Settings.OutputBytesMax)
             return true;
 
-        var most = session?.HeldBytes ?? 0;
+        var largest = session?.HeldBytes ?? 0;
         foreach (var (_, other) in Sessions)
-            most = other.IsLeaving ? most : Math.Max(most, other.HeldBytes);
-        var worst = 2 * (session?.HeldBytes ?? 0) >= most ? session : null;
+            largest = other.IsEvicted ? largest : Math.Max(largest, other.HeldBytes);
+        var victim = 2 * (session?.HeldBytes ?? 0) >= largest ? session : null;
         foreach (var (_, other) in Sessions)
         {
-            var holdsMuch = other.HeldBytes > 0 && 2 * other.HeldBytes >= most && !other.IsLeaving;
-            var slack = worst == session ? ClockSlack : 0;
-            if (holdsMuch && other != session && (worst is null || other.TookAt - slack < worst.TookAt))
-                worst = other;
+            var isLargeHolder = other.HeldBytes > 0 && 2 * other.HeldBytes >= largest && !other.IsEvicted;
+            var slack = victim == session ? ClockSlack : 0;
+            if (isLargeHolder && other != session && (victim is null || other.LastProgressAt - slack < victim.LastProgressAt))
+                victim = other;
         }
 
         // Another session frees its memory soon, but not synchronously. Its bytes stop counting now.
-        if (worst != session && worst is not null && worst.TryDismiss(out var leaving))
-            Interlocked.Add(ref _leavingBytes, leaving);
-        return worst != session;
+        if (victim != session && victim is not null && victim.TryEvict(out var evictedBytes))
+            Interlocked.Add(ref _evictedBytes, evictedBytes);
+        return victim != session;
     }
 
     /// <summary>Records that an evicted session has freed the bytes that it held at its eviction.</summary>
-    public void CountLeft(long bytes) => Interlocked.Add(ref _leavingBytes, -bytes);
+    public void ReleaseEvicted(long bytes) => Interlocked.Add(ref _evictedBytes, -bytes);
 }

@@ -17,10 +17,10 @@ public sealed class GatewayFigures
     public int Clients => _gateway?.Sessions.Count ?? 0;
 
     /// <summary>The number of commands processed.</summary>
-    public long Commands => _gateway?.Figures.Commands ?? 0;
+    public long Commands => _gateway?.Statistics.Commands ?? 0;
 
     /// <summary>The number of connections rejected by a connection limit.</summary>
-    public long Rejections => _gateway?.Figures.ConnectionsRejected ?? 0;
+    public long Rejections => _gateway?.Statistics.ConnectionsRejected ?? 0;
 
     /// <summary>The bytes held for clients: replies, messages and queued transaction commands.</summary>
     public long HeldBytes => _gateway?.HeldBytes ?? 0;
@@ -28,11 +28,11 @@ public sealed class GatewayFigures
     /// <summary>Returns the server-side latency of non-blocking data commands, for either writes or reads.</summary>
     public Histogram Times(bool ofWrites)
     {
-        var times = new Histogram();
-        foreach (var command in _gateway?.Figures.Of(ofWrites ? CommandFlags.Write : CommandFlags.ReadOnly) ?? [])
-            times.Add(command.Times);
-        return times;
+        var latencies = new Histogram();
+        foreach (var command in _gateway?.Statistics.Of(ofWrites ? CommandFlags.Write : CommandFlags.ReadOnly) ?? [])
+            latencies.Add(command.Latencies);
+        return latencies;
     }
 
-    internal void CountFor(GatewayContext gateway) => _gateway = gateway;
+    internal void Attach(GatewayContext gateway) => _gateway = gateway;
 }

@@ -63,7 +63,7 @@ public sealed record GatewaySettings
     /// How long a session waits for its replica before it closes the connection. Null selects a default well above
     /// <see cref="RequestTimeout"/>, within which a working replica always replies.
     /// </summary>
-    public TimeSpan? AnswerDeadline { get; init; }
+    public TimeSpan? ReplicaReplyDeadline { get; init; }
 
     /// <summary>The time without a request after which a connection is closed; zero disables the timeout.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.Zero;
@@ -80,7 +80,7 @@ public sealed record GatewaySettings
     public TimeSpan DrainGrace { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long a graceful close waits for the client to disconnect. Should exceed one network round trip.</summary>
-    public TimeSpan PartingGrace { get; init; } = TimeSpan.FromMilliseconds(250);
+    public TimeSpan LingerTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The initial ACL users, which apply until an ACL command changes them.</summary>
     public UserList Users { get; init; } = UserList.Open;
@@ -95,13 +95,13 @@ public sealed record GatewaySettings
     public ServerCertificate? Certificate { get; init; }
 
     /// <summary>True if clients must present a certificate.</summary>
-    public bool WantsClientCertificates { get; init; }
+    public bool RequiresClientCertificates { get; init; }
 
     /// <summary>The time allowed for the TLS handshake, and for authentication where it is required.</summary>
     public TimeSpan LoginDeadline { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The object through which the gateway exposes its statistics.</summary>
-    public GatewayFigures Figures { get; init; } = new();
+    public GatewayFigures Statistics { get; init; } = new();
 
     /// <summary>The product version, for INFO.</summary>
     public string ProductVersion { get; init; } = typeof(GatewaySettings).Assembly.GetName().Version!.ToString(3);

@@ -24,17 +24,17 @@ internal delegate ComposedRequest? Composer(ClientSession session, RequestArgume
 /// A command that the gateway executes itself: connection, server and pub/sub commands. Every other command is an <see cref="Operation"/>.
 /// </summary>
 internal sealed class LocalCommand(
-    string group, string line, string summary, CommandFlags flags, LocalHandler run, RequestPredicate? isLong = null,
+    string group, string syntax, string summary, CommandFlags flags, LocalHandler run, RequestPredicate? isSlow = null,
     KeyPlaces keys = default, WaitPredicate? isDone = null)
-    : Declaration(group, line, summary, flags, keys)
+    : Declaration(group, syntax, summary, flags, keys)
 {
     public LocalHandler Run { get; } = run;
 
     /// <summary>Identifies slow requests, in addition to those with very many arguments; null if the command has none.</summary>
-    public RequestPredicate? IsLong { get; } = isLong;
+    public RequestPredicate? IsSlow { get; } = isSlow;
 
     /// <summary>
-    /// The condition that a waiting command waits for, up to <see cref="PatienceIn"/>. Null for commands that never wait.
+    /// The condition that a waiting command waits for, up to <see cref="GetTimeout"/>. Null for commands that never wait.
     /// </summary>
     public WaitPredicate? IsDone { get; } = isDone;
 
@@ -44,7 +44,7 @@ internal sealed class LocalCommand(
     public Composer? Compose { get; init; }
 
     /// <summary>Returns the timeout of a request in milliseconds: 0 for no timeout, null if it is missing or invalid.</summary>
-    public Func<RequestArguments, long?> PatienceIn { get; init; } =
+    public Func<RequestArguments, long?> GetTimeout { get; init; } =
         static arguments => RespNumber.TryParse(arguments[arguments.Count - 1], out var timeout) && timeout >= 0 ? timeout : null;
 
     /// <summary>The subcommands, if this command is only their container.</summary>

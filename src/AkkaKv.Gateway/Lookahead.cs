@@ -5,8 +5,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// Scans upcoming reads, of one pipeline or of a <see cref="Arrivals"/>, so that a <see cref="Prefetcher"/> can load their keys together.
-/// Used only on the loop's thread.
+/// Scans upcoming reads, of one pipeline or of a <see cref="SessionBatch"/>, so that a <see cref="Prefetcher"/> can load their keys
+/// together. Used only on the loop's thread.
 /// </summary>
 internal sealed class Lookahead
 {
@@ -18,7 +18,7 @@ internal sealed class Lookahead
     /// <summary>Collects the keys of the reads at the start of a client's input.</summary>
     /// <param name="input">Unvalidated input.</param>
     /// <returns>The number of requests scanned.</returns>
-    public int Look(ReadOnlySpan<byte> input, KeyValueState state, int database)
+    public int Scan(ReadOnlySpan<byte> input, KeyValueState state, int database)
     {
         var requests = 0;
         input = input[..Math.Min(input.Length, BytesMax)];

@@ -10,12 +10,12 @@ namespace AkkaKv.Gateway;
 /// the session gave up is ignored, and such a session sends no further request.
 /// </summary>
 /// <param name="read">Runs the session's current read, on the replica's thread.</param>
-/// <param name="answered">Signals that the reply has arrived. Runs on the delivering thread, which must not run session code.</param>
-internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) : IClientReplySink, IClientReadSink
+/// <param name="onCompleted">Signals that the reply has arrived. Runs on the delivering thread, which must not run session code.</param>
+internal sealed class ReplicaCall(Action<KeyValueState> read, Action onCompleted) : IClientReplySink, IClientReadSink
 {
     private const int Idle = 0;
     private const int Waiting = 1;
-    private const int Answering = 2;
+    private const int Completing = 2;
 
     private int _state;
     private bool _tookLong;
@@ -33,7 +33,7 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) :
     public ReadOnlyMemory<byte> Results { get; private set; }
 
     /// <summary>The timings of a submission, and when its reply arrived; null unless commands are traced.</summary>
-    public (EntryTimes Times, long Answered)? Trace { get; private set; }
+    public (EntryTimes Times, long RepliedAt)? Trace { get; private set; }
 
     /// <summary>
     /// True if the replica never replied. The connection must close, because a late reply could be taken for the next one.
@@ -94,22 +94,22 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action answered) :
     }
 
     /// <summary>Releases the results.</summary>
-    public void Forget() => (Results, Trace) = (default, null);
+    public void ClearResults() => (Results, Trace) = (default, null);
 
     private void Begin(bool isRead)
     {
         IsRead = isRead;
-        Forget();
+        ClearResults();
         Volatile.Write(ref _state, Waiting);
     }
 
     /// <summary>Claims the right to complete the request. Only the first caller succeeds.</summary>
-    private bool TryClaim() => Interlocked.CompareExchange(ref _state, Answering, Waiting) == Waiting;
+    private bool TryClaim() => Interlocked.CompareExchange(ref _state, Completing, Waiting) == Waiting;
 
     private void Complete(ReplyStatus status)
     {
         Status = status;
         Volatile.Write(ref _state, Idle);
-        answered();
+        onCompleted();
     }
 }

@@ -18,7 +18,7 @@ namespace AkkaKv.Gateway;
 /// </summary>
 public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 {
-    private const int Backlog = 1024;
+    private const int ListenBacklog = 1024;
 
     /// <summary>
     /// The channel on which StackExchange.Redis listens for a change of primary. A message makes it reconfigure immediately instead of up
@@ -27,7 +27,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private static ReadOnlySpan<byte> LeaderChannel => "__Booksleeve_MasterChanged"u8;
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LeaderCheckInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The default number of event loops. Half of the CPUs are left for the replica, the disk and replication traffic.</summary>
     private static readonly int ThreadsForThisMachine = Math.Clamp(Environment.ProcessorCount / 2, 1, 8);
@@ -37,17 +37,17 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly GatewayContext _gateway;
-    private readonly Admission _admission;
-    private readonly Action<ClientSession, Exception?> _ended;
-    private readonly Newcomers _newcomers;
-    private ClientLoops? _loops;
+    private readonly AdmissionControl _admission;
+    private readonly Action<ClientSession, Exception?> _onSessionEnded;
+    private readonly PendingHandshakes _handshakes;
+    private ClientLoopGroup? _loops;
     private Socket? _listener;
     private UserList? _users;
     private GatewayMessage _bound = new GatewayMessage.NotBound("not started yet");
-    private IActorRef? _drainedTo;
+    private IActorRef? _drainRequester;
     private ChangeRelay[] _relays = [];
     private ReplicaId? _leader;
-    private long _leaderSeen;
+    private long _leaderSeenAt;
 
     /// <summary>
     /// Creates the actor. Use <see cref="Props(GatewaySettings, IReplicaView, IActorRef)"/> instead of calling this directly.
@@ -55,19 +55,20 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     public TcpGatewayActor(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
         _gateway = new GatewayContext(settings, view, keyValue);
-        _admission = new Admission(_gateway);
+        _admission = new AdmissionControl(_gateway);
         var self = Self;
-        _ended = (session, failure) => self.Tell(new SessionEnded(session.Client.Id, failure), ActorRefs.NoSender);
-        _newcomers = new Newcomers(_gateway, (newcomer, caller) => self.Tell(new Greeted(newcomer, caller), ActorRefs.NoSender));
+        _onSessionEnded = (session, failure) => self.Tell(new SessionEnded(session.Client.Id, failure), ActorRefs.NoSender);
+        _handshakes = new PendingHandshakes(
+            _gateway, (handshake, client) => self.Tell(new HandshakeCompleted(handshake, client), ActorRefs.NoSender));
         Receive<Accepted>(OnAccepted);
-        Receive<Greeted>(OnGreeted);
+        Receive<HandshakeCompleted>(OnHandshakeCompleted);
         Receive<AcceptFailed>(OnAcceptFailed);
         Receive<SessionEnded>(OnSessionEnded);
-        Receive<Sweep>(_ => OnSweep());
+        Receive<SweepTick>(_ => OnSweep());
         Receive<GatewayMessage.GetBound>(_ => Sender.Tell(_bound));
         Receive<GatewayMessage.Drain>(OnDrain);
-        Receive<DrainExpired>(_ => CutAll());
-        Receive<LookForLeader>(_ => OnLookForLeader());
+        Receive<DrainExpired>(_ => AbortAll());
+        Receive<CheckLeader>(_ => OnCheckLeader());
     }
 
     /// <inheritdoc/>
@@ -87,8 +88,8 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         {
             _listener = Listen(_gateway.Settings.Endpoint);
             var threads = _gateway.Settings.Threads > 0 ? _gateway.Settings.Threads : ThreadsForThisMachine;
-            _loops = new ClientLoops(threads, _gateway.Settings.IsPortable);
-            _gateway.Figures.Loops = _loops;
+            _loops = new ClientLoopGroup(threads, _gateway.Settings.IsPortable);
+            _gateway.Statistics.Loops = _loops;
         }
         catch (Exception failure) when (failure is SocketException or IOException)
         {
@@ -102,30 +103,30 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         var endpoint = (IPEndPoint)_listener.LocalEndPoint!;
         _gateway.Port = endpoint.Port;
         _bound = new GatewayMessage.Bound(endpoint);
-        Relay(Context.ActorOf(PublicationActor.Props(_gateway), "publications"));
+        StartRelays(Context.ActorOf(PublicationActor.Props(_gateway), "publications"));
         _ = AcceptAsync(_listener, Self);
         _leader = _gateway.View.Status.Leader;
-        _gateway.View.Changes.Add(_gateway.Waiting);
+        _gateway.View.Changes.Add(_gateway.BlockedClients);
         _gateway.View.Changes.Add(_gateway.AbsentKeys);
-        Timers.StartPeriodicTimer(nameof(Sweep), Sweep.Instance, SweepInterval);
+        Timers.StartPeriodicTimer(nameof(SweepTick), SweepTick.Instance, SweepInterval);
         _log.Info("Clients can connect to {0}", endpoint);
     }
 
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        _gateway.View.Changes.Remove(_gateway.Waiting);
+        _gateway.View.Changes.Remove(_gateway.BlockedClients);
         _gateway.View.Changes.Remove(_gateway.AbsentKeys);
         foreach (var relay in _relays)
             _gateway.View.Changes.Remove(relay);
         _gateway.View.Changes.Audience = null;
         StopAccepting();
-        CutAll();
+        AbortAll();
         _loops?.Stop();
     }
 
     /// <summary>Registers the change listeners. This runs before the first client is accepted, so no change is missed.</summary>
-    private void Relay(IActorRef publisher)
+    private void StartRelays(IActorRef publisher)
     {
         _gateway.Notifier = new KeyspaceNotifier(_gateway, publisher);
         _gateway.TrackedKeys = new TrackedKeys(_gateway, publisher);
@@ -141,7 +142,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         try
         {
             listener.Bind(endpoint);
-            listener.Listen(Backlog);
+            listener.Listen(ListenBacklog);
             return listener;
         }
         catch (SocketException)
@@ -175,8 +176,8 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private void OnAccepted(Accepted accepted)
     {
-        _gateway.Figures.CountConnection();
-        if (_drainedTo is { } asker && asker.Equals(ActorRefs.Nobody))
+        _gateway.Statistics.CountConnection();
+        if (_drainRequester is { } requester && requester.Equals(ActorRefs.Nobody))
         {
             accepted.Socket.Dispose(); // The drain has already completed.
             return;
@@ -184,10 +185,10 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
         // A TLS client can only be sent a rejection after its handshake.
         var isSecure = _gateway.Settings.Certificate is not null;
-        if (!isSecure && _admission.Refusal(EndOf(accepted.Socket)) is { } refusal)
+        if (!isSecure && _admission.CheckLimits(RemoteEndPointOf(accepted.Socket)) is { } rejection)
         {
-            _gateway.Figures.CountRejection();
-            Reject(accepted.Socket, refusal);
+            _gateway.Statistics.CountRejection();
+            Reject(accepted.Socket, rejection);
             return;
         }
 
@@ -195,9 +196,9 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         {
             Prepare(accepted.Socket);
             if (isSecure)
-                _newcomers.Add(_loops!.Idlest(), accepted.Socket);
+                _handshakes.Add(_loops!.LeastLoaded(), accepted.Socket);
             else
-                Serve(_loops!.Idlest(), Caller.By(accepted.Socket));
+                Serve(_loops!.LeastLoaded(), IncomingClient.FromSocket(accepted.Socket));
         }
         catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
         {
@@ -214,33 +215,33 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, _gateway.KeepAliveSeconds);
     }
 
-    private void OnGreeted(Greeted greeted)
+    private void OnHandshakeCompleted(HandshakeCompleted completed)
     {
-        if (!_newcomers.Remove(greeted.Newcomer) || greeted.Caller is null)
+        if (!_handshakes.Remove(completed.Handshake) || completed.Client is null)
             return; // The handshake was closed or has failed.
-        var refusal = _admission.Refusal(greeted.Caller.Remote);
-        if (refusal is null && !ActorRefs.Nobody.Equals(_drainedTo))
+        var rejection = _admission.CheckLimits(completed.Client.Remote);
+        if (rejection is null && !ActorRefs.Nobody.Equals(_drainRequester))
         {
-            Serve(greeted.Newcomer.ClientLoop, greeted.Caller);
+            Serve(completed.Handshake.ClientLoop, completed.Client);
             return;
         }
 
-        _gateway.Figures.CountRejection();
-        greeted.Newcomer.End(refusal);
+        _gateway.Statistics.CountRejection();
+        completed.Handshake.End(rejection);
     }
 
-    private void Serve(ClientLoop loop, Caller caller)
+    private void Serve(ClientLoop loop, IncomingClient client)
     {
-        var session = new ClientSession(_gateway, loop, caller, _gateway.NextClientId(), _ended);
+        var session = new ClientSession(_gateway, loop, client, _gateway.NextClientId(), _onSessionEnded);
         _gateway.Sessions[session.Client.Id] = session;
         _admission.Add(session);
         session.Begin();
-        if (_drainedTo is not null)
+        if (_drainRequester is not null)
             session.Drain();
     }
 
     /// <summary>Returns the remote endpoint; null if the client has already disconnected.</summary>
-    private static EndPoint? EndOf(Socket socket)
+    private static EndPoint? RemoteEndPointOf(Socket socket)
     {
         try
         {
@@ -252,12 +253,12 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         }
     }
 
-    private static void Reject(Socket socket, string refusal)
+    private static void Reject(Socket socket, string rejection)
     {
         try
         {
             socket.Blocking = false; // Best effort: a new connection's send buffer normally fits one line.
-            socket.Send(Encoding.ASCII.GetBytes(refusal));
+            socket.Send(Encoding.ASCII.GetBytes(rejection));
             socket.Shutdown(SocketShutdown.Send);
         }
         catch (SocketException)
@@ -278,35 +279,35 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             _admission.Remove(session);
         if (ended.Failure is not null)
             _log.Error(ended.Failure, "The session of client {0} failed; its connection is closed", ended.ClientId);
-        AnswerWhenDrained();
+        ReplyIfDrained();
     }
 
     private void OnSweep()
     {
         var now = EventLoop.Clock;
-        _newcomers.EndLate();
-        var census = default(Census);
+        _handshakes.EndExpired();
+        var summary = default(ClientSummary);
         foreach (var (_, session) in _gateway.Sessions)
         {
             session.CheckDeadlines(now);
-            census = census.With(session);
+            summary = summary.With(session);
         }
 
-        _gateway.Figures.Census = census;
-        _gateway.Figures.TakeSample(now);
-        _gateway.ForgetBackup(now);
+        _gateway.Statistics.Clients = summary;
+        _gateway.Statistics.TakeSample(now);
+        _gateway.ExpireBackup(now);
         if (_users != _gateway.Users)
         {
             _users = _gateway.Users;
             foreach (var session in _gateway.Sessions)
-                session.Value.LookAtUsers();
+                session.Value.NotifyUsersChanged();
         }
 
-        TellOfAnotherLeader();
+        AnnounceLeaderChange();
     }
 
     /// <summary>Announces a leader change. The first leader is not announced, because the clients have not seen another one.</summary>
-    private void TellOfAnotherLeader()
+    private void AnnounceLeaderChange()
     {
         var leader = _gateway.View.Status.Leader;
         if (leader is null || leader == _leader)
@@ -321,40 +322,40 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private void OnDrain(GatewayMessage.Drain drain)
     {
-        _drainedTo = Sender;
+        _drainRequester = Sender;
         StopAccepting();
         foreach (var session in _gateway.Sessions)
             session.Value.Drain();
-        _leaderSeen = EventLoop.Clock;
+        _leaderSeenAt = EventLoop.Clock;
         Timers.StartSingleTimer(nameof(DrainExpired), DrainExpired.Instance, drain.Within);
-        Timers.StartPeriodicTimer(nameof(LookForLeader), LookForLeader.Instance, LookInterval);
-        AnswerWhenDrained();
+        Timers.StartPeriodicTimer(nameof(CheckLeader), CheckLeader.Instance, LeaderCheckInterval);
+        ReplyIfDrained();
     }
 
     /// <summary>Fails the pending requests of a drain if there is no leader, because nothing can commit without one.</summary>
-    private void OnLookForLeader()
+    private void OnCheckLeader()
     {
         var now = EventLoop.Clock;
         if (_gateway.View.Status.Leader is not null)
-            _leaderSeen = now;
-        if (now - _leaderSeen < LeaderlessMilliseconds)
+            _leaderSeenAt = now;
+        if (now - _leaderSeenAt < LeaderlessMilliseconds)
             return;
         foreach (var session in _gateway.Sessions)
             session.Value.GiveUp();
     }
 
-    private void AnswerWhenDrained()
+    private void ReplyIfDrained()
     {
-        if (_drainedTo is null || !_gateway.Sessions.IsEmpty)
+        if (_drainRequester is null || !_gateway.Sessions.IsEmpty)
             return;
 
-        _drainedTo.Tell(new GatewayMessage.Drained());
-        _drainedTo = ActorRefs.Nobody;
+        _drainRequester.Tell(new GatewayMessage.Drained());
+        _drainRequester = ActorRefs.Nobody;
     }
 
-    private void CutAll()
+    private void AbortAll()
     {
-        _newcomers.EndAll();
+        _handshakes.EndAll();
         foreach (var session in _gateway.Sessions)
             session.Value.Abort();
     }
@@ -367,20 +368,20 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private sealed record Accepted(Socket Socket);
 
-    private sealed record Greeted(Newcomer Newcomer, Caller? Caller);
+    private sealed record HandshakeCompleted(PendingHandshake Handshake, IncomingClient? Client);
 
     private sealed record AcceptFailed(string Reason);
 
     private sealed record SessionEnded(long ClientId, Exception? Failure);
 
-    private sealed record Sweep
+    private sealed record SweepTick
     {
-        public static readonly Sweep Instance = new();
+        public static readonly SweepTick Instance = new();
     }
 
-    private sealed record LookForLeader
+    private sealed record CheckLeader
     {
-        public static readonly LookForLeader Instance = new();
+        public static readonly CheckLeader Instance = new();
     }
 
     private sealed record DrainExpired

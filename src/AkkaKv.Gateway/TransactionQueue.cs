@@ -40,12 +40,12 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     public bool IsOpen { get; private set; }
 
     /// <summary>True if a command was rejected, which makes EXEC abort.</summary>
-    public bool IsRefused { get; private set; }
+    public bool IsAborted { get; private set; }
 
     /// <summary>True if no write and no local command is queued, so EXEC can be served by one consistent read.</summary>
     public bool OnlyReads { get; private set; } = true;
 
-    /// <summary>True if CLIENT PAUSE WRITE delays EXEC; see <see cref="Pause.IsWrite"/>.</summary>
+    /// <summary>True if CLIENT PAUSE WRITE delays EXEC; see <see cref="ClientPause.IsWrite"/>.</summary>
     public bool Writes { get; private set; }
 
     /// <summary>True if a queued command can be rejected when memory or disk is full.</summary>
@@ -69,10 +69,10 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         _database = database;
     }
 
-    public void Refuse() => IsRefused = true;
+    public void Abort() => IsAborted = true;
 
     /// <summary>Returns the existing bytes that must be copied to grow the buffer by <paramref name="bytes"/>.</summary>
-    public int MovedFor(int bytes) => _commands.Free < bytes ? _commands.Length : 0;
+    public int BytesMovedToFit(int bytes) => _commands.Free < bytes ? _commands.Length : 0;
 
     /// <summary>Reserves buffer space for the next command.</summary>
     public Span<byte> Reserve(int bytes) => _commands.Reserve(bytes);
@@ -80,7 +80,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>
     /// Returns the error that prevents a command from being queued, or null. Later commands can still be queued after an error.
     /// </summary>
-    public string? Objection(Declaration command, RequestArguments arguments, int requestBytes)
+    public string? Validate(Declaration command, RequestArguments arguments, int requestBytes)
     {
         if (Bytes + requestBytes > BytesMax)
             return $"ERR a transaction cannot have more than {BytesMax} bytes";
@@ -93,7 +93,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             : null;
     }
 
-    /// <summary>Queues a command that has passed <see cref="Objection"/>.</summary>
+    /// <summary>Queues a command that has passed <see cref="Validate"/>.</summary>
     /// <param name="command">The command.</param>
     /// <param name="arguments">The request's arguments, which are copied.</param>
     /// <param name="requestBytes">The size of the request.</param>
@@ -104,7 +104,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             _commands.Write(operation, arguments, gateway.Settings.ValueBytesMax, _database);
             _hasScripts |= operation is ScriptOperation;
             OnlyReads &= operation.OnlyReads(arguments);
-            Writes |= Pause.IsWrite(operation, arguments);
+            Writes |= ClientPause.IsWrite(operation, arguments);
             NeedsMemory |= operation.Is(CommandFlags.DenyOutOfMemory | CommandFlags.Grows);
             return;
         }
@@ -115,7 +115,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         LocalCommands.Add(new QueuedCommand(Count, (LocalCommand)command, arguments));
         _localBytes += requestBytes;
         OnlyReads = false;
-        Writes |= Pause.IsWrite(command, arguments);
+        Writes |= ClientPause.IsWrite(command, arguments);
     }
 
     /// <summary>Returns true if watching a key of this length stays within the limit of a transaction.</summary>
@@ -146,7 +146,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     }
 
     /// <summary>Checks the queued commands against the user's current permissions. Returns the first denial, or null.</summary>
-    public Denial? Refusal(User user)
+    public Denial? CheckPermissions(User user)
     {
         var reader = new OperationReader();
         var commands = _commands.Written;
@@ -161,12 +161,12 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     }
 
     /// <summary>Registers the keys that the transaction reads for client-side caching.</summary>
-    public void Remember(TrackedKeys keys, Tracker tracker)
+    public void Track(TrackedKeys keys, Tracker tracker)
     {
         var reader = new OperationReader();
         var commands = _commands.Written;
         while (reader.TryRead(ref commands, out var command))
-            keys.Remember(tracker, command.Operation, command.Arguments);
+            keys.Track(tracker, command.Operation, command.Arguments);
     }
 
     /// <summary>Encodes the transaction as one command.</summary>
@@ -178,14 +178,14 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     /// <summary>Executes a read-only transaction against the state; see <see cref="OnlyReads"/>.</summary>
     /// <returns>The work done, in the units that reads report.</returns>
-    public long Read(KeyValueState state, ReplyWriter replies, in Circumstances circumstances)
+    public long Read(KeyValueState state, ReplyWriter replies, in Circumstances environment)
     {
         var writer = new OperationWriter();
         WriteTo(writer);
         var written = writer.Written;
         Invariant.Holds(new OperationReader().TryRead(ref written, out var transaction));
-        using var findings = Findings.Of(transaction.Operation, transaction.Arguments, state);
-        return transaction.Operation.Read(transaction.Arguments, findings, replies, circumstances);
+        using var readSet = Findings.Of(transaction.Operation, transaction.Arguments, state);
+        return transaction.Operation.Read(transaction.Arguments, readSet, replies, environment);
     }
 
     /// <summary>The maximum size of a transaction, which is at most that of one request.</summary>
@@ -199,12 +199,12 @@ internal sealed class QueuedCommand
     private readonly ArgumentRange[] _ranges;
 
     /// <summary>Copies a request for later execution.</summary>
-    /// <param name="place">The command's index in the transaction.</param>
+    /// <param name="index">The command's index in the transaction.</param>
     /// <param name="command">The command.</param>
     /// <param name="arguments">The request's arguments.</param>
-    public QueuedCommand(int place, LocalCommand command, RequestArguments arguments)
+    public QueuedCommand(int index, LocalCommand command, RequestArguments arguments)
     {
-        Place = place;
+        Index = index;
         Command = command;
         _ranges = new ArgumentRange[arguments.Count];
         var length = 0;
@@ -219,7 +219,7 @@ internal sealed class QueuedCommand
             arguments[i].CopyTo(_data.AsSpan(_ranges[i].Start));
     }
 
-    public int Place { get; }
+    public int Index { get; }
 
     public LocalCommand Command { get; }
 

@@ -23,10 +23,10 @@ internal sealed class TransactionReply(ClientSession session, int count, IReadOn
         replies = replies[(replies.IndexOf((byte)'\n') + 1)..];
         writer.Array(count);
         var (begin, next) = (writer.Length, 0);
-        for (var place = 0; place < count; place++)
+        for (var index = 0; index < count; index++)
         {
             var mark = writer.Length;
-            if (next < locals.Count && locals[next].Place == place)
+            if (next < locals.Count && locals[next].Index == index)
                 locals[next].Command.Run(session, locals[next++].Arguments);
             else
                 ReplyTranscoder.Copy(ref replies, writer);
@@ -34,7 +34,7 @@ internal sealed class TransactionReply(ClientSession session, int count, IReadOn
             if (writer.Length - begin <= session.Gateway.Settings.ReplyBytesMax)
                 continue;
             writer.Truncate(mark);
-            writer.Error(ReplyTable.ReplyTooLarge);
+            writer.Error(StatusErrors.ReplyTooLarge);
         }
     }
 }

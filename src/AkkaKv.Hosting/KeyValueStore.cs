@@ -111,7 +111,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public Moment Look() => new(View.Status, View.State, View.DiskCounters ?? default, Gateway);
 
     /// <summary>Where the time of writes goes.</summary>
-    public WriteTimes WriteTimes { get; } = new() { AreTraced = static () => CommandActivities.AreWanted || LocalClient.IsTraced };
+    public WriteTimes WriteTimes { get; } = new() { AreTraced = static () => CommandActivities.HasListeners || LocalClient.IsTraced };
 
     /// <summary>Nobody measures or watches any more. The server ends with its actor system.</summary>
     public void Dispose()

@@ -21,7 +21,7 @@ public sealed class KeyValueStoreException : Exception
     }
 
     internal KeyValueStoreException(ReplyStatus status)
-        : base(ReplyTable.Refusal(status))
+        : base(StatusErrors.For(status))
     {
         IsUncertain = status == ReplyStatus.Uncertain;
         IsTransient = status is ReplyStatus.Loading or ReplyStatus.TryAgain or ReplyStatus.NoReplicas or ReplyStatus.Busy

@@ -9,7 +9,7 @@ namespace AkkaKv.Hosting;
 internal sealed class KeyWatches : IChangeListener
 {
     private readonly Lock _lock = new();
-    private readonly ConcurrentDictionary<byte[], Watch[]> _watches = new(Bytes.Comparer);
+    private readonly ConcurrentDictionary<byte[], Watch[]> _watches = new(ByteArrayComparer.Instance);
 
     public bool IsListening => !_watches.IsEmpty;
 

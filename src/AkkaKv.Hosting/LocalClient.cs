@@ -93,7 +93,7 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         {
             var answer = await call.Answer.WaitAsync(_patience, cancellation).ConfigureAwait(false);
             if (call.Trace is { } trace)
-                CommandActivities.AddParts(Activities, trace.Times, trace.Answered);
+                CommandActivities.AddStages(Activities, trace.Times, trace.Answered);
             return answer;
         }
         catch (TimeoutException)

@@ -71,10 +71,10 @@ internal static class ServerActors
             Users = store.Users,
             UsersFile = options.UsersFile.Length == 0 ? null : options.UsersFile,
             Certificate = options.Tls.Clients ? store.Certificate : null,
-            WantsClientCertificates = options.Tls.ClientCertificates,
+            RequiresClientCertificates = options.Tls.ClientCertificates,
             NotifiedEvents = options.NotifyKeyspaceEvents,
             RequestDeadline = options.ClientRequestDeadline,
-            Figures = store.Gateway,
+            Statistics = store.Gateway,
         };
     }
 

@@ -8,7 +8,7 @@ public sealed class AudienceTableTests
     [Fact]
     public void Members_count_once_each_for_as_long_as_they_are_there()
     {
-        var table = new AudienceTable<string>();
+        var table = new SubscriberTable<string>();
         var audience = table.Join("name"u8, "a");
         var one = table.Bytes;
         table.Join("name"u8, "a");

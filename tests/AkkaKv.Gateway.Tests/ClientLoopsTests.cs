@@ -5,17 +5,17 @@ public sealed class ClientLoopsTests
     [Fact]
     public void New_members_go_where_the_fewest_are()
     {
-        var loops = new ClientLoops(3, isPortable: false);
+        var loops = new ClientLoopGroup(3, isPortable: false);
         var chosen = new List<ClientLoop>();
         for (var i = 0; i < 9; i++)
         {
-            chosen.Add(loops.Idlest());
+            chosen.Add(loops.LeastLoaded());
             chosen[^1].AddMember();
         }
 
         Assert.All(chosen.GroupBy(loop => loop), group => Assert.Equal(3, group.Count()));
         chosen[4].RemoveMember();
-        Assert.Same(chosen[4], loops.Idlest());
+        Assert.Same(chosen[4], loops.LeastLoaded());
         foreach (var loop in chosen)
             loop.RemoveMember();
         loops.Stop();

@@ -93,7 +93,7 @@ public sealed class CommandTableTests
         if (FindDescriptions() is not { } folder)
             return; // They are no part of the repository.
 
-        var found = CommandTable.Rows.SelectMany(command => Differences(folder, command)).ToArray();
+        var found = CommandTable.AllWithSubcommands.SelectMany(command => Differences(folder, command)).ToArray();
         string[] wrong = [.. found.Except(Deviations.Keys), .. Deviations.Keys.Except(found).Select(static gone => $"no longer: {gone}")];
         Assert.True(wrong.Length == 0, string.Join('\n', wrong));
     }
@@ -109,7 +109,7 @@ public sealed class CommandTableTests
 
     [Fact]
     public void Everything_that_is_listed_says_what_it_does() =>
-        Assert.All(CommandTable.Rows, command => Assert.NotEmpty(command.Summary));
+        Assert.All(CommandTable.AllWithSubcommands, command => Assert.NotEmpty(command.Summary));
 
     private static List<string> Differences(string folder, Declaration command)
     {

@@ -46,7 +46,7 @@ public sealed class DrainingTests
     [Fact]
     public async Task Draining_resets_no_busy_connection_and_answers_exactly_what_it_carries_out()
     {
-        using var fixture = new GatewayFixture(settings => settings with { PartingGrace = RawClient.Patience });
+        using var fixture = new GatewayFixture(settings => settings with { LingerTimeout = RawClient.Patience });
         var busy = new CountdownEvent(24);
         var clients = Enumerable.Range(0, busy.InitialCount).Select(number => Task.Factory.StartNew(
             () => IncrementUntilTheEnd(fixture, $"n{number}", busy), TaskCreationOptions.LongRunning)).ToArray();

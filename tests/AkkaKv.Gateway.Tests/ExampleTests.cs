@@ -22,7 +22,7 @@ public sealed class ExampleTests
     [Fact]
     public void Every_command_has_an_example()
     {
-        var names = CommandTable.Rows
+        var names = CommandTable.AllWithSubcommands
             .Where(static row => row is not LocalCommand { Subcommands.IsEmpty: false })
             .Select(static row => row.Name.Replace('|', ' ').ToUpperInvariant());
         Assert.Equal(names.Order(StringComparer.Ordinal), Examples.Select(static example => example.Command).Order(StringComparer.Ordinal));

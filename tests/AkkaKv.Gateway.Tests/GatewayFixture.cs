@@ -42,7 +42,7 @@ internal sealed class GatewayFixture : IDisposable
         Gateway = _system.ActorOf(TcpGatewayActor.Props(settings, Replica, keyValue), "gateway");
         var bound = Gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), RawClient.Patience).GetAwaiter().GetResult();
         Endpoint = Assert.IsType<GatewayMessage.Bound>(bound).Endpoint;
-        Context = settings.Figures.Gateway!;
+        Context = settings.Statistics.Gateway!;
     }
 
     /// <summary>These tests are built twice; the second time all clients speak TLS.</summary>

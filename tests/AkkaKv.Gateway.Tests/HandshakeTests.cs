@@ -28,7 +28,7 @@ public sealed class HandshakeTests : IDisposable
     public void Only_clients_with_a_good_certificate_are_served_where_that_is_wanted()
     {
         using var strangers = new CertificateFolder();
-        using var fixture = new GatewayFixture(settings => settings with { WantsClientCertificates = true }, _certificates);
+        using var fixture = new GatewayFixture(settings => settings with { RequiresClientCertificates = true }, _certificates);
         _certificates.Write("friend");
         _certificates.Write("late", isExpired: true);
         strangers.Write("stranger");

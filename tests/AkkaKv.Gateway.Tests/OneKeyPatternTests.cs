@@ -86,7 +86,7 @@ public sealed class OneKeyPatternTests : IDisposable
     [Fact]
     public void No_command_without_keys_tells_or_changes_what_others_have()
     {
-        foreach (var command in CommandTable.Rows)
+        foreach (var command in CommandTable.AllWithSubcommands)
         {
             if (command.Keys.First > 0 || command is LocalCommand { Subcommands.IsEmpty: false })
                 continue;

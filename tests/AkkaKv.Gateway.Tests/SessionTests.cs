@@ -351,7 +351,7 @@ public class SessionTests
     [Fact]
     public void A_replica_that_never_answers_leaves_the_outcome_open_and_ends_the_connection()
     {
-        using var fixture = Open(settings => settings with { AnswerDeadline = TimeSpan.FromMilliseconds(200) });
+        using var fixture = Open(settings => settings with { ReplicaReplyDeadline = TimeSpan.FromMilliseconds(200) });
         fixture.Replica.Gate.Reset();
         var client = fixture.Connect();
         client.Send("SET a 1\r\nSET a 2\r\n");

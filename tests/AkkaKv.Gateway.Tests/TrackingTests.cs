@@ -58,7 +58,7 @@ public sealed class TrackingTests : IDisposable
             string[] heard = [_reader.Do("PING"), .. Hear(1)];
 
             // A reply waits for no message that is later than that.
-            if (Stopwatch.GetElapsedTime(began).TotalMilliseconds < ClientSession.InvalidationsLateMax / 2)
+            if (Stopwatch.GetElapsedTime(began).TotalMilliseconds < ClientSession.InvalidationWaitMax / 2)
                 Assert.Equal([message, "PONG"], heard);
         }
     }

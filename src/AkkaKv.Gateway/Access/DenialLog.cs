@@ -10,9 +10,9 @@ namespace AkkaKv.Gateway.Access;
 internal sealed class DenialLog
 {
     private const int EntriesMax = 128;
-    private const int SameWithin = 60_000;
+    private const int GroupingMilliseconds = 60_000;
 
-    private readonly LinkedList<Entry> _entries = new();
+    private readonly LinkedList<DenialEntry> _entries = new();
     private long _nextId;
 
     /// <summary>Records a denial. Callable from any thread.</summary>
@@ -24,14 +24,18 @@ internal sealed class DenialLog
         var reason = denial?.Reason ?? "auth";
         var name = denial?.Name ?? "AUTH";
         var context = session.Client.Transaction is { IsOpen: true } ? "multi" : "toplevel";
-        session.Gateway.Figures.CountDenial(reason);
+        session.Gateway.Statistics.CountDenial(reason);
         lock (_entries)
         {
             for (var node = _entries.First; node is not null; node = node.Next)
             {
                 var old = node.Value;
-                if (now - old.Updated > SameWithin || (old.Reason, old.Name, old.User, old.Context) != (reason, name, user, context))
+                if (now - old.Updated > GroupingMilliseconds
+                    || (old.Reason, old.Name, old.User, old.Context) != (reason, name, user, context))
+                {
                     continue;
+                }
+
                 _entries.Remove(node);
                 _entries.AddFirst(old with { Count = old.Count + 1, Updated = now });
                 return;
@@ -39,14 +43,14 @@ internal sealed class DenialLog
 
             var client = new StringBuilder();
             session.Describe(client);
-            _entries.AddFirst(new Entry(_nextId++, 1, reason, context, name, user, client.ToString().TrimEnd(), now, now));
+            _entries.AddFirst(new DenialEntry(_nextId++, 1, reason, context, name, user, client.ToString().TrimEnd(), now, now));
             if (_entries.Count > EntriesMax)
                 _entries.RemoveLast();
         }
     }
 
     /// <summary>Returns the most recent entries, newest first.</summary>
-    public Entry[] Take(long count)
+    public DenialEntry[] Take(long count)
     {
         lock (_entries)
             return [.. _entries.Take((int)Math.Clamp(count, 0, EntriesMax))];
@@ -60,6 +64,6 @@ internal sealed class DenialLog
 
     /// <summary>One entry of ACL LOG.</summary>
     /// <param name="Created">The time of the first denial, in Unix milliseconds.</param>
-    internal sealed record Entry(
+    internal sealed record DenialEntry(
         long Id, int Count, string Reason, string Context, string Name, string User, string Client, long Created, long Updated);
 }

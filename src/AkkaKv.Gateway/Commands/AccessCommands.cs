@@ -11,39 +11,41 @@ namespace AkkaKv.Gateway.Commands;
 /// <summary>The ACL subcommands. Changes go through the log and apply to all servers.</summary>
 internal static class AccessCommands
 {
-    private const CommandFlags Asking = CommandFlags.Loading | CommandFlags.Stale;
-    private const CommandFlags Ruling = Asking | CommandFlags.Admin | CommandFlags.NoScript;
+    private const CommandFlags BaseFlags = CommandFlags.Loading | CommandFlags.Stale;
+    private const CommandFlags AdminFlags = BaseFlags | CommandFlags.Admin | CommandFlags.NoScript;
     private const int GeneratedBitsMax = 4096;
 
     private const string NoFile = "ERR This server is not configured to use an ACL file; set users-file";
 
     /// <summary>The ACL categories by name, in Redis's order.</summary>
     public static readonly OrderedDictionary<string, Categories> CategoryNames = new(
-        Enum.GetValues<Categories>().Where(static one => one is not (Categories.None or Categories.All)).OrderBy(static one => (int)one)
-            .Select(static one => KeyValuePair.Create(one.ToString().ToLowerInvariant(), one)),
+        Enum.GetValues<Categories>().Where(static category => category is not (Categories.None or Categories.All)).OrderBy(
+            static category => (int)category)
+            .Select(static category => KeyValuePair.Create(category.ToString().ToLowerInvariant(), category)),
         StringComparer.OrdinalIgnoreCase);
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
-        new("server", "ACL|SETUSER username [rule ...]", "Creates or modifies a user.", Ruling,
+        new("server", "ACL|SETUSER username [rule ...]", "Creates or modifies a user.", AdminFlags,
             static (session, arguments) => session.Replies.Error(UnknownCommand(arguments) ?? Errors.Syntax))
         { Compose = SetUser },
-        new("server", "ACL|DELUSER username [username ...]", "Deletes users and disconnects their clients.", Ruling, static (_, _) => { })
+        new("server", "ACL|DELUSER username [username ...]", "Deletes users and disconnects their clients.", AdminFlags, static (_, _) => { })
         { Compose = static (session, arguments) => new("acl|deluser", [session.Gateway.Settings.Users.ToString(), .. From(arguments, 2)]) },
-        new("server", "ACL|LOAD", "Replaces all users with those in this server's ACL file.", Ruling, RefuseToLoad) { Compose = Load },
-        new("server", "ACL|SAVE", "Writes all users to this server's ACL file.", Ruling, Save, static (_, _) => true),
-        new("server", "ACL|GETUSER username", "Returns the rules of a user.", Ruling, GetUser),
-        new("server", "ACL|LIST", "Returns the rules of all users.", Ruling,
-            static (session, _) => Lines(session, session.Gateway.Users.Users.Select(static user => user.ToString()))),
-        new("server", "ACL|USERS", "Returns the names of all users.", Ruling,
-            static (session, _) => Lines(session, session.Gateway.Users.Users.Select(static user => user.Name))),
-        new("server", "ACL|LOG [count|RESET]", "Returns this server's recent access denials.", Ruling, Log),
-        new("server", "ACL|DRYRUN username command [arg ...]", "Checks whether a user may run a command.", Ruling, DryRun),
-        new("server", "ACL|WHOAMI", "Returns the user name of this connection.", Asking | CommandFlags.NoScript,
+        new("server", "ACL|LOAD", "Replaces all users with those in this server's ACL file.", AdminFlags,
+            ReportLoadError) { Compose = Load },
+        new("server", "ACL|SAVE", "Writes all users to this server's ACL file.", AdminFlags, Save, static (_, _) => true),
+        new("server", "ACL|GETUSER username", "Returns the rules of a user.", AdminFlags, GetUser),
+        new("server", "ACL|LIST", "Returns the rules of all users.", AdminFlags,
+            static (session, _) => WriteLines(session, session.Gateway.Users.Users.Select(static user => user.ToString()))),
+        new("server", "ACL|USERS", "Returns the names of all users.", AdminFlags,
+            static (session, _) => WriteLines(session, session.Gateway.Users.Users.Select(static user => user.Name))),
+        new("server", "ACL|LOG [count|RESET]", "Returns this server's recent access denials.", AdminFlags, Log),
+        new("server", "ACL|DRYRUN username command [arg ...]", "Checks whether a user may run a command.", AdminFlags, DryRun),
+        new("server", "ACL|WHOAMI", "Returns the user name of this connection.", BaseFlags | CommandFlags.NoScript,
             static (session, _) => session.Replies.Bulk(Encoding.Latin1.GetBytes(session.Client.User!.Name))),
-        new("server", "ACL|CAT [category]", "Lists the ACL categories, or the commands in one.", Asking | CommandFlags.NoScript,
-            Categorize),
-        new("server", "ACL|GENPASS [bits]", "Generates a random password.", Asking | CommandFlags.NoScript, GeneratePassword),
+        new("server", "ACL|CAT [category]", "Lists the ACL categories, or the commands in one.", BaseFlags | CommandFlags.NoScript,
+            ListCategories),
+        new("server", "ACL|GENPASS [bits]", "Generates a random password.", BaseFlags | CommandFlags.NoScript, GeneratePassword),
     ];
 
     /// <summary>Translates CONFIG SET requirepass into ACL SETUSER for the default user.</summary>
@@ -68,12 +70,12 @@ internal static class AccessCommands
     {
         foreach (var rule in From(arguments, 3))
         {
-            foreach (var word in rule.Trim('(', ')').Split(' '))
+            foreach (var token in rule.Trim('(', ')').Split(' '))
             {
-                if (word is not (['+' or '-', not '@', ..] or ['+' or '-']))
+                if (token is not (['+' or '-', not '@', ..] or ['+' or '-']))
                     continue;
-                if (CommandRule.Read(word) is not { } known || !CommandTable.IsKnown(known))
-                    return $"ERR Error in ACL SETUSER modifier '{word}': Unknown command or category name in ACL";
+                if (CommandRule.Read(token) is not { } known || !CommandTable.IsKnown(known))
+                    return $"ERR Error in ACL SETUSER modifier '{token}': Unknown command or category name in ACL";
             }
         }
 
@@ -83,7 +85,7 @@ internal static class AccessCommands
     private static ComposedRequest? Load(ClientSession session, RequestArguments arguments) =>
         ReadFile(session, out var users) is null ? new("acl|load", users.ToString()) : null;
 
-    private static void RefuseToLoad(ClientSession session, RequestArguments arguments) =>
+    private static void ReportLoadError(ClientSession session, RequestArguments arguments) =>
         session.Replies.Error(ReadFile(session, out _) ?? Errors.Syntax);
 
     private static string? ReadFile(ClientSession session, out UserList users)
@@ -139,7 +141,7 @@ internal static class AccessCommands
         if (user.NeedsNoPassword)
             replies.Bulk("nopass"u8);
         replies.Bulk("passwords"u8);
-        Lines(session, user.Passwords);
+        WriteLines(session, user.Passwords);
         Describe(replies, user.Selectors[0]);
         replies.Bulk("selectors"u8);
         replies.Array(user.Selectors.Length - 1);
@@ -160,7 +162,7 @@ internal static class AccessCommands
         replies.Bulk(Encoding.Latin1.GetBytes(selector.ChannelsText));
     }
 
-    private static void Lines(ClientSession session, IEnumerable<string> lines)
+    private static void WriteLines(ClientSession session, IEnumerable<string> lines)
     {
         var all = lines.ToArray();
         session.Replies.Array(all.Length);
@@ -196,7 +198,7 @@ internal static class AccessCommands
             Describe(session.Replies, entry, session.Gateway.View.UnixMicroseconds / 1000);
     }
 
-    private static void Describe(ReplyWriter replies, DenialLog.Entry entry, long now)
+    private static void Describe(ReplyWriter replies, DenialLog.DenialEntry entry, long now)
     {
         replies.Map(10);
         replies.Bulk("count"u8);
@@ -237,16 +239,25 @@ internal static class AccessCommands
             session.Replies.Ok();
     }
 
-    private static void Categorize(ClientSession session, RequestArguments arguments)
+    private static void ListCategories(ClientSession session, RequestArguments arguments)
     {
         if (arguments.Count > 3)
+        {
             session.Replies.Error(Errors.WrongNumberOfArguments("acl|cat"));
+        }
         else if (arguments.Count == 2)
-            Lines(session, CategoryNames.Keys);
-        else if (!CategoryNames.TryGetValue(Words.Text(arguments[2]), out var category))
+        {
+            WriteLines(session, CategoryNames.Keys);
+        }
+        else if (!CategoryNames.TryGetValue(ArgumentText.Decode(arguments[2]), out var category))
+        {
             session.Replies.Error($"ERR Unknown category '{Errors.Shown(arguments[2])}'");
+        }
         else
-            Lines(session, CommandTable.Rows.Where(row => (row.Categories & category) != 0).Select(static row => row.Name));
+        {
+            WriteLines(session, CommandTable.AllWithSubcommands.Where(command => (command.Categories & category) != 0).Select(
+                static command => command.Name));
+        }
     }
 
     private static void GeneratePassword(ClientSession session, RequestArguments arguments)

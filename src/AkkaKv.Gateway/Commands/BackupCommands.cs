@@ -9,11 +9,11 @@ internal static class BackupCommands
 {
     private const CommandFlags Flags = CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.NoMulti;
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
         new("server", "BACKUP|BEGIN", "Starts a point-in-time backup and returns its number. Cancels any earlier backup.", Flags, Begin),
         new("server", "BACKUP|NEXT number", "Returns the next chunk of a backup: empty if none is ready yet, nil after the last.",
-            Flags, Next, isLong: static (_, _) => true),
+            Flags, Next, isSlow: static (_, _) => true),
     ];
 
     private static void Begin(ClientSession session, RequestArguments arguments) =>
@@ -23,8 +23,13 @@ internal static class BackupCommands
     {
         var isNumber = RespNumber.TryParse(arguments[2], out var number);
         if (isNumber && session.Gateway.Backup is { } backup && backup.Number == number)
+        {
             backup.WriteNext(session.Replies);
+        }
         else
-            session.Replies.Error(string.Create(CultureInfo.InvariantCulture, $"ERR there is no such backup: {Backup.Ended}"));
+        {
+            session.Replies.Error(
+                string.Create(CultureInfo.InvariantCulture, $"ERR there is no such backup: {BackupDownload.ExpiredReason}"));
+        }
     }
 }

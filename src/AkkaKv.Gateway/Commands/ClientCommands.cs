@@ -7,40 +7,40 @@ namespace AkkaKv.Gateway.Commands;
 /// <summary>The CLIENT subcommands, except those for client-side caching.</summary>
 internal static class ClientCommands
 {
-    private const CommandFlags Own = CommandFlags.NoScript | CommandFlags.Loading | CommandFlags.Stale;
-    private const CommandFlags Others = Own | CommandFlags.Admin;
+    private const CommandFlags BaseFlags = CommandFlags.NoScript | CommandFlags.Loading | CommandFlags.Stale;
+    private const CommandFlags AdminFlags = BaseFlags | CommandFlags.Admin;
 
     /// <summary>With more clients than this, a scan of all of them takes over a millisecond and runs on the thread pool.</summary>
-    private const int FewClientsMax = 500;
+    private const int InlineScanClientsMax = 500;
     private const string TooLong = "ERR client names and attributes cannot be longer than 1024 bytes";
 
     private const string Unblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
-        new("connection", "CLIENT|ID", "Returns the ID of this connection.", Own,
+        new("connection", "CLIENT|ID", "Returns the ID of this connection.", BaseFlags,
             static (session, _) => session.Replies.Integer(session.Client.Id)),
-        new("connection", "CLIENT|GETNAME", "Returns the name of this connection.", Own, GetName),
-        new("connection", "CLIENT|SETNAME connection-name", "Sets the name of this connection.", Own,
-            static (session, arguments) => session.Confirm(SetName(session, arguments[2]))),
-        new("connection", "CLIENT|SETINFO LIB-NAME|LIB-VER value", "Sets the name or version of the client library.", Own,
-            static (session, arguments) => session.Confirm(SetInfo(session.Client, arguments[2], arguments[3]))),
-        new("connection", "CLIENT|INFO", "Describes this connection.", Own, Describe),
+        new("connection", "CLIENT|GETNAME", "Returns the name of this connection.", BaseFlags, GetName),
+        new("connection", "CLIENT|SETNAME connection-name", "Sets the name of this connection.", BaseFlags,
+            static (session, arguments) => session.ReplyOkOrError(SetName(session, arguments[2]))),
+        new("connection", "CLIENT|SETINFO LIB-NAME|LIB-VER value", "Sets the name or version of the client library.", BaseFlags,
+            static (session, arguments) => session.ReplyOkOrError(SetInfo(session.Client, arguments[2], arguments[3]))),
+        new("connection", "CLIENT|INFO", "Describes this connection.", BaseFlags, Describe),
         new("connection", "CLIENT|LIST [filter value ...]", "Describes the connections to this server.",
-            Others | CommandFlags.Walks | CommandFlags.NoMulti, List,
-            AreMany),
+            AdminFlags | CommandFlags.Walks | CommandFlags.NoMulti, List,
+            HasManyClients),
         new("connection", "CLIENT|KILL ip:port|filter [value ...]", "Closes connections to this server.",
-            Others | CommandFlags.NoMulti, Kill, AreMany),
-        new("connection", "CLIENT|PAUSE timeout [WRITE|ALL]", "Pauses this server's clients for a time in milliseconds.", Others,
+            AdminFlags | CommandFlags.NoMulti, Kill, HasManyClients),
+        new("connection", "CLIENT|PAUSE timeout [WRITE|ALL]", "Pauses this server's clients for a time in milliseconds.", AdminFlags,
             Pause),
-        new("connection", "CLIENT|UNPAUSE", "Resumes paused clients.", Others, Unpause),
-        new("connection", "CLIENT|UNBLOCK client-id [TIMEOUT|ERROR]", "Unblocks a blocked client.", Others, Unblock),
-        new("connection", "CLIENT|NO-EVICT ON|OFF", "Accepted for compatibility; the client can still be evicted.", Others,
-            static (session, arguments) => session.Confirm(ReadSwitch(arguments[2], on => session.Client.NoEvict = on))),
-        new("connection", "CLIENT|NO-TOUCH ON|OFF", "Sets whether this client's reads update LRU and LFU data.", Own,
-            static (session, arguments) => session.Confirm(ReadSwitch(arguments[2], on => session.Client.NoTouch = on))),
-        new("connection", "CLIENT|REPLY ON|OFF|SKIP", "Sets whether the server replies to this client.", Own, Reply),
-        new("connection", "CLIENT|CAPA capability [capability ...]", "Accepted for compatibility; has no effect.", Own,
+        new("connection", "CLIENT|UNPAUSE", "Resumes paused clients.", AdminFlags, Unpause),
+        new("connection", "CLIENT|UNBLOCK client-id [TIMEOUT|ERROR]", "Unblocks a blocked client.", AdminFlags, Unblock),
+        new("connection", "CLIENT|NO-EVICT ON|OFF", "Accepted for compatibility; the client can still be evicted.", AdminFlags,
+            static (session, arguments) => session.ReplyOkOrError(ReadSwitch(arguments[2], on => session.Client.NoEvict = on))),
+        new("connection", "CLIENT|NO-TOUCH ON|OFF", "Sets whether this client's reads update LRU and LFU data.", BaseFlags,
+            static (session, arguments) => session.ReplyOkOrError(ReadSwitch(arguments[2], on => session.Client.NoTouch = on))),
+        new("connection", "CLIENT|REPLY ON|OFF|SKIP", "Sets whether the server replies to this client.", BaseFlags, Reply),
+        new("connection", "CLIENT|CAPA capability [capability ...]", "Accepted for compatibility; has no effect.", BaseFlags,
             static (session, _) => session.Replies.Ok()),
     ];
 
@@ -49,14 +49,15 @@ internal static class ClientCommands
     {
         if (name.ContainsAnyExceptInRange((byte)'!', (byte)'~'))
             return "ERR Client names cannot contain spaces, newlines or special characters.";
-        if (name.Length > Words.TextBytesMax)
+        if (name.Length > ArgumentText.TextBytesMax)
             return TooLong; // Bounds the memory per client and the size of CLIENT LIST.
 
-        session.Client.Name = Words.Text(name);
+        session.Client.Name = ArgumentText.Decode(name);
         return null;
     }
 
-    private static bool AreMany(ClientSession session, RequestArguments arguments) => session.Gateway.Sessions.Count > FewClientsMax;
+    private static bool HasManyClients(ClientSession session, RequestArguments arguments) =>
+        session.Gateway.Sessions.Count > InlineScanClientsMax;
 
     private static void GetName(ClientSession session, RequestArguments arguments)
     {
@@ -69,22 +70,22 @@ internal static class ClientCommands
     private static string? SetInfo(ClientInfo client, ReadOnlySpan<byte> attribute, ReadOnlySpan<byte> value)
     {
         if (value.ContainsAnyExceptInRange((byte)'!', (byte)'~'))
-            return $"ERR {Words.Text(attribute)} cannot contain spaces, newlines or special characters.";
-        if (value.Length > Words.TextBytesMax)
+            return $"ERR {ArgumentText.Decode(attribute)} cannot contain spaces, newlines or special characters.";
+        if (value.Length > ArgumentText.TextBytesMax)
             return TooLong;
-        if (Words.Is(attribute, "LIB-NAME"u8))
-            client.LibraryName = Words.Text(value);
-        else if (Words.Is(attribute, "LIB-VER"u8))
-            client.LibraryVersion = Words.Text(value);
+        if (ArgumentText.Is(attribute, "LIB-NAME"u8))
+            client.LibraryName = ArgumentText.Decode(value);
+        else if (ArgumentText.Is(attribute, "LIB-VER"u8))
+            client.LibraryVersion = ArgumentText.Decode(value);
         else
-            return $"ERR Unrecognized option '{Words.Text(attribute)}'";
+            return $"ERR Unrecognized option '{ArgumentText.Decode(attribute)}'";
         return null;
     }
 
     private static string? ReadSwitch(ReadOnlySpan<byte> argument, Action<bool> set)
     {
-        var on = Words.Is(argument, "ON"u8);
-        if (!on && !Words.Is(argument, "OFF"u8))
+        var on = ArgumentText.Is(argument, "ON"u8);
+        if (!on && !ArgumentText.Is(argument, "OFF"u8))
             return Errors.Syntax;
         set(on);
         return null;
@@ -115,8 +116,8 @@ internal static class ClientCommands
     {
         if (arguments.Count == 3)
         {
-            var address = Words.Text(arguments[2]);
-            session.Confirm(End(session, other => other.Client.Address == address) > 0 ? null : "ERR No such client");
+            var address = ArgumentText.Decode(arguments[2]);
+            session.ReplyOkOrError(End(session, other => other.Client.Address == address) > 0 ? null : "ERR No such client");
         }
         else if (ClientFilter.Read(session, arguments, out var filter) is { } error)
         {
@@ -128,13 +129,13 @@ internal static class ClientCommands
         }
     }
 
-    private static IEnumerable<ClientSession> Find(ClientSession session, Func<ClientSession, bool> isMeant) =>
-        session.Gateway.Sessions.Select(static pair => pair.Value).Where(other => !other.IsGone && isMeant(other));
+    private static IEnumerable<ClientSession> Find(ClientSession session, Func<ClientSession, bool> matches) =>
+        session.Gateway.Sessions.Select(static pair => pair.Value).Where(other => !other.IsDisconnected && matches(other));
 
-    private static int End(ClientSession session, Func<ClientSession, bool> isMeant)
+    private static int End(ClientSession session, Func<ClientSession, bool> matches)
     {
         var killed = 0;
-        foreach (var other in Find(session, isMeant))
+        foreach (var other in Find(session, matches))
         {
             killed++;
             if (other == session)
@@ -148,15 +149,15 @@ internal static class ClientCommands
 
     private static void Pause(ClientSession session, RequestArguments arguments)
     {
-        var isAll = arguments.Count == 3 || Words.Is(arguments[3], "ALL"u8);
+        var isAll = arguments.Count == 3 || ArgumentText.Is(arguments[3], "ALL"u8);
         var error = arguments.Count > 4 ? Errors.Syntax
-            : !isAll && !Words.Is(arguments[3], "WRITE"u8) ? "ERR CLIENT PAUSE mode must be WRITE or ALL"
+            : !isAll && !ArgumentText.Is(arguments[3], "WRITE"u8) ? "ERR CLIENT PAUSE mode must be WRITE or ALL"
             : !RespNumber.TryParse(arguments[2], out var timeout) ? "ERR timeout is not an integer or out of range"
             : timeout < 0 ? "ERR timeout is negative"
             : null;
         if (error is null && RespNumber.TryParse(arguments[2], out var milliseconds))
             session.Gateway.PauseClients(milliseconds, isAll);
-        session.Confirm(error);
+        session.ReplyOkOrError(error);
     }
 
     private static void Unpause(ClientSession session, RequestArguments arguments)
@@ -167,10 +168,10 @@ internal static class ClientCommands
 
     private static void Unblock(ClientSession session, RequestArguments arguments)
     {
-        var withError = arguments.Count == 4 && Words.Is(arguments[3], "ERROR"u8);
+        var withError = arguments.Count == 4 && ArgumentText.Is(arguments[3], "ERROR"u8);
         if (!RespNumber.TryParse(arguments[2], out var id))
             session.Replies.Error(Errors.NotAnInteger);
-        else if (arguments.Count > 4 || (arguments.Count == 4 && !withError && !Words.Is(arguments[3], "TIMEOUT"u8)))
+        else if (arguments.Count > 4 || (arguments.Count == 4 && !withError && !ArgumentText.Is(arguments[3], "TIMEOUT"u8)))
             session.Replies.Error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         else
             session.Replies.Integer(TryUnblock(session.Gateway, id, withError ? Unblocked : null) ? 1 : 0);
@@ -182,18 +183,18 @@ internal static class ClientCommands
     private static void Reply(ClientSession session, RequestArguments arguments)
     {
         var client = session.Client;
-        if (Words.Is(arguments[2], "ON"u8))
+        if (ArgumentText.Is(arguments[2], "ON"u8))
         {
-            client.Speak();
+            client.EnableReplies();
             session.Replies.Ok();
         }
-        else if (Words.Is(arguments[2], "OFF"u8))
+        else if (ArgumentText.Is(arguments[2], "OFF"u8))
         {
-            client.IsSilent = true;
+            client.AreRepliesOff = true;
         }
-        else if (Words.Is(arguments[2], "SKIP"u8))
+        else if (ArgumentText.Is(arguments[2], "SKIP"u8))
         {
-            client.SkipsNext = !client.IsSilent;
+            client.SkipsNext = !client.AreRepliesOff;
         }
         else
         {

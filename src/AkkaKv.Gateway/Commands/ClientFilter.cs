@@ -20,24 +20,24 @@ internal sealed class ClientFilter
     public static string? Read(ClientSession session, RequestArguments arguments, out ClientFilter filter)
     {
         filter = new ClientFilter();
-        var isKill = Words.Is(arguments[1], "KILL"u8);
-        var sparesSelf = isKill;
+        var isKill = ArgumentText.Is(arguments[1], "KILL"u8);
+        var skipsSelf = isKill;
         for (var i = 2; i < arguments.Count; i++)
         {
-            var isNot = Words.Starts(arguments[i], "NOT-"u8);
-            var name = arguments[i][(isNot ? 4 : 0)..];
+            var isNegated = ArgumentText.StartsWith(arguments[i], "NOT-"u8);
+            var name = arguments[i][(isNegated ? 4 : 0)..];
             if (i + 1 == arguments.Count || filter._filters.Count == FiltersMax)
                 return Errors.Syntax;
-            if (Words.Is(name, "ID"u8))
+            if (ArgumentText.Is(name, "ID"u8))
             {
                 if (ReadIds(arguments, ref i) is not { } ids)
                     return isKill ? "ERR client-id should be greater than 0" : "ERR Invalid client ID";
-                filter.Add(other => ids.Contains(other.Client.Id), isNot);
+                filter.Add(other => ids.Contains(other.Client.Id), isNegated);
             }
-            else if (Words.Is(name, "SKIPME"u8) && !isNot)
+            else if (ArgumentText.Is(name, "SKIPME"u8) && !isNegated)
             {
-                sparesSelf = Words.Is(arguments[++i], "YES"u8);
-                if (!sparesSelf && !Words.Is(arguments[i], "NO"u8))
+                skipsSelf = ArgumentText.Is(arguments[++i], "YES"u8);
+                if (!skipsSelf && !ArgumentText.Is(arguments[i], "NO"u8))
                     return Errors.Syntax;
             }
             else if (Find(session, name, arguments[++i], out var matches) is { } error)
@@ -46,12 +46,12 @@ internal sealed class ClientFilter
             }
             else
             {
-                filter.Add(matches!, isNot);
+                filter.Add(matches!, isNegated);
             }
         }
 
-        if (sparesSelf)
-            filter.Add(other => other != session, isNot: false);
+        if (skipsSelf)
+            filter.Add(other => other != session, isNegated: false);
         return null;
     }
 
@@ -74,32 +74,33 @@ internal sealed class ClientFilter
     private static string? Find(
         ClientSession session, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, out Func<ClientSession, bool>? matches)
     {
-        var text = Words.Text(value);
+        var text = ArgumentText.Decode(value);
         matches = null;
-        if (Words.Is(name, "MAXAGE"u8) || Words.Is(name, "IDLE"u8) || Words.Is(name, "DB"u8))
+        if (ArgumentText.Is(name, "MAXAGE"u8) || ArgumentText.Is(name, "IDLE"u8) || ArgumentText.Is(name, "DB"u8))
         {
             if (!RespNumber.TryParse(value, out var number))
-                return $"ERR {Words.Text(name).ToLowerInvariant()} is not an integer or out of range";
-            if (number < 1 && Words.Is(name, "MAXAGE"u8))
+                return $"ERR {ArgumentText.Decode(name).ToLowerInvariant()} is not an integer or out of range";
+            if (number < 1 && ArgumentText.Is(name, "MAXAGE"u8))
                 return "ERR maxage should be greater than 0";
-            matches = Words.Is(name, "DB"u8) ? other => other.Client.Database == number
-                : Words.Is(name, "IDLE"u8) ? other => other.Client.IdleSeconds >= number
+            matches = ArgumentText.Is(name, "DB"u8) ? other => other.Client.Database == number
+                : ArgumentText.Is(name, "IDLE"u8) ? other => other.Client.IdleSeconds >= number
                 : other => other.Client.AgeSeconds >= number;
             return null;
         }
 
-        if (Words.Is(name, "TYPE"u8))
+        if (ArgumentText.Is(name, "TYPE"u8))
             return FindType(text, out matches);
-        if (Words.Is(name, "USER"u8) && session.Gateway.Users.Find(text) is null)
+        if (ArgumentText.Is(name, "USER"u8) && session.Gateway.Users.Find(text) is null)
             return $"ERR No such user '{text}'";
-        matches = Words.Is(name, "USER"u8) ? other => (other.Client.User?.Name ?? User.DefaultName) == text
-            : Words.Is(name, "ADDR"u8) ? other => other.Client.Address == text
-            : Words.Is(name, "LADDR"u8) ? other => other.Client.LocalAddress == text
-            : Words.Is(name, "IP"u8) ? other => other.Client.Address.AsSpan(0, other.Client.Address.LastIndexOf(':')).SequenceEqual(text)
-            : Words.Is(name, "NAME"u8) ? other => other.Client.Name == text
-            : Words.Is(name, "LIB-NAME"u8) ? other => other.Client.LibraryName == text
-            : Words.Is(name, "LIB-VER"u8) ? other => other.Client.LibraryVersion == text
-            : Words.Is(name, "FLAGS"u8) ? other => text.All(other.Flags.Contains)
+        matches = ArgumentText.Is(name, "USER"u8) ? other => (other.Client.User?.Name ?? User.DefaultName) == text
+            : ArgumentText.Is(name, "ADDR"u8) ? other => other.Client.Address == text
+            : ArgumentText.Is(name, "LADDR"u8) ? other => other.Client.LocalAddress == text
+            : ArgumentText.Is(name, "IP"u8)
+                ? other => other.Client.Address.AsSpan(0, other.Client.Address.LastIndexOf(':')).SequenceEqual(text)
+            : ArgumentText.Is(name, "NAME"u8) ? other => other.Client.Name == text
+            : ArgumentText.Is(name, "LIB-NAME"u8) ? other => other.Client.LibraryName == text
+            : ArgumentText.Is(name, "LIB-VER"u8) ? other => other.Client.LibraryVersion == text
+            : ArgumentText.Is(name, "FLAGS"u8) ? other => text.All(other.Flags.Contains)
             : null;
         return matches is null ? Errors.Syntax : null;
     }
@@ -108,13 +109,13 @@ internal sealed class ClientFilter
     {
         matches = type.ToLowerInvariant() switch
         {
-            "normal" => static other => !other.IsListener,
-            "pubsub" => static other => other.IsListener,
+            "normal" => static other => !other.IsSubscriberOrMonitor,
+            "pubsub" => static other => other.IsSubscriberOrMonitor,
             "master" or "primary" or "slave" or "replica" => static _ => false, // Servers never connect as clients.
             _ => null,
         };
         return matches is null ? $"ERR Unknown client type '{type}'" : null;
     }
 
-    private void Add(Func<ClientSession, bool> filter, bool isNot) => _filters.Add(isNot ? other => !filter(other) : filter);
+    private void Add(Func<ClientSession, bool> filter, bool isNegated) => _filters.Add(isNegated ? other => !filter(other) : filter);
 }

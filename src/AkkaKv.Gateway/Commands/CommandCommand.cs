@@ -30,28 +30,28 @@ internal static class CommandCommand
     public static void Run(ClientSession session, RequestArguments arguments)
     {
         var replies = session.Replies;
-        var about = arguments.Count > 1 ? arguments[1] : "INFO"u8;
-        if (Words.Is(about, "COUNT"u8) && arguments.Count == 2)
+        var subcommand = arguments.Count > 1 ? arguments[1] : "INFO"u8;
+        if (ArgumentText.Is(subcommand, "COUNT"u8) && arguments.Count == 2)
         {
             replies.Integer(CommandTable.All.Length);
         }
-        else if (Words.Is(about, "INFO"u8))
+        else if (ArgumentText.Is(subcommand, "INFO"u8))
         {
             Info(session, arguments);
         }
-        else if (Words.Is(about, "DOCS"u8))
+        else if (ArgumentText.Is(subcommand, "DOCS"u8))
         {
             Docs(session, arguments);
         }
-        else if (Words.Is(about, "LIST"u8))
+        else if (ArgumentText.Is(subcommand, "LIST"u8))
         {
             List(replies, arguments);
         }
-        else if (Words.Is(about, "GETKEYS"u8) && arguments.Count > 2)
+        else if (ArgumentText.Is(subcommand, "GETKEYS"u8) && arguments.Count > 2)
         {
             GetKeys(replies, arguments);
         }
-        else if (Words.Is(about, "HELP"u8))
+        else if (ArgumentText.Is(subcommand, "HELP"u8))
         {
             replies.Lines(
                 "COMMAND [COUNT | DOCS [name ...] | INFO [name ...] | LIST [FILTERBY PATTERN|ACLCAT what] | GETKEYS command [arg ...]]");
@@ -64,8 +64,8 @@ internal static class CommandCommand
 
     private static void List(ReplyWriter replies, RequestArguments arguments)
     {
-        var isFiltered = arguments.Count == 5 && Words.Is(arguments[2], "FILTERBY"u8);
-        var filter = isFiltered ? Words.Text(arguments[3]).ToUpperInvariant() : "";
+        var isFiltered = arguments.Count == 5 && ArgumentText.Is(arguments[2], "FILTERBY"u8);
+        var filter = isFiltered ? ArgumentText.Decode(arguments[3]).ToUpperInvariant() : "";
         if (arguments.Count > 2 && filter is not ("PATTERN" or "MODULE" or "ACLCAT"))
         {
             replies.Error(Errors.Syntax);
@@ -73,13 +73,20 @@ internal static class CommandCommand
         }
 
         var category = Categories.All;
-        if (filter == "MODULE" || (filter == "ACLCAT" && !AccessCommands.CategoryNames.TryGetValue(Words.Text(arguments[4]), out category)))
-            category = Categories.None; // There are no modules.
-        var names = new List<string>();
-        foreach (var row in CommandTable.All.SelectMany(command => SubcommandsOf(command).Prepend(command)))
+        if (filter == "MODULE"
+            || (filter == "ACLCAT" && !AccessCommands.CategoryNames.TryGetValue(ArgumentText.Decode(arguments[4]), out category)))
         {
-            if ((row.Categories & category) != 0 && (filter != "PATTERN" || Glob.IsMatch(arguments[4], Encoding.ASCII.GetBytes(row.Name))))
-                names.Add(row.Name);
+            category = Categories.None; // There are no modules.
+        }
+
+        var names = new List<string>();
+        foreach (var entry in CommandTable.All.SelectMany(command => SubcommandsOf(command).Prepend(command)))
+        {
+            if ((entry.Categories & category) != 0
+                && (filter != "PATTERN" || Glob.IsMatch(arguments[4], Encoding.ASCII.GetBytes(entry.Name))))
+            {
+                names.Add(entry.Name);
+            }
         }
 
         replies.Lines([.. names]);
@@ -172,10 +179,10 @@ internal static class CommandCommand
 
     private static void Docs(ReplyWriter replies, Declaration command)
     {
-        var words = command.Syntax.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var tokens = command.Syntax.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var subcommands = SubcommandsOf(command);
         replies.Bulk(command.Name);
-        replies.Map(3 + (words.Length == 0 ? 0 : 1) + (subcommands.IsEmpty ? 0 : 1));
+        replies.Map(3 + (tokens.Length == 0 ? 0 : 1) + (subcommands.IsEmpty ? 0 : 1));
         replies.Bulk("summary"u8);
         replies.Bulk(command.Summary);
         replies.Bulk("since"u8);
@@ -190,20 +197,20 @@ internal static class CommandCommand
                 Docs(replies, subcommand);
         }
 
-        if (words.Length == 0)
+        if (tokens.Length == 0)
             return;
 
         replies.Bulk("arguments"u8);
-        replies.Array(words.Length);
-        foreach (var word in words)
+        replies.Array(tokens.Length);
+        foreach (var token in tokens)
         {
             replies.Map(3);
             replies.Bulk("name"u8);
-            replies.Bulk(word);
+            replies.Bulk(token);
             replies.Bulk("type"u8);
             replies.Bulk("string"u8);
             replies.Bulk("display_text"u8);
-            replies.Bulk(word);
+            replies.Bulk(token);
         }
     }
 

@@ -14,7 +14,7 @@ internal static class ConfigCommands
 {
     private const CommandFlags Flags = CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.Loading | CommandFlags.Stale;
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
         new("server", "CONFIG|GET parameter [parameter ...]", "Returns the values of parameters whose names match patterns.", Flags, Get),
         new("server", "CONFIG|SET parameter value [parameter value ...]", "Sets parameters at run time, either all or none.",
@@ -32,8 +32,8 @@ internal static class ConfigCommands
     {
         var patterns = new List<byte[]>();
         for (var i = 2; i < arguments.Count; i++)
-            patterns.Add(Encoding.UTF8.GetBytes(Words.Text(arguments[i]).ToLowerInvariant()));
-        var found = Array.FindAll(Parameter.All, parameter =>
+            patterns.Add(Encoding.UTF8.GetBytes(ArgumentText.Decode(arguments[i]).ToLowerInvariant()));
+        var found = Array.FindAll(ConfigParameter.All, parameter =>
             patterns.Exists(pattern => Glob.IsMatch(pattern, Encoding.ASCII.GetBytes(parameter.Name))));
         session.Replies.Map(found.Length);
         foreach (var parameter in found)
@@ -49,8 +49,8 @@ internal static class ConfigCommands
         var error = arguments.Count % 2 != 0 ? Errors.WrongNumberOfArguments("config|set") : null;
         for (var i = 2; i < arguments.Count && error is null; i += 2)
         {
-            var (name, value) = (Words.Text(arguments[i]).ToLowerInvariant(), Words.Text(arguments[i + 1]));
-            var parameter = Array.Find(Parameter.All, parameter => parameter.Name == name);
+            var (name, value) = (ArgumentText.Decode(arguments[i]).ToLowerInvariant(), ArgumentText.Decode(arguments[i + 1]));
+            var parameter = Array.Find(ConfigParameter.All, parameter => parameter.Name == name);
             var change = parameter?.Set?.Invoke(session.Gateway, value);
             error = parameter is null ? $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'"
                 : parameter.Set is null && parameter.Get(session.Gateway) != value
@@ -66,14 +66,14 @@ internal static class ConfigCommands
                 change?.Invoke();
         }
 
-        session.Confirm(error);
+        session.ReplyOkOrError(error);
     }
 
-    private static string Failed(string name, string why) => $"ERR CONFIG SET failed (possibly related to argument '{name}') - {why}";
+    private static string Failed(string name, string reason) => $"ERR CONFIG SET failed (possibly related to argument '{name}') - {reason}";
 
     private static void Reset(ClientSession session, RequestArguments arguments)
     {
-        session.Gateway.Figures.Reset();
+        session.Gateway.Statistics.Reset();
         session.Replies.Ok();
     }
 }

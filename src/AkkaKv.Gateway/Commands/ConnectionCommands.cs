@@ -9,26 +9,26 @@ namespace AkkaKv.Gateway.Commands;
 /// <summary>The connection commands: PING, HELLO, AUTH, SELECT and others.</summary>
 internal static class ConnectionCommands
 {
-    private const CommandFlags Always = CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast;
-    private const CommandFlags First = Always | CommandFlags.NoScript | CommandFlags.NoAuth;
-    private const CommandFlags Last = First | CommandFlags.WhileSubscribed | CommandFlags.AtOnce;
+    private const CommandFlags BaseFlags = CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast;
+    private const CommandFlags HandshakeFlags = BaseFlags | CommandFlags.NoScript | CommandFlags.NoAuth;
+    private const CommandFlags TeardownFlags = HandshakeFlags | CommandFlags.WhileSubscribed | CommandFlags.AtOnce;
 
-    private static readonly User Nobody = new("");
+    private static readonly User DummyUser = new("");
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
         new("connection", "PING [message]", "Returns PONG, or the message.", CommandFlags.Fast | CommandFlags.WhileSubscribed, Ping),
-        new("connection", "ECHO message", "Returns the message.", Always,
+        new("connection", "ECHO message", "Returns the message.", BaseFlags,
             static (session, arguments) => session.Replies.Bulk(arguments[1])),
         new("connection", "HELLO [protover [AUTH username password] [SETNAME clientname]]", "Performs the handshake: RESP2 or RESP3.",
-            First, Hello),
-        new("connection", "AUTH [username] password", "Authenticates the connection.", First, Auth),
-        new("connection", "SELECT index", "Selects one of the 16 databases.", Always, Select),
-        new("connection", "QUIT [argument ...]", "Closes the connection.", Last, Quit),
-        new("connection", "RESET", "Resets the state of the connection.", Last, Reset, PubSubCommands.ListensToMuch),
-        new("cluster", "READONLY", "Accepted for cluster clients; every server serves reads.", Always,
+            HandshakeFlags, Hello),
+        new("connection", "AUTH [username] password", "Authenticates the connection.", HandshakeFlags, Auth),
+        new("connection", "SELECT index", "Selects one of the 16 databases.", BaseFlags, Select),
+        new("connection", "QUIT [argument ...]", "Closes the connection.", TeardownFlags, Quit),
+        new("connection", "RESET", "Resets the state of the connection.", TeardownFlags, Reset, PubSubCommands.HasManySubscriptions),
+        new("cluster", "READONLY", "Accepted for cluster clients; every server serves reads.", BaseFlags,
             static (session, _) => session.Replies.Ok()) { Categories = Categories.Connection },
-        new("cluster", "READWRITE", "Accepted for cluster clients; every server accepts writes.", Always,
+        new("cluster", "READWRITE", "Accepted for cluster clients; every server accepts writes.", BaseFlags,
             static (session, _) => session.Replies.Ok()) { Categories = Categories.Connection },
     ];
 
@@ -103,18 +103,18 @@ internal static class ConnectionCommands
         var (name, user) = (-1, -1); // If an option is repeated, the last one wins.
         for (var i = 2; i < arguments.Count; i++)
         {
-            if (Words.Is(arguments[i], "AUTH"u8) && i + 2 < arguments.Count)
+            if (ArgumentText.Is(arguments[i], "AUTH"u8) && i + 2 < arguments.Count)
             {
                 user = i + 1;
                 i += 2;
             }
-            else if (Words.Is(arguments[i], "SETNAME"u8) && i + 1 < arguments.Count)
+            else if (ArgumentText.Is(arguments[i], "SETNAME"u8) && i + 1 < arguments.Count)
             {
                 name = ++i;
             }
             else
             {
-                return $"ERR Syntax error in HELLO option '{Words.Text(arguments[i])}'";
+                return $"ERR Syntax error in HELLO option '{ArgumentText.Decode(arguments[i])}'";
             }
         }
 
@@ -125,7 +125,7 @@ internal static class ConnectionCommands
 
     private static void Auth(ClientSession session, RequestArguments arguments)
     {
-        session.Confirm(arguments.Count > 3 ? Errors.Syntax
+        session.ReplyOkOrError(arguments.Count > 3 ? Errors.Syntax
             : arguments.Count == 2 && session.Gateway.Users.Find(User.DefaultName)!.NeedsNoPassword
                 ? "ERR AUTH <password> called without any password configured for the default user. "
                     + "Are you sure your configuration is correct?"
@@ -135,9 +135,9 @@ internal static class ConnectionCommands
     /// <summary>Checks a password. An unknown user takes the same time, so that timing does not reveal user names.</summary>
     private static string? Authenticate(ClientSession session, ReadOnlySpan<byte> user, ReadOnlySpan<byte> password)
     {
-        var name = Encoding.Latin1.GetString(user[..Math.Min(user.Length, Words.TextBytesMax)]);
+        var name = Encoding.Latin1.GetString(user[..Math.Min(user.Length, ArgumentText.TextBytesMax)]);
         var known = session.Gateway.Users.Find(name);
-        if ((known ?? Nobody).IsPassword(password) && known is not null)
+        if ((known ?? DummyUser).IsPassword(password) && known is not null)
         {
             session.LogIn(known);
             return null;

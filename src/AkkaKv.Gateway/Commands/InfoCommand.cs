@@ -24,12 +24,12 @@ internal static class InfoCommand
     [
         ("Server", Server), ("Clients", Clients), ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
         ("Replication", Replication), ("CPU", Cpu), ("Modules", static (_, _) => { }), ("Commandstats", StatisticsFields.WriteCommands),
-        ("Errorstats", StatisticsFields.WriteErrors), ("Latencystats", StatisticsFields.WriteTimes), ("Cluster", Cluster),
+        ("Errorstats", StatisticsFields.WriteErrors), ("Latencystats", StatisticsFields.WriteLatencies), ("Cluster", Cluster),
         ("Keyspace", Keyspace), ("Akkakv", AkkaKv),
     ];
 
     /// <summary>Returns true if the request includes a section that aggregates the statistics of every command.</summary>
-    public static bool AsksForMuch(ClientSession _, RequestArguments arguments) =>
+    public static bool IsExpensive(ClientSession _, RequestArguments arguments) =>
         IsWanted(arguments, "Commandstats") || IsWanted(arguments, "Latencystats");
 
     public static void Run(ClientSession session, RequestArguments arguments)
@@ -58,9 +58,9 @@ internal static class InfoCommand
         var isDefault = section is not ("Commandstats" or "Latencystats");
         for (var i = 1; i < arguments.Count; i++)
         {
-            var word = arguments[i];
-            if (Ascii.EqualsIgnoreCase(word, section) || Words.Is(word, "ALL"u8) || Words.Is(word, "EVERYTHING"u8)
-                || (isDefault && Words.Is(word, "DEFAULT"u8)))
+            var argument = arguments[i];
+            if (Ascii.EqualsIgnoreCase(argument, section) || ArgumentText.Is(argument, "ALL"u8) || ArgumentText.Is(argument, "EVERYTHING"u8)
+                || (isDefault && ArgumentText.Is(argument, "DEFAULT"u8)))
             {
                 return true;
             }
@@ -90,19 +90,19 @@ internal static class InfoCommand
 
     private static void Clients(GatewayContext gateway, StringBuilder text)
     {
-        var census = gateway.Figures.Census;
+        var summary = gateway.Statistics.Clients;
         Field(text, "connected_clients", gateway.Sessions.Count);
         Field(text, "cluster_connections", 0);
         Field(text, "maxclients", gateway.MaxClients);
-        Field(text, "client_recent_max_input_buffer", census.InputBytes);
-        Field(text, "client_recent_max_output_buffer", census.OutputBytes);
+        Field(text, "client_recent_max_input_buffer", summary.InputBytes);
+        Field(text, "client_recent_max_output_buffer", summary.OutputBytes);
         Field(text, "tracking_clients", gateway.TrackedKeys?.Trackers ?? 0);
-        var heldUp = gateway.Pause is null ? 0 : gateway.Sessions.Count(static session => session.Value.IsHeldUp);
-        Field(text, "blocked_clients", gateway.Waiting.Count + heldUp);
-        Field(text, "pubsub_clients", census.Listeners);
-        Field(text, "watching_clients", census.Watchers);
-        Field(text, "total_watched_keys", census.WatchedKeys);
-        Field(text, "total_blocking_keys", gateway.Waiting.Keys);
+        var paused = gateway.Pause is null ? 0 : gateway.Sessions.Count(static session => session.Value.IsHeldByPause);
+        Field(text, "blocked_clients", gateway.BlockedClients.Count + paused);
+        Field(text, "pubsub_clients", summary.Subscribers);
+        Field(text, "watching_clients", summary.Watchers);
+        Field(text, "total_watched_keys", summary.WatchedKeys);
+        Field(text, "total_blocking_keys", gateway.BlockedClients.Keys);
     }
 
     private static void Memory(GatewayContext gateway, StringBuilder text)

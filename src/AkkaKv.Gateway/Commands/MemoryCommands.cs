@@ -6,7 +6,7 @@ namespace AkkaKv.Gateway.Commands;
 /// <summary>The server-level MEMORY subcommands. MEMORY USAGE is a data command.</summary>
 internal static class MemoryCommands
 {
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
         new("server", "MEMORY|STATS", "Returns memory usage statistics.", CommandFlags.None, Stats),
         new("server", "MEMORY|DOCTOR", "Reports memory problems.", CommandFlags.None, Doctor),
@@ -22,7 +22,7 @@ internal static class MemoryCommands
         var (used, keys, resident) = (view.State.MemoryBytes, view.State.Count, Environment.WorkingSet);
         var (allocated, committed) = (GC.GetTotalMemory(forceFullCollection: false), GC.GetGCMemoryInfo().TotalCommittedBytes);
         var peak = Math.Max(used, view.Status.MemoryPeak);
-        (string Name, long Value)[] figures =
+        (string Name, long Value)[] counts =
         [
             ("peak.allocated", peak),
             ("total.allocated", used),
@@ -45,8 +45,8 @@ internal static class MemoryCommands
             ("allocator-rss.ratio", (double)resident / Math.Max(1, committed)),
             ("fragmentation", (double)resident / Math.Max(1, used)),
         ];
-        session.Replies.Map(figures.Length + ratios.Length);
-        foreach (var (name, value) in figures)
+        session.Replies.Map(counts.Length + ratios.Length);
+        foreach (var (name, value) in counts)
         {
             session.Replies.Bulk(name);
             session.Replies.Integer(value);

@@ -21,9 +21,9 @@ internal static class MemoryFields
         var scripts = gateway.View.State.ScriptsKept;
         return
         [
-            .. Both("used_memory", used),
-            .. Both("used_memory_rss", resident),
-            .. Both("used_memory_peak", peak),
+            .. WithHumanForm("used_memory", used),
+            .. WithHumanForm("used_memory_rss", resident),
+            .. WithHumanForm("used_memory_peak", peak),
             ("used_memory_peak_perc", Percent(used, peak)),
             ("used_memory_dataset", Number(used)),
             ("used_memory_dataset_perc", Percent(used, used)),
@@ -38,8 +38,8 @@ internal static class MemoryFields
             ("allocator_frag_bytes", Number(committed - allocated)),
             ("allocator_rss_ratio", Ratio(resident, committed)),
             ("allocator_rss_bytes", Number(resident - committed)),
-            .. Both("total_system_memory", heap.TotalAvailableMemoryBytes),
-            .. Both("maxmemory", status.Memory.Max),
+            .. WithHumanForm("total_system_memory", heap.TotalAvailableMemoryBytes),
+            .. WithHumanForm("maxmemory", status.Memory.Max),
             ("maxmemory_policy", status.EvictionPolicy.Name()),
             ("mem_fragmentation_ratio", Ratio(resident, used)),
             ("mem_fragmentation_bytes", Number(resident - used)),
@@ -55,7 +55,8 @@ internal static class MemoryFields
     private static string Percent(long bytes, long of) =>
         (100.0 * bytes / Math.Max(1, of)).ToString("0.00'%'", CultureInfo.InvariantCulture);
 
-    private static (string Name, string Value)[] Both(string name, long bytes) => [(name, Number(bytes)), (name + "_human", Human(bytes))];
+    private static (string Name, string Value)[] WithHumanForm(string name, long bytes) =>
+        [(name, Number(bytes)), (name + "_human", Human(bytes))];
 
     private static string Human(long bytes)
     {

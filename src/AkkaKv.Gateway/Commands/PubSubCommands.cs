@@ -12,47 +12,48 @@ namespace AkkaKv.Gateway.Commands;
 /// </summary>
 internal static class PubSubCommands
 {
-    private const CommandFlags Common = CommandFlags.PubSub | CommandFlags.Loading | CommandFlags.Stale;
-    private const CommandFlags Listening = Common | CommandFlags.NoScript | CommandFlags.WhileSubscribed;
-    private const CommandFlags Speaking = Common | CommandFlags.Fast;
+    private const CommandFlags BaseFlags = CommandFlags.PubSub | CommandFlags.Loading | CommandFlags.Stale;
+    private const CommandFlags SubscribeFlags = BaseFlags | CommandFlags.NoScript | CommandFlags.WhileSubscribed;
+    private const CommandFlags PublishFlags = BaseFlags | CommandFlags.Fast;
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
-        new("pubsub", "SUBSCRIBE channel [channel ...]", "Subscribes to channels.", Listening,
+        new("pubsub", "SUBSCRIBE channel [channel ...]", "Subscribes to channels.", SubscribeFlags,
             static (session, arguments) => Subscribe(session, arguments, ChannelKind.Channel, "subscribe")) { Channels = ChannelUse.All },
-        new("pubsub", "PSUBSCRIBE pattern [pattern ...]", "Subscribes to channels that match patterns.", Listening,
+        new("pubsub", "PSUBSCRIBE pattern [pattern ...]", "Subscribes to channels that match patterns.", SubscribeFlags,
             static (session, arguments) => Subscribe(session, arguments, ChannelKind.Pattern, "psubscribe"))
         { Channels = ChannelUse.Patterns },
-        new("pubsub", "SSUBSCRIBE shardchannel [shardchannel ...]", "Subscribes to shard channels.", Listening,
+        new("pubsub", "SSUBSCRIBE shardchannel [shardchannel ...]", "Subscribes to shard channels.", SubscribeFlags,
             static (session, arguments) => Subscribe(session, arguments, ChannelKind.Shard, "ssubscribe")) { Channels = ChannelUse.All },
-        new("pubsub", "UNSUBSCRIBE [channel ...]", "Unsubscribes from the given channels, or from all.", Listening,
-            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Channel, "unsubscribe"), ListensToMuch),
-        new("pubsub", "PUNSUBSCRIBE [pattern ...]", "Unsubscribes from the given patterns, or from all.", Listening,
-            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Pattern, "punsubscribe"), ListensToMuch),
-        new("pubsub", "SUNSUBSCRIBE [shardchannel ...]", "Unsubscribes from the given shard channels, or from all.", Listening,
-            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Shard, "sunsubscribe"), ListensToMuch),
-        new("pubsub", "PUBLISH channel message", "Sends a message to a channel's subscribers on all servers.", Speaking,
-            static (session, arguments) => Publish(session, arguments, ChannelKind.Channel), SaysMuch) { Channels = ChannelUse.First },
+        new("pubsub", "UNSUBSCRIBE [channel ...]", "Unsubscribes from the given channels, or from all.", SubscribeFlags,
+            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Channel, "unsubscribe"), HasManySubscriptions),
+        new("pubsub", "PUNSUBSCRIBE [pattern ...]", "Unsubscribes from the given patterns, or from all.", SubscribeFlags,
+            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Pattern, "punsubscribe"), HasManySubscriptions),
+        new("pubsub", "SUNSUBSCRIBE [shardchannel ...]", "Unsubscribes from the given shard channels, or from all.", SubscribeFlags,
+            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Shard, "sunsubscribe"), HasManySubscriptions),
+        new("pubsub", "PUBLISH channel message", "Sends a message to a channel's subscribers on all servers.", PublishFlags,
+            static (session, arguments) => Publish(session, arguments, ChannelKind.Channel),
+            IsExpensivePublish) { Channels = ChannelUse.First },
         new("pubsub", "SPUBLISH shardchannel message", "Sends a message to a shard channel's subscribers on all servers.",
-            Speaking, static (session, arguments) => Publish(session, arguments, ChannelKind.Shard), SaysMuch)
+            PublishFlags, static (session, arguments) => Publish(session, arguments, ChannelKind.Shard), IsExpensivePublish)
         { Channels = ChannelUse.First },
         new("pubsub", "PUBSUB CHANNELS|NUMPAT|NUMSUB|SHARDCHANNELS|SHARDNUMSUB|HELP [argument ...]",
-            "Describes the subscriptions on this server.", Common, PubSub, AsksForMuch),
+            "Describes the subscriptions on this server.", BaseFlags, PubSub, IsExpensiveQuery),
     ];
 
     /// <summary>Returns true if the client has so many subscriptions that removing them all is slow.</summary>
-    public static bool ListensToMuch(ClientSession session, RequestArguments arguments) =>
+    public static bool HasManySubscriptions(ClientSession session, RequestArguments arguments) =>
         session.Client.Subscriptions?.Total > Findings.QuickKeysMax;
 
     /// <summary>
     /// Returns true if publishing is slow. A message is copied for the other servers, for the subscribers, and once per matching pattern.
     /// </summary>
-    private static bool SaysMuch(ClientSession session, RequestArguments arguments) =>
-        arguments[2].Length > Findings.QuickBytesMax || session.Gateway.Channels.AreManyPatterns(arguments[1].Length);
+    private static bool IsExpensivePublish(ClientSession session, RequestArguments arguments) =>
+        arguments[2].Length > Findings.QuickBytesMax || session.Gateway.Channels.IsMatchingExpensive(arguments[1].Length);
 
-    private static bool AsksForMuch(ClientSession session, RequestArguments arguments) =>
-        (Words.Is(arguments[1], "CHANNELS"u8) && session.Gateway.Channels[ChannelKind.Channel].Names > Findings.QuickKeysMax)
-        || (Words.Is(arguments[1], "SHARDCHANNELS"u8) && session.Gateway.Channels[ChannelKind.Shard].Names > Findings.QuickKeysMax);
+    private static bool IsExpensiveQuery(ClientSession session, RequestArguments arguments) =>
+        (ArgumentText.Is(arguments[1], "CHANNELS"u8) && session.Gateway.Channels[ChannelKind.Channel].Names > Findings.QuickKeysMax)
+        || (ArgumentText.Is(arguments[1], "SHARDCHANNELS"u8) && session.Gateway.Channels[ChannelKind.Shard].Names > Findings.QuickKeysMax);
 
     private static void Subscribe(ClientSession session, RequestArguments arguments, ChannelKind kind, string command)
     {
@@ -111,23 +112,23 @@ internal static class PubSubCommands
 
     private static void PubSub(ClientSession session, RequestArguments arguments)
     {
-        var about = arguments[1];
+        var subcommand = arguments[1];
         var count = arguments.Count;
-        var isShard = Words.Is(about, "SHARDCHANNELS"u8) || Words.Is(about, "SHARDNUMSUB"u8);
+        var isShard = ArgumentText.Is(subcommand, "SHARDCHANNELS"u8) || ArgumentText.Is(subcommand, "SHARDNUMSUB"u8);
         var table = session.Gateway.Channels[isShard ? ChannelKind.Shard : ChannelKind.Channel];
-        if ((Words.Is(about, "CHANNELS"u8) || Words.Is(about, "SHARDCHANNELS"u8)) && count <= 3)
+        if ((ArgumentText.Is(subcommand, "CHANNELS"u8) || ArgumentText.Is(subcommand, "SHARDCHANNELS"u8)) && count <= 3)
         {
             ListChannels(session, arguments, table);
         }
-        else if (Words.Is(about, "NUMSUB"u8) || Words.Is(about, "SHARDNUMSUB"u8))
+        else if (ArgumentText.Is(subcommand, "NUMSUB"u8) || ArgumentText.Is(subcommand, "SHARDNUMSUB"u8))
         {
-            CountListeners(session, arguments, table);
+            CountSubscribers(session, arguments, table);
         }
-        else if (Words.Is(about, "NUMPAT"u8) && count == 2)
+        else if (ArgumentText.Is(subcommand, "NUMPAT"u8) && count == 2)
         {
             session.Replies.Integer(session.Gateway.Channels[ChannelKind.Pattern].Names);
         }
-        else if (Words.Is(about, "HELP"u8) && count == 2)
+        else if (ArgumentText.Is(subcommand, "HELP"u8) && count == 2)
         {
             session.Replies.Lines("PUBSUB <subcommand> [<arg> ...]. Subcommands are:",
                 "CHANNELS [<pattern>], NUMPAT, NUMSUB [<channel> ...], SHARDCHANNELS [<pattern>], SHARDNUMSUB [<shardchannel> ...]");
@@ -139,13 +140,13 @@ internal static class PubSubCommands
         }
     }
 
-    private static void ListChannels(ClientSession session, RequestArguments arguments, AudienceTable<ClientSession> table)
+    private static void ListChannels(ClientSession session, RequestArguments arguments, SubscriberTable<ClientSession> table)
     {
         var found = new List<byte[]>();
-        foreach (var audience in table.All)
+        foreach (var subscribers in table.All)
         {
-            if (arguments.Count == 2 || Glob.IsMatch(arguments[2], audience.Name))
-                found.Add(audience.Name);
+            if (arguments.Count == 2 || Glob.IsMatch(arguments[2], subscribers.Name))
+                found.Add(subscribers.Name);
         }
 
         session.Replies.Array(found.Count);
@@ -153,7 +154,7 @@ internal static class PubSubCommands
             session.Replies.Bulk(found[i]);
     }
 
-    private static void CountListeners(ClientSession session, RequestArguments arguments, AudienceTable<ClientSession> table)
+    private static void CountSubscribers(ClientSession session, RequestArguments arguments, SubscriberTable<ClientSession> table)
     {
         session.Replies.Array(2 * (arguments.Count - 2));
         for (var i = 2; i < arguments.Count; i++)
@@ -170,14 +171,14 @@ internal static class PubSubCommands
     private static void Confirm(ClientSession session, ChannelKind kind, string command, byte[]? name) =>
         Confirm(session, kind, command, name, name is not null);
 
-    private static void Confirm(ClientSession session, ChannelKind kind, string command, ReadOnlySpan<byte> name, bool isName = true)
+    private static void Confirm(ClientSession session, ChannelKind kind, string command, ReadOnlySpan<byte> name, bool hasName = true)
     {
         session.Replies.Push(3);
         session.Replies.Bulk(command);
-        if (isName)
+        if (hasName)
             session.Replies.Bulk(name);
         else
             session.Replies.Null();
-        session.Replies.Integer(session.Client.Subscriptions?.Heard(kind) ?? 0);
+        session.Replies.Integer(session.Client.Subscriptions?.ConfirmationCount(kind) ?? 0);
     }
 }

@@ -15,25 +15,26 @@ internal static class ScriptCommands
     private const string Unkillable = "UNKILLABLE the script is on its way to all servers, and ends by itself in a moment";
 
     /// <summary>How long to wait for the replica, which replies immediately if it is running.</summary>
-    private const long PatienceMilliseconds = 1000;
+    private const long TimeoutMilliseconds = 1000;
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
-        Row("SCRIPT|KILL", "Cancels the scripts on this server that are waiting for a leader."),
-        Row("FUNCTION|KILL", "Does the same as SCRIPT KILL."),
+        Declare("SCRIPT|KILL", "Cancels the scripts on this server that are waiting for a leader."),
+        Declare("FUNCTION|KILL", "Does the same as SCRIPT KILL."),
     ];
 
-    private static LocalCommand Row(string line, string summary) =>
-        new("scripting", line, summary, CommandFlags.NoScript, Kill, isDone: IsAnswered) { PatienceIn = static _ => PatienceMilliseconds };
+    private static LocalCommand Declare(string syntax, string summary) =>
+        new("scripting", syntax, summary, CommandFlags.NoScript, Kill,
+            isDone: HasReplicaReplied) { GetTimeout = static _ => TimeoutMilliseconds };
 
-    private static bool IsAnswered(ClientSession session, RequestArguments arguments, LogIndex since)
+    private static bool HasReplicaReplied(ClientSession session, RequestArguments arguments, LogIndex since)
     {
         if (session.Client.ScriptKill is null)
         {
             var kill = session.Client.ScriptKill = new ScriptKill();
-            session.Gateway.KeyValue.Tell(new KillScripts(OnAnswer), ActorRefs.NoSender);
+            session.Gateway.KeyValue.Tell(new KillScripts(OnReply), ActorRefs.NoSender);
 
-            void OnAnswer(int killed, int left)
+            void OnReply(int killed, int left)
             {
                 kill.Error = killed > 0 ? "" : left > 0 ? Unkillable : NotBusy;
                 session.Wake();

@@ -10,21 +10,21 @@ internal static class StatisticsFields
 {
     public static void WriteTotals(GatewayContext gateway, StringBuilder text)
     {
-        var (figures, state) = (gateway.Figures, gateway.View.State);
-        var (commands, received, sent) = figures.Rates;
-        Field(text, "total_connections_received", figures.ConnectionsReceived);
-        Field(text, "total_commands_processed", figures.Commands);
+        var (statistics, state) = (gateway.Statistics, gateway.View.State);
+        var (commands, received, sent) = statistics.Rates;
+        Field(text, "total_connections_received", statistics.ConnectionsReceived);
+        Field(text, "total_commands_processed", statistics.Commands);
         Field(text, "instantaneous_ops_per_sec", (long)commands);
-        Field(text, "total_net_input_bytes", figures.BytesReceived);
-        Field(text, "total_net_output_bytes", figures.BytesSent);
+        Field(text, "total_net_input_bytes", statistics.BytesReceived);
+        Field(text, "total_net_output_bytes", statistics.BytesSent);
         Field(text, "instantaneous_input_kbps", (received / 1024).ToString("0.00", CultureInfo.InvariantCulture));
         Field(text, "instantaneous_output_kbps", (sent / 1024).ToString("0.00", CultureInfo.InvariantCulture));
-        Field(text, "rejected_connections", figures.ConnectionsRejected);
+        Field(text, "rejected_connections", statistics.ConnectionsRejected);
         Field(text, "expired_keys", state.ExpiredCount);
         Field(text, "expired_subkeys", state.ExpiredFieldsCount);
         Field(text, "evicted_keys", state.EvictedCount);
-        Field(text, "keyspace_hits", figures.Hits);
-        Field(text, "keyspace_misses", figures.Misses);
+        Field(text, "keyspace_hits", statistics.Hits);
+        Field(text, "keyspace_misses", statistics.Misses);
         Field(text, "pubsub_channels", gateway.Channels[ChannelKind.Channel].Names);
         Field(text, "pubsub_patterns", gateway.Channels[ChannelKind.Pattern].Names);
         Field(text, "pubsubshard_channels", gateway.Channels[ChannelKind.Shard].Names);
@@ -33,40 +33,40 @@ internal static class StatisticsFields
         Field(text, "tracking_total_keys", gateway.TrackedKeys?.Keys ?? 0);
         Field(text, "tracking_total_items", gateway.TrackedKeys?.Copies ?? 0);
         Field(text, "tracking_total_prefixes", gateway.TrackedKeys?.Prefixes ?? 0);
-        Field(text, "total_error_replies", figures.ErrorReplies);
-        Field(text, "client_output_buffer_limit_disconnections", figures.OutputDisconnections);
-        Field(text, "acl_access_denied_auth", figures.DenialsOf("auth"));
-        Field(text, "acl_access_denied_cmd", figures.DenialsOf("command"));
-        Field(text, "acl_access_denied_key", figures.DenialsOf("key"));
-        Field(text, "acl_access_denied_channel", figures.DenialsOf("channel"));
+        Field(text, "total_error_replies", statistics.ErrorReplies);
+        Field(text, "client_output_buffer_limit_disconnections", statistics.OutputDisconnections);
+        Field(text, "acl_access_denied_auth", statistics.DenialsOf("auth"));
+        Field(text, "acl_access_denied_cmd", statistics.DenialsOf("command"));
+        Field(text, "acl_access_denied_key", statistics.DenialsOf("key"));
+        Field(text, "acl_access_denied_channel", statistics.DenialsOf("channel"));
     }
 
     public static void WriteCommands(GatewayContext gateway, StringBuilder text)
     {
-        foreach (var (name, figures) in gateway.Figures.ByCommand())
+        foreach (var (name, statistics) in gateway.Statistics.ByCommand())
         {
-            var average = figures.Microseconds / Math.Max(1, figures.Calls);
+            var average = statistics.Microseconds / Math.Max(1, statistics.Calls);
             Field(text, "cmdstat_" + name, string.Create(
                 CultureInfo.InvariantCulture,
-                $"calls={figures.Calls},usec={(long)figures.Microseconds},usec_per_call={average:0.00},"
-                + $"rejected_calls={figures.Rejected},failed_calls={figures.Failed}"));
+                $"calls={statistics.Calls},usec={(long)statistics.Microseconds},usec_per_call={average:0.00},"
+                + $"rejected_calls={statistics.Rejected},failed_calls={statistics.Failed}"));
         }
     }
 
     public static void WriteErrors(GatewayContext gateway, StringBuilder text)
     {
-        foreach (var (kind, count) in gateway.Figures.Errors)
+        foreach (var (kind, count) in gateway.Statistics.Errors)
             Field(text, "errorstat_" + kind, string.Create(CultureInfo.InvariantCulture, $"count={count}"));
     }
 
-    public static void WriteTimes(GatewayContext gateway, StringBuilder text)
+    public static void WriteLatencies(GatewayContext gateway, StringBuilder text)
     {
-        foreach (var (name, figures) in gateway.Figures.ByCommand())
+        foreach (var (name, statistics) in gateway.Statistics.ByCommand())
         {
-            if (figures.Calls == 0)
+            if (statistics.Calls == 0)
                 continue;
             var times = string.Join(',', new[] { 50, 99, 99.9 }.Select(percent => string.Create(
-                CultureInfo.InvariantCulture, $"p{percent}={figures.Times.Percentile(percent) / 1000.0:0.000}")));
+                CultureInfo.InvariantCulture, $"p{percent}={statistics.Latencies.Percentile(percent) / 1000.0:0.000}")));
             Field(text, "latency_percentiles_usec_" + name, times);
         }
     }

@@ -13,43 +13,43 @@ namespace AkkaKv.Gateway.Commands;
 internal static class Subcommands
 {
     /// <summary>Returns the top-level commands, including a generated container for each group of subcommands.</summary>
-    public static ImmutableArray<Declaration> Gather(Declaration[] rows) =>
+    public static ImmutableArray<Declaration> Group(Declaration[] commands) =>
     [
-        .. rows.Where(row => row.Parent is null),
-        .. rows.Where(row => row.Parent is not null).GroupBy(row => row.Parent!).Select(ParentOf),
+        .. commands.Where(command => command.Parent is null),
+        .. commands.Where(command => command.Parent is not null).GroupBy(command => command.Parent!).Select(ParentOf),
     ];
 
-    public static Declaration? Find(LocalCommand parent, ReadOnlySpan<byte> word)
+    public static Declaration? Find(LocalCommand parent, ReadOnlySpan<byte> name)
     {
-        foreach (var row in parent.Subcommands)
+        foreach (var command in parent.Subcommands)
         {
-            if (Ascii.EqualsIgnoreCase(word, row.Name.AsSpan(parent.Name.Length + 1)))
-                return row;
+            if (Ascii.EqualsIgnoreCase(name, command.Name.AsSpan(parent.Name.Length + 1)))
+                return command;
         }
 
         return null;
     }
 
     /// <summary>Returns the error for a request that matched a container but none of its subcommands; null for HELP.</summary>
-    public static string? Objection(LocalCommand parent, RequestArguments arguments) =>
-        Words.Is(arguments[1], "HELP"u8) ? null : Errors.UnknownSubcommand(arguments, parent.Name);
+    public static string? Validate(LocalCommand parent, RequestArguments arguments) =>
+        ArgumentText.Is(arguments[1], "HELP"u8) ? null : Errors.UnknownSubcommand(arguments, parent.Name);
 
-    private static LocalCommand ParentOf(IGrouping<string, Declaration> rows)
+    private static LocalCommand ParentOf(IGrouping<string, Declaration> commands)
     {
-        var name = rows.Key.ToUpperInvariant();
-        var line = string.Create(CultureInfo.InvariantCulture, $"{name} subcommand [argument ...]");
-        return new(rows.First().Group, line, $"A group of subcommands; see {name} HELP.", CommandFlags.None, Answer)
+        var name = commands.Key.ToUpperInvariant();
+        var syntax = string.Create(CultureInfo.InvariantCulture, $"{name} subcommand [argument ...]");
+        return new(commands.First().Group, syntax, $"A group of subcommands; see {name} HELP.", CommandFlags.None, WriteHelp)
         {
-            Subcommands = [.. rows],
+            Subcommands = [.. commands],
         };
     }
 
-    private static void Answer(ClientSession session, RequestArguments arguments)
+    private static void WriteHelp(ClientSession session, RequestArguments arguments)
     {
         var parent = (LocalCommand)CommandTable.Find(arguments[0])!;
         session.Replies.Lines([.. parent.Subcommands.SelectMany(LinesOf)]);
     }
 
-    private static string[] LinesOf(Declaration row) =>
-        [$"{row.Name.Replace('|', ' ').ToUpperInvariant()} {row.Syntax}".TrimEnd(), "    " + row.Summary];
+    private static string[] LinesOf(Declaration command) =>
+        [$"{command.Name.Replace('|', ' ').ToUpperInvariant()} {command.Syntax}".TrimEnd(), "    " + command.Summary];
 }

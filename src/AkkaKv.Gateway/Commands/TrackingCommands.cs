@@ -14,13 +14,13 @@ internal static class TrackingCommands
     private const int PrefixesMax = 256;
     private const string Rule = "Prefixes for a single client must not overlap.";
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
         new("connection", "CLIENT|TRACKING ON|OFF [REDIRECT client-id] [PREFIX prefix] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
             "Turns invalidation messages for client-side caching on or off.", Flags,
-            static (session, arguments) => session.Confirm(Set(session, arguments))),
+            static (session, arguments) => session.ReplyOkOrError(Set(session, arguments))),
         new("connection", "CLIENT|CACHING YES|NO", "Sets whether the keys of the next command are tracked.", Flags,
-            static (session, arguments) => session.Confirm(SetCaching(session.Client.Tracker, arguments[2]))),
+            static (session, arguments) => session.ReplyOkOrError(SetCaching(session.Client.Tracker, arguments[2]))),
         new("connection", "CLIENT|TRACKINGINFO", "Returns the tracking settings of this connection.", Flags, Describe),
         new("connection", "CLIENT|GETREDIR", "Returns the ID of the client that receives this client's invalidations.", Flags,
             static (session, _) => session.Replies.Integer(session.Client.Tracker?.Redirect ?? -1)),
@@ -29,8 +29,8 @@ internal static class TrackingCommands
     /// <summary>Executes CLIENT TRACKING ON or OFF. Returns an error, or null on success.</summary>
     private static string? Set(ClientSession session, RequestArguments arguments)
     {
-        var (isOn, before) = (Words.Is(arguments[2], "ON"u8), session.Client.Tracker);
-        if (!isOn && !Words.Is(arguments[2], "OFF"u8))
+        var (isOn, before) = (ArgumentText.Is(arguments[2], "ON"u8), session.Client.Tracker);
+        if (!isOn && !ArgumentText.Is(arguments[2], "OFF"u8))
             return Errors.Syntax;
         if (Read(session, arguments, before, out var tracker) is { } error)
             return error;
@@ -41,12 +41,12 @@ internal static class TrackingCommands
     }
 
     /// <summary>Executes CLIENT CACHING YES or NO. Returns an error, or null on success.</summary>
-    private static string? SetCaching(Tracker? tracker, ReadOnlySpan<byte> answer)
+    private static string? SetCaching(Tracker? tracker, ReadOnlySpan<byte> argument)
     {
         if (tracker is not ({ IsOptIn: true } or { IsOptOut: true }))
             return "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled";
-        var isYes = Words.Is(answer, "YES"u8);
-        if (!isYes && !Words.Is(answer, "NO"u8))
+        var isYes = ArgumentText.Is(argument, "YES"u8);
+        if (!isYes && !ArgumentText.Is(argument, "NO"u8))
             return Errors.Syntax;
         if (isYes && !tracker.IsOptIn)
             return "ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.";
@@ -115,7 +115,7 @@ internal static class TrackingCommands
         for (var i = 3; i < arguments.Count; i++)
         {
             var hasMore = i + 1 < arguments.Count;
-            if (Words.Is(arguments[i], "REDIRECT"u8) && hasMore)
+            if (ArgumentText.Is(arguments[i], "REDIRECT"u8) && hasMore)
             {
                 if (redirect != 0)
                     return "ERR A client can only redirect to a single other client";
@@ -124,23 +124,23 @@ internal static class TrackingCommands
                 if (redirect != 0 && session.Gateway.Find(redirect) is null)
                     return "ERR The client ID you want redirect to does not exist";
             }
-            else if (Words.Is(arguments[i], "PREFIX"u8) && hasMore)
+            else if (ArgumentText.Is(arguments[i], "PREFIX"u8) && hasMore)
             {
                 prefixes.Add(arguments[++i].ToArray());
             }
-            else if (Words.Is(arguments[i], "BCAST"u8))
+            else if (ArgumentText.Is(arguments[i], "BCAST"u8))
             {
                 isBroadcast = true;
             }
-            else if (Words.Is(arguments[i], "OPTIN"u8))
+            else if (ArgumentText.Is(arguments[i], "OPTIN"u8))
             {
                 isOptIn = true;
             }
-            else if (Words.Is(arguments[i], "OPTOUT"u8))
+            else if (ArgumentText.Is(arguments[i], "OPTOUT"u8))
             {
                 isOptOut = true;
             }
-            else if (Words.Is(arguments[i], "NOLOOP"u8))
+            else if (ArgumentText.Is(arguments[i], "NOLOOP"u8))
             {
                 skipsOwn = true;
             }
@@ -150,7 +150,7 @@ internal static class TrackingCommands
             }
         }
 
-        if (Words.Is(arguments[2], "OFF"u8))
+        if (ArgumentText.Is(arguments[2], "OFF"u8))
             return null;
         var modes = (isBroadcast, isOptIn, isOptOut);
         var error = Conflict(modes, prefixes.Count > 0, before) ?? Overlap(prefixes, before?.Prefixes ?? []);
@@ -199,9 +199,14 @@ internal static class TrackingCommands
             if (prefixes[i].Length > Limits.KeyBytesMax)
                 return $"ERR prefix is longer than the {Limits.KeyBytesMax} bytes allowed";
             if (Array.Find(before, other => Overlaps(prefixes[i], other)) is { } existing)
-                return $"ERR Prefix '{Words.Text(prefixes[i])}' overlaps with an existing prefix '{Words.Text(existing)}'. {Rule}";
+            {
+                return $"ERR Prefix '{ArgumentText.Decode(prefixes[i])}' overlaps with an existing prefix '{ArgumentText.Decode(existing)}'. {Rule}";
+            }
+
             if (prefixes.Find(other => other != prefixes[i] && Overlaps(prefixes[i], other)) is { } given)
-                return $"ERR Prefix '{Words.Text(prefixes[i])}' overlaps with another provided prefix '{Words.Text(given)}'. {Rule}";
+            {
+                return $"ERR Prefix '{ArgumentText.Decode(prefixes[i])}' overlaps with another provided prefix '{ArgumentText.Decode(given)}'. {Rule}";
+            }
         }
 
         return null;

@@ -8,7 +8,7 @@ internal static class TransactionCommands
 {
     private const CommandFlags Flags = CommandFlags.NoScript | CommandFlags.Loading | CommandFlags.Stale;
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
         new("transactions", "MULTI", "Starts a transaction: queues commands until EXEC.", Flags | CommandFlags.Fast | CommandFlags.NoMulti,
             static (_, _) => { }),

@@ -14,60 +14,61 @@ internal static class WaitCommands
 {
     private const string OutOfRange = "ERR value is out of range, must be positive";
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
         new("generic", "WAIT numreplicas timeout", "Waits until earlier writes are on disk on numreplicas other servers.",
             CommandFlags.None, Wait, isDone: static (session, arguments, since) =>
-                Objection(arguments) is not null || NumberAt(arguments, 1) <= OthersWith(session, since))
+                Validate(arguments) is not null || NumberAt(arguments, 1) <= CountRemoteCopies(session, since))
         { Categories = Categories.Connection },
         new("generic", "WAITAOF numlocal numreplicas timeout",
             "Waits until earlier writes are on disk locally and on numreplicas other servers.",
             CommandFlags.None, WaitAof, isDone: static (session, arguments, since) =>
-                Objection(arguments) is not null
-                || (NumberAt(arguments, 1) <= HereWith(session, since) && NumberAt(arguments, 2) <= OthersWith(session, since)))
+                Validate(arguments) is not null
+                || (NumberAt(arguments, 1) <= CountLocalCopies(session, since)
+                    && NumberAt(arguments, 2) <= CountRemoteCopies(session, since)))
         { Categories = Categories.Connection },
     ];
 
     private static void Wait(ClientSession session, RequestArguments arguments)
     {
-        if (Objection(arguments) is { } error)
+        if (Validate(arguments) is { } error)
             session.Replies.Error(error);
         else
-            session.Replies.Integer(OthersWith(session, session.Since));
+            session.Replies.Integer(CountRemoteCopies(session, session.WaitIndex));
     }
 
     private static void WaitAof(ClientSession session, RequestArguments arguments)
     {
-        if (Objection(arguments) is { } error)
+        if (Validate(arguments) is { } error)
         {
             session.Replies.Error(error);
             return;
         }
 
         session.Replies.Array(2);
-        session.Replies.Integer(HereWith(session, session.Since));
-        session.Replies.Integer(OthersWith(session, session.Since));
+        session.Replies.Integer(CountLocalCopies(session, session.WaitIndex));
+        session.Replies.Integer(CountRemoteCopies(session, session.WaitIndex));
     }
 
     /// <summary>Returns 1 if this server is known to have the log on disk up to an index, otherwise 0.</summary>
-    private static int HereWith(ClientSession session, LogIndex index)
+    private static int CountLocalCopies(ClientSession session, LogIndex index)
     {
         var status = session.Gateway.View.Status;
         return status.Peers.Any(peer => peer.Id == status.Id && index <= peer.Match) ? 1 : 0;
     }
 
     /// <summary>Returns the number of other servers known to have the log on disk up to an index.</summary>
-    private static int OthersWith(ClientSession session, LogIndex index)
+    private static int CountRemoteCopies(ClientSession session, LogIndex index)
     {
         var status = session.Gateway.View.Status;
-        var ofEveryWrite = Math.Max(1, session.Gateway.Settings.ClientEndpoints.Length) / 2;
-        return Math.Max(ofEveryWrite, status.Peers.Count(peer => peer.Id != status.Id && index <= peer.Match));
+        var guaranteed = Math.Max(1, session.Gateway.Settings.ClientEndpoints.Length) / 2;
+        return Math.Max(guaranteed, status.Peers.Count(peer => peer.Id != status.Id && index <= peer.Match));
     }
 
-    private static long NumberAt(RequestArguments arguments, int place) =>
-        RespNumber.TryParse(arguments[place], out var number) ? number : 0;
+    private static long NumberAt(RequestArguments arguments, int index) =>
+        RespNumber.TryParse(arguments[index], out var number) ? number : 0;
 
-    private static string? Objection(RequestArguments arguments)
+    private static string? Validate(RequestArguments arguments)
     {
         for (var i = 1; i < arguments.Count; i++)
         {

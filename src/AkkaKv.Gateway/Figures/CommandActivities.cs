@@ -15,27 +15,27 @@ public static class CommandActivities
     private static readonly ActivitySource Source = new(SourceName);
 
     /// <summary>True if a listener is attached.</summary>
-    public static bool AreWanted => Source.HasListeners();
+    public static bool HasListeners => Source.HasListeners();
 
     /// <summary>Adds the stages of a write as children of the current activity.</summary>
     /// <param name="source">The source of the current activity.</param>
     /// <param name="times">The timings of the write.</param>
-    /// <param name="answered">When the command completed.</param>
-    public static void AddParts(ActivitySource source, EntryTimes times, DateTime answered)
+    /// <param name="repliedAt">When the command completed.</param>
+    public static void AddStages(ActivitySource source, EntryTimes times, DateTime repliedAt)
     {
         if (Activity.Current is not { IsAllDataRequested: true } command)
             return;
-        var (received, committed) = (answered - times.Received, answered - times.Committed);
+        var (received, committed) = (repliedAt - times.Received, repliedAt - times.Committed);
         Add("queue", command.StartTimeUtc, received);
         Add("replicate", received, committed);
         if (times.Durable is { } durable)
-            Add("sync", received, answered - durable);
-        Add("apply", committed, answered);
+            Add("sync", received, repliedAt - durable);
+        Add("apply", committed, repliedAt);
 
         void Add(string name, DateTime start, DateTime end)
         {
-            using var part = source.StartActivity(name, ActivityKind.Internal, parentContext: default, startTime: start);
-            part?.SetEndTime(end);
+            using var stage = source.StartActivity(name, ActivityKind.Internal, parentContext: default, startTime: start);
+            stage?.SetEndTime(end);
         }
     }
 
@@ -47,7 +47,7 @@ public static class CommandActivities
     /// <param name="client">The client that sent the commands.</param>
     /// <param name="write">The timings of a write; null for a read.</param>
     internal static void Add(
-        string name, int count, string? error, long since, ClientInfo client, (EntryTimes Times, long Answered)? write)
+        string name, int count, string? error, long since, ClientInfo client, (EntryTimes Times, long RepliedAt)? write)
     {
         var now = DateTime.UtcNow;
         using var command = Source.StartActivity(
@@ -61,8 +61,8 @@ public static class CommandActivities
             command.SetTag("db.operation.batch.size", count);
         if (error is not null)
             command.SetTag("db.response.status_code", error).SetTag("error.type", error).SetStatus(ActivityStatusCode.Error);
-        if (write is { } way)
-            AddParts(Source, way.Times, now - Stopwatch.GetElapsedTime(way.Answered));
+        if (write is { } timings)
+            AddStages(Source, timings.Times, now - Stopwatch.GetElapsedTime(timings.RepliedAt));
         command.SetEndTime(now);
     }
 }

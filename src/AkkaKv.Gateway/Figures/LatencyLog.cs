@@ -23,11 +23,11 @@ internal sealed class LatencyLog
     /// <summary>The highest latency since the last reset, in milliseconds.</summary>
     public long Longest => Volatile.Read(ref _longest);
 
-    public bool IsLong(double milliseconds) => Threshold is > 0 and var threshold && milliseconds >= threshold;
+    public bool IsSpike(double milliseconds) => Threshold is > 0 and var threshold && milliseconds >= threshold;
 
-    public void Note(long unixSeconds, double milliseconds)
+    public void Record(long unixSeconds, double milliseconds)
     {
-        if (!IsLong(milliseconds))
+        if (!IsSpike(milliseconds))
             return;
         var (time, length) = (unixSeconds, (long)milliseconds);
         lock (_samples)
@@ -56,15 +56,15 @@ internal sealed class LatencyLog
 
     /// <summary>Removes all samples.</summary>
     /// <returns>False if there were none.</returns>
-    public bool Forget()
+    public bool Reset()
     {
         lock (_samples)
         {
-            var hadSome = _last.Time > 0;
+            var hadSamples = _last.Time > 0;
             _samples.Clear();
             _last = default;
             _longest = 0;
-            return hadSome;
+            return hadSamples;
         }
     }
 }

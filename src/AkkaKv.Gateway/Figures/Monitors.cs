@@ -20,7 +20,7 @@ internal sealed class Monitors(GatewayContext gateway)
     private readonly Lock _lock = new();
     private volatile ClientSession[] _clients = [];
 
-    public bool AreThereAny => _clients.Length > 0;
+    public bool IsActive => _clients.Length > 0;
 
     public bool Has(ClientSession client) => Array.IndexOf(_clients, client) >= 0;
 
@@ -41,14 +41,14 @@ internal sealed class Monitors(GatewayContext gateway)
 
     public void Remove(ClientSession client)
     {
-        if (!AreThereAny)
+        if (!IsActive)
             return;
         lock (_lock)
             _clients = Array.FindAll(_clients, other => other != client);
     }
 
     /// <summary>Sends a command to all monitors. Administrative commands are omitted, as in Redis.</summary>
-    public void Tell(ClientSession speaker, Declaration command, RequestArguments arguments)
+    public void Publish(ClientSession sender, Declaration command, RequestArguments arguments)
     {
         if (command.Is(CommandFlags.Admin))
             return;
@@ -57,8 +57,8 @@ internal sealed class Monitors(GatewayContext gateway)
         line.Raw("+"u8);
         line.Raw(System.Text.Encoding.UTF8.GetBytes(string.Create(
             CultureInfo.InvariantCulture,
-            $"{now / 1_000_000}.{now % 1_000_000:000000} [{speaker.Client.Database} {speaker.Client.Address}]")));
-        foreach (var argument in ShownArguments.Of(command, arguments, ArgumentBytesMax, ArgumentsMax))
+            $"{now / 1_000_000}.{now % 1_000_000:000000} [{sender.Client.Database} {sender.Client.Address}]")));
+        foreach (var argument in RedactedArguments.Of(command, arguments, ArgumentBytesMax, ArgumentsMax))
             Quote(line, argument);
         line.Raw("\r\n"u8);
         gateway.Channels.Send(_clients, new ClientMessage(line));
@@ -70,11 +70,11 @@ internal sealed class Monitors(GatewayContext gateway)
         var end = 0;
         quoted[end++] = (byte)' ';
         quoted[end++] = (byte)'"';
-        foreach (var letter in argument)
+        foreach (var character in argument)
         {
-            var escape = letter switch
+            var escape = character switch
             {
-                (byte)'"' or (byte)'\\' => letter,
+                (byte)'"' or (byte)'\\' => character,
                 (byte)'\n' => (byte)'n',
                 (byte)'\r' => (byte)'r',
                 (byte)'\t' => (byte)'t',
@@ -85,11 +85,11 @@ internal sealed class Monitors(GatewayContext gateway)
             };
             if (escape != 0)
                 quoted[end++] = (byte)'\\';
-            quoted[end++] = escape == 0 ? letter : escape;
+            quoted[end++] = escape == 0 ? character : escape;
             if (escape == 'x')
             {
-                quoted[end++] = Digit(letter >> 4);
-                quoted[end++] = Digit(letter & 15);
+                quoted[end++] = Digit(character >> 4);
+                quoted[end++] = Digit(character & 15);
             }
         }
 

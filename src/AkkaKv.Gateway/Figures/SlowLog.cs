@@ -13,7 +13,7 @@ internal sealed class SlowLog
     public const long ThresholdOff = -1;
 
     /// <summary>Consecutive fast commands are timed individually only if the threshold is below this many microseconds.</summary>
-    private const int FineTime = 1000;
+    private const int PerCommandTimingMicroseconds = 1000;
 
     private readonly LinkedList<SlowCommand> _entries = new();
     private long _threshold = 10_000;
@@ -27,7 +27,7 @@ internal sealed class SlowLog
         set => Volatile.Write(ref _threshold, value);
     }
 
-    public bool IsFine => Threshold is >= 0 and < FineTime;
+    public bool TimesEachCommand => Threshold is >= 0 and < PerCommandTimingMicroseconds;
 
     public int CountMax
     {
@@ -36,7 +36,7 @@ internal sealed class SlowLog
         {
             Volatile.Write(ref _countMax, value);
             lock (_entries)
-                Shorten();
+                Trim();
         }
     }
 
@@ -53,11 +53,11 @@ internal sealed class SlowLog
 
     public void Add(long unixSeconds, double microseconds, Declaration command, RequestArguments arguments, ClientInfo client)
     {
-        var shown = ShownArguments.Of(command, arguments, bytesMax: 128, countMax: 32);
+        var shown = RedactedArguments.Of(command, arguments, bytesMax: 128, countMax: 32);
         lock (_entries)
         {
             _entries.AddFirst(new SlowCommand(_next++, unixSeconds, (long)microseconds, shown, client.Address, client.Name));
-            Shorten();
+            Trim();
         }
     }
 
@@ -74,7 +74,7 @@ internal sealed class SlowLog
             _entries.Clear();
     }
 
-    private void Shorten()
+    private void Trim()
     {
         while (_entries.Count > CountMax)
             _entries.RemoveLast();

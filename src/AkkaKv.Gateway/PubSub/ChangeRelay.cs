@@ -23,7 +23,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
     /// <summary>Counts of the entries with relevant changes: those that began to be applied, those applied, and those published.</summary>
     private long _begun;
     private long _applied;
-    private long _told;
+    private long _published;
 
     /// <summary>A batch of changes, or a gap if the changes are null.</summary>
     /// <param name="UpTo">The number of entries that are published once this batch is.</param>
@@ -56,13 +56,13 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
     /// Returns true if the messages for all changes up to a <see cref="Mark"/> are queued in their sessions. Otherwise the session is woken
     /// after the next batch. Callable from any thread.
     /// </summary>
-    public bool HasTold(long mark, ClientSession session)
+    public bool HasPublished(long mark, ClientSession session)
     {
-        if (mark <= Volatile.Read(ref _told))
+        if (mark <= Volatile.Read(ref _published))
             return true;
         _waiting.Enqueue(session);
         Interlocked.MemoryBarrier();
-        return mark <= Volatile.Read(ref _told);
+        return mark <= Volatile.Read(ref _published);
     }
 
     /// <summary>Publishes a relayed batch. Runs in the publisher actor.</summary>
@@ -72,16 +72,16 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
         var upTo = relayed.UpTo;
         if (relayed.Changes is { } changes)
         {
-            Tell(changes);
+            Publish(changes);
         }
         else
         {
             Interlocked.Exchange(ref _hasGap, 0); // Changes dropped from now on form a new gap.
             upTo = Volatile.Read(ref _applied);
-            TellOfGap();
+            PublishGap();
         }
 
-        Interlocked.Exchange(ref _told, Math.Max(_told, upTo));
+        Interlocked.Exchange(ref _published, Math.Max(_published, upTo));
         for (var left = _waiting.Count; left > 0 && _waiting.TryDequeue(out var session); left--)
             session.Wake();
     }
@@ -106,8 +106,8 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
             publisher.Tell(new Relayed(this, null, 0, 0), ActorRefs.NoSender);
     }
 
-    protected abstract void Tell(KeyChange[] changes);
+    protected abstract void Publish(KeyChange[] changes);
 
     /// <summary>Handles dropped changes: any key may have changed.</summary>
-    protected abstract void TellOfGap();
+    protected abstract void PublishGap();
 }

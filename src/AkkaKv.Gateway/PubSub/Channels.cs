@@ -9,14 +9,14 @@ internal sealed class Channels(GatewayContext gateway)
     /// The matching steps allowed per byte of channel name and pattern. Ordinary patterns need one or two; a pathological pattern exceeds
     /// the budget and matches nothing.
     /// </summary>
-    private const int StepsOfByte = 16;
+    private const int MatchStepsPerByte = 16;
 
-    private readonly AudienceTable<ClientSession>[] _tables = [new(), new(), new()];
+    private readonly SubscriberTable<ClientSession>[] _tables = [new(), new(), new()];
 
-    public AudienceTable<ClientSession> this[ChannelKind kind] => _tables[(int)kind];
+    public SubscriberTable<ClientSession> this[ChannelKind kind] => _tables[(int)kind];
 
     /// <summary>Returns true if matching a name against all patterns is too slow for the event loop's thread.</summary>
-    public bool AreManyPatterns(int nameBytes) => MatchCost(nameBytes) > Subscriptions.PatternsMax;
+    public bool IsMatchingExpensive(int nameBytes) => MatchCost(nameBytes) > Subscriptions.PatternsMax;
 
     /// <summary>True if no client of this server subscribes to anything.</summary>
     public bool IsEmpty => Array.TrueForAll(_tables, static table => table.Names == 0);
@@ -51,7 +51,7 @@ internal sealed class Channels(GatewayContext gateway)
 
         foreach (var pattern in this[ChannelKind.Pattern].All)
         {
-            if (IsMatch(pattern.Name, channel) && Array.Exists(pattern.Members, static member => member.TakesMessages))
+            if (IsMatch(pattern.Name, channel) && Array.Exists(pattern.Members, static member => member.AcceptsMessages))
                 receivers += Send(pattern.Members, ClientMessage.Of("pmessage", pattern.Name, channel, content));
         }
 
@@ -61,10 +61,10 @@ internal sealed class Channels(GatewayContext gateway)
     /// <summary>Sends one message to several clients.</summary>
     public int Send(ReadOnlySpan<ClientSession> members, ClientMessage message)
     {
-        message.Hold();
-        var isTooMuch = !gateway.MayHold(null, message.Bytes);
+        message.AddReference();
+        var isMemoryShort = !gateway.TryHold(null, message.Bytes);
         foreach (var member in members)
-            member.Tell(message, isTooMuch);
+            member.EnqueueMessage(message, isMemoryShort);
         Release(message);
         return members.Length;
     }
@@ -72,15 +72,15 @@ internal sealed class Channels(GatewayContext gateway)
     /// <summary>
     /// Disconnects the subscribers of all channels that have a prefix, and of patterns that may match one, because they missed messages.
     /// </summary>
-    public void HangUpOnListeners(ReadOnlySpan<byte> prefix)
+    public void DisconnectSubscribers(ReadOnlySpan<byte> prefix)
     {
-        foreach (var audience in this[ChannelKind.Channel].All.Concat(this[ChannelKind.Pattern].All))
+        foreach (var subscribers in this[ChannelKind.Channel].All.Concat(this[ChannelKind.Pattern].All))
         {
-            var name = audience.Name.AsSpan();
+            var name = subscribers.Name.AsSpan();
             var literal = name.IndexOfAny("*?[\\"u8) is >= 0 and var end ? name[..end] : name;
             if (!literal.StartsWith(prefix) && !(literal.Length < name.Length && prefix.StartsWith(literal)))
                 continue;
-            foreach (var member in audience.Members)
+            foreach (var member in subscribers.Members)
                 member.Abort();
         }
     }
@@ -89,9 +89,9 @@ internal sealed class Channels(GatewayContext gateway)
     public void Release(ClientMessage message)
     {
         if (message.Release())
-            gateway.MayHold(null, -message.Bytes);
+            gateway.TryHold(null, -message.Bytes);
     }
 
     private static bool IsMatch(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> channel) =>
-        GlobPattern.Match(pattern, channel, StepsOfByte * (channel.Length + pattern.Length)) == GlobMatch.Yes;
+        GlobPattern.Match(pattern, channel, MatchStepsPerByte * (channel.Length + pattern.Length)) == GlobMatch.Yes;
 }

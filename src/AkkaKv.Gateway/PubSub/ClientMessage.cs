@@ -9,7 +9,7 @@ internal sealed class ClientMessage
     private const int ObjectBytes = 64;
 
     private readonly byte[] _bytes;
-    private int _holders;
+    private int _references;
 
     /// <summary>Copies an encoded message.</summary>
     /// <param name="written">A writer that contains exactly one RESP3 message.</param>
@@ -19,7 +19,7 @@ internal sealed class ClientMessage
     public int Bytes => _bytes.Length + ObjectBytes;
 
     /// <summary>The message after its first byte, which is the only one that differs between RESP2 and RESP3.</summary>
-    public ReadOnlyMemory<byte> Rest => _bytes.AsMemory(1);
+    public ReadOnlyMemory<byte> Body => _bytes.AsMemory(1);
 
     /// <summary>Encodes a pub/sub message. The pattern is null for a subscription by name.</summary>
     public static ClientMessage Of(string kind, byte[]? pattern, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
@@ -35,13 +35,13 @@ internal sealed class ClientMessage
     }
 
     /// <summary>Writes the first byte: a push in RESP3, an array in RESP2, or a simple string for a MONITOR line.</summary>
-    public void Begin(ReplyWriter replies) => replies.Raw(_bytes[0] == (byte)'+' ? "+"u8 : replies.IsResp3 ? ">"u8 : "*"u8);
+    public void WriteTypeByte(ReplyWriter replies) => replies.Raw(_bytes[0] == (byte)'+' ? "+"u8 : replies.IsResp3 ? ">"u8 : "*"u8);
 
     /// <summary>Adds a reference.</summary>
     /// <returns>True if it is the first.</returns>
-    public bool Hold() => Interlocked.Increment(ref _holders) == 1;
+    public bool AddReference() => Interlocked.Increment(ref _references) == 1;
 
     /// <summary>Removes a reference.</summary>
     /// <returns>True if it was the last.</returns>
-    public bool Release() => Interlocked.Decrement(ref _holders) == 0;
+    public bool Release() => Interlocked.Decrement(ref _references) == 0;
 }

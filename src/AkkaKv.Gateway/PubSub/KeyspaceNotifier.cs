@@ -23,7 +23,7 @@ internal sealed class KeyspaceNotifier(GatewayContext gateway, IActorRef publish
             Relay([new KeyChange(database, key.ToArray(), new KeyEvent("keymiss", KeyEvents.Missed), null)]);
     }
 
-    protected override void Tell(KeyChange[] changes)
+    protected override void Publish(KeyChange[] changes)
     {
         var (events, channels) = (gateway.NotifiedEvents, gateway.Channels);
         foreach (var change in changes)
@@ -42,5 +42,5 @@ internal sealed class KeyspaceNotifier(GatewayContext gateway, IActorRef publish
         }
     }
 
-    protected override void TellOfGap() => gateway.Channels.HangUpOnListeners("__key"u8);
+    protected override void PublishGap() => gateway.Channels.DisconnectSubscribers("__key"u8);
 }

@@ -8,7 +8,7 @@ internal sealed class MessageQueue(Channels channels)
     private bool _isClosed;
 
     /// <summary>The result of adding a message.</summary>
-    public enum Outcome
+    public enum AddResult
     {
         /// <summary>The message was queued after others.</summary>
         Added,
@@ -19,7 +19,7 @@ internal sealed class MessageQueue(Channels channels)
         /// <summary>
         /// The limit was exceeded. The queue is now closed, because a client that missed a message must not receive later ones.
         /// </summary>
-        TooMuch,
+        Overflow,
         Closed,
     }
 
@@ -38,22 +38,22 @@ internal sealed class MessageQueue(Channels channels)
 
     /// <summary>Queues a message.</summary>
     /// <param name="bytesMax">The limit for the queue including this message. A single message always fits.</param>
-    public Outcome Add(ClientMessage message, long bytesMax)
+    public AddResult Add(ClientMessage message, long bytesMax)
     {
         lock (_messages)
         {
             if (_isClosed)
-                return Outcome.Closed;
+                return AddResult.Closed;
             if (_messages.Count > 0 && _bytes + message.Bytes > bytesMax)
             {
                 Close();
-                return Outcome.TooMuch;
+                return AddResult.Overflow;
             }
 
-            message.Hold();
+            message.AddReference();
             _messages.Enqueue(message);
             Volatile.Write(ref _bytes, _bytes + message.Bytes);
-            return _messages.Count == 1 ? Outcome.First : Outcome.Added;
+            return _messages.Count == 1 ? AddResult.First : AddResult.Added;
         }
     }
 

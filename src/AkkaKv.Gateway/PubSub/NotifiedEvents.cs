@@ -25,11 +25,11 @@ public sealed record NotifiedEvents(string Text, KeyEvents Kinds, bool OfKeys, b
         text = text.Replace("A", All, StringComparison.Ordinal);
         var common = string.Concat(All.Where(text.Contains));
         var others = string.Concat(Others.Where(text.Contains));
-        var kinds = common.Concat(others).Aggregate(KeyEvents.None, static (kinds, letter) => kinds | KindOf(letter));
+        var kinds = common.Concat(others).Aggregate(KeyEvents.None, static (kinds, character) => kinds | KindOf(character));
         return new NotifiedEvents((common == All ? "A" : common) + others, kinds, others.Contains('K'), others.Contains('E'));
     }
 
-    private static KeyEvents KindOf(char letter) => letter switch
+    private static KeyEvents KindOf(char character) => character switch
     {
         'g' => KeyEvents.Generic,
         '$' => KeyEvents.String,

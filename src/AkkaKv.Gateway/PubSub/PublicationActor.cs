@@ -26,7 +26,7 @@ internal sealed class PublicationActor : ReceiveActor
     protected override void PreStart()
     {
         _gateway.KeyValue.Tell(new HearBroadcasts(), Self);
-        _gateway.Publications.TryAdd(PublicationKind.AskEvents, default, default);
+        _gateway.Publications.TryAdd(PublicationKind.RequestEvents, default, default);
     }
 
     private void OnBroadcast(Broadcast broadcast)
@@ -40,8 +40,8 @@ internal sealed class PublicationActor : ReceiveActor
                 _gateway.Channels.Publish(ChannelKind.Shard, channel, content);
             else if (kind == PublicationKind.Events && NotifiedEvents.Read(Encoding.ASCII.GetString(content)) is { } events)
                 _gateway.NotifiedEvents = events;
-            else if (kind == PublicationKind.AskEvents && _gateway.NotifiedEvents != _gateway.Settings.NotifiedEvents)
-                _gateway.TellNotifiedEvents();
+            else if (kind == PublicationKind.RequestEvents && _gateway.NotifiedEvents != _gateway.Settings.NotifiedEvents)
+                _gateway.BroadcastNotifiedEvents();
         }
 
         broadcast.OnTaken();

@@ -15,7 +15,7 @@ internal enum PublicationKind : byte
     Events,
 
     /// <summary>A starting server requests the value of notify-keyspace-events. Servers on which it was changed reply.</summary>
-    AskEvents,
+    RequestEvents,
 }
 
 /// <summary>
@@ -23,8 +23,8 @@ internal enum PublicationKind : byte
 /// while the previous batch is in flight.
 /// <code>publication: kind u8 | length of channel i32 | channel | length of content i32 | content</code>
 /// </summary>
-/// <param name="carrier">The actor that receives each <see cref="Broadcast"/>.</param>
-internal sealed class Publications(IActorRef carrier)
+/// <param name="recipient">The actor that receives each <see cref="Broadcast"/>.</param>
+internal sealed class Publications(IActorRef recipient)
 {
     /// <summary>
     /// The maximum bytes that may accumulate; beyond that, publishing fails until the batch is sent. A single message always fits.
@@ -33,8 +33,8 @@ internal sealed class Publications(IActorRef carrier)
     private const int CopiedBytesMax = 16 * 1024;
 
     private readonly Lock _lock = new();
-    private ArrayBufferWriter<byte> _gathered = new();
-    private bool _isUnderWay;
+    private ArrayBufferWriter<byte> _pending = new();
+    private bool _isInFlight;
 
     /// <summary>Adds a message to the next batch.</summary>
     /// <returns>False if the batch is full.</returns>
@@ -43,14 +43,14 @@ internal sealed class Publications(IActorRef carrier)
         var bytes = 1 + sizeof(int) + channel.Length + sizeof(int) + content.Length;
         lock (_lock)
         {
-            if (_gathered.WrittenCount > 0 && _gathered.WrittenCount + bytes > BytesMax)
+            if (_pending.WrittenCount > 0 && _pending.WrittenCount + bytes > BytesMax)
                 return false;
-            _gathered.GetSpan(bytes)[0] = (byte)kind; // Reserves the full size, so large content is copied once.
-            _gathered.Advance(1);
+            _pending.GetSpan(bytes)[0] = (byte)kind; // Reserves the full size, so large content is copied once.
+            _pending.Advance(1);
             Write(channel);
             Write(content);
-            if (!_isUnderWay)
-                SendOff();
+            if (!_isInFlight)
+                Flush();
             return true;
         }
     }
@@ -79,30 +79,30 @@ internal sealed class Publications(IActorRef carrier)
 
     private void Write(ReadOnlySpan<byte> block)
     {
-        BinaryPrimitives.WriteInt32LittleEndian(_gathered.GetSpan(sizeof(int)), block.Length);
-        _gathered.Advance(sizeof(int));
-        _gathered.Write(block);
+        BinaryPrimitives.WriteInt32LittleEndian(_pending.GetSpan(sizeof(int)), block.Length);
+        _pending.Advance(sizeof(int));
+        _pending.Write(block);
     }
 
-    private void SendOff()
+    private void Flush()
     {
-        _isUnderWay = true;
-        var isLong = _gathered.WrittenCount > CopiedBytesMax;
-        var bytes = isLong ? _gathered.WrittenMemory : _gathered.WrittenSpan.ToArray();
-        if (isLong)
-            _gathered = new ArrayBufferWriter<byte>();
+        _isInFlight = true;
+        var isLarge = _pending.WrittenCount > CopiedBytesMax;
+        var bytes = isLarge ? _pending.WrittenMemory : _pending.WrittenSpan.ToArray();
+        if (isLarge)
+            _pending = new ArrayBufferWriter<byte>();
         else
-            _gathered.ResetWrittenCount();
-        carrier.Tell(new Broadcast(bytes, OnTaken), ActorRefs.NoSender);
+            _pending.ResetWrittenCount();
+        recipient.Tell(new Broadcast(bytes, OnTaken), ActorRefs.NoSender);
     }
 
     private void OnTaken()
     {
         lock (_lock)
         {
-            _isUnderWay = false;
-            if (_gathered.WrittenCount > 0)
-                SendOff();
+            _isInFlight = false;
+            if (_pending.WrittenCount > 0)
+                Flush();
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class Subscriptions(ClientSession session)
     /// <summary>The estimated memory of a subscription, excluding its name.</summary>
     public const int EntryBytes = 256;
 
-    private readonly Dictionary<byte[], Audience<ClientSession>>[] _audiences =
+    private readonly Dictionary<byte[], SubscriberSet<ClientSession>>[] _subscriberSets =
         [New(), New(), New()];
     private long _bytes;
 
@@ -29,42 +29,42 @@ internal sealed class Subscriptions(ClientSession session)
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>Returns the count in a subscription confirmation: channels and patterns together, or shard channels alone.</summary>
-    public int Heard(ChannelKind kind) =>
+    public int ConfirmationCount(ChannelKind kind) =>
         kind == ChannelKind.Shard ? Count(kind) : Count(ChannelKind.Channel) + Count(ChannelKind.Pattern);
 
-    public int Count(ChannelKind kind) => _audiences[(int)kind].Count;
+    public int Count(ChannelKind kind) => _subscriberSets[(int)kind].Count;
 
-    public int Total => Heard(ChannelKind.Channel) + Heard(ChannelKind.Shard);
+    public int Total => ConfirmationCount(ChannelKind.Channel) + ConfirmationCount(ChannelKind.Shard);
 
-    public bool Listens(ChannelKind kind, ReadOnlySpan<byte> name) => session.Gateway.Channels[kind].Find(name)?.Has(session) == true;
+    public bool Contains(ChannelKind kind, ReadOnlySpan<byte> name) => session.Gateway.Channels[kind].Find(name)?.Has(session) == true;
 
-    public byte[][] Names(ChannelKind kind) => [.. _audiences[(int)kind].Keys];
+    public byte[][] Names(ChannelKind kind) => [.. _subscriberSets[(int)kind].Keys];
 
     /// <summary>Returns true if a user's permissions allow all of the subscriptions.</summary>
     public bool AreAllowed(User user) => user.MayDoAll || Enum.GetValues<ChannelKind>().All(
-        kind => _audiences[(int)kind].Keys.All(name => user.MayHear(name, isPattern: kind == ChannelKind.Pattern)));
+        kind => _subscriberSets[(int)kind].Keys.All(name => user.MayHear(name, isPattern: kind == ChannelKind.Pattern)));
 
     /// <summary>Subscribes to a name. Returns false if that would exceed <see cref="PatternsMax"/>.</summary>
     public bool TryAdd(ChannelKind kind, ReadOnlySpan<byte> name)
     {
-        var audiences = _audiences[(int)kind];
-        var byName = audiences.GetAlternateLookup<ReadOnlySpan<byte>>();
+        var subscriberSets = _subscriberSets[(int)kind];
+        var byName = subscriberSets.GetAlternateLookup<ReadOnlySpan<byte>>();
         if (byName.ContainsKey(name))
             return true;
-        if (kind == ChannelKind.Pattern && audiences.Count >= PatternsMax)
+        if (kind == ChannelKind.Pattern && subscriberSets.Count >= PatternsMax)
             return false;
 
-        var audience = session.Gateway.Channels[kind].Join(name, session);
-        audiences[audience.Name] = audience;
+        var subscribers = session.Gateway.Channels[kind].Join(name, session);
+        subscriberSets[subscribers.Name] = subscribers;
         Volatile.Write(ref _bytes, _bytes + EntryBytes + name.Length);
         return true;
     }
 
     public void Remove(ChannelKind kind, ReadOnlySpan<byte> name)
     {
-        if (!_audiences[(int)kind].GetAlternateLookup<ReadOnlySpan<byte>>().Remove(name, out _, out var audience))
+        if (!_subscriberSets[(int)kind].GetAlternateLookup<ReadOnlySpan<byte>>().Remove(name, out _, out var subscribers))
             return;
-        session.Gateway.Channels[kind].Leave(audience, session);
+        session.Gateway.Channels[kind].Leave(subscribers, session);
         Volatile.Write(ref _bytes, _bytes - EntryBytes - name.Length);
     }
 
@@ -73,13 +73,13 @@ internal sealed class Subscriptions(ClientSession session)
     {
         foreach (var kind in Enum.GetValues<ChannelKind>())
         {
-            foreach (var audience in _audiences[(int)kind].Values)
-                session.Gateway.Channels[kind].Leave(audience, session);
-            _audiences[(int)kind].Clear();
+            foreach (var subscribers in _subscriberSets[(int)kind].Values)
+                session.Gateway.Channels[kind].Leave(subscribers, session);
+            _subscriberSets[(int)kind].Clear();
         }
 
         Volatile.Write(ref _bytes, 0);
     }
 
-    private static Dictionary<byte[], Audience<ClientSession>> New() => new(Gateway.Bytes.Comparer);
+    private static Dictionary<byte[], SubscriberSet<ClientSession>> New() => new(Gateway.ByteArrayComparer.Instance);
 }

@@ -28,14 +28,14 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
     private const long BytesMax = 128 * 1024 * 1024;
 
     /// <summary>The maximum number of keys evicted for one new key, which may be much longer than they are.</summary>
-    private const int TriesMax = 16;
+    private const int EvictionsMax = 16;
 
     /// <summary>The marker for an invalidation of all keys.</summary>
-    private static readonly byte[][] Everything = [];
+    private static readonly byte[][] AllKeys = [];
 
-    private readonly AudienceTable<Tracker> _keys = new();
-    private readonly AudienceTable<Tracker> _prefixes = new();
-    private IEnumerator<Audience<Tracker>>? _oldest;
+    private readonly SubscriberTable<Tracker> _keys = new();
+    private readonly SubscriberTable<Tracker> _prefixes = new();
+    private IEnumerator<SubscriberSet<Tracker>>? _evictionCursor;
     private int _trackers;
 
     /// <summary>The number of clients with tracking enabled.</summary>
@@ -63,15 +63,15 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         tracker.Stop();
         foreach (var prefix in tracker.Prefixes)
         {
-            if (_prefixes.Find(prefix) is { } audience)
-                _prefixes.Leave(audience, tracker);
+            if (_prefixes.Find(prefix) is { } subscribers)
+                _prefixes.Leave(subscribers, tracker);
         }
 
         Interlocked.Decrement(ref _trackers);
     }
 
     /// <summary>Tracks the keys of a command. Must be called before the read. Scripts report their own reads.</summary>
-    public void Remember(Tracker tracker, Operation operation, RequestArguments arguments)
+    public void Track(Tracker tracker, Operation operation, RequestArguments arguments)
     {
         if (!operation.Is(CommandFlags.ReadOnly) || operation is ScriptOperation || !operation.Accepts(arguments.Count))
             return;
@@ -81,8 +81,8 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
             if (_keys.Find(arguments[i])?.Has(tracker) == true)
                 continue;
             _keys.Join(arguments[i], tracker);
-            for (var tries = 0; tries < TriesMax && (_keys.Names > KeysMax || _keys.Bytes > BytesMax); tries++)
-                MakeRoom();
+            for (var evictions = 0; evictions < EvictionsMax && (_keys.Names > KeysMax || _keys.Bytes > BytesMax); evictions++)
+                EvictOne();
         }
     }
 
@@ -91,43 +91,43 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         (what.Kind & (KeyEvents.New | KeyEvents.Overwritten | KeyEvents.TypeChanged)) == 0
         && (_prefixes.Names > 0 || _keys.Find(key) is not null);
 
-    protected override void Tell(KeyChange[] changes)
+    protected override void Publish(KeyChange[] changes)
     {
         foreach (var change in changes)
         {
             if (change.Key is null)
             {
-                TellOfGap();
+                PublishGap();
                 return;
             }
 
             if (change.Origin is not null && _keys.Find(change.Key)?.Members is { } all && Array.Exists(all, one => one.IsOwn(change)))
-                ForgetOthers(change, all);
-            else if (Forget(change.Key) is { } members)
+                InvalidateOthers(change, all);
+            else if (Untrack(change.Key) is { } members)
                 Tell(members, [change.Key], change.Origin);
         }
 
         if (_prefixes.Names > 0)
-            TellOfPrefixes(changes);
+            InvalidatePrefixes(changes);
     }
 
     /// <summary>Invalidates all keys of all clients.</summary>
-    protected override void TellOfGap()
+    protected override void PublishGap()
     {
-        foreach (var audience in _keys.All)
-            Forget(audience.Name);
+        foreach (var subscribers in _keys.All)
+            Untrack(subscribers.Name);
         foreach (var (_, session) in gateway.Sessions)
         {
             if (session.Client.Tracker is { } tracker)
-                TellOfEverything(tracker);
+                InvalidateAll(tracker);
         }
     }
 
     /// <summary>Invalidates all keys of one client. Callable from any thread.</summary>
-    public void TellOfEverything(Tracker tracker) => Tell([tracker], Everything, null);
+    public void InvalidateAll(Tracker tracker) => Tell([tracker], AllKeys, null);
 
     /// <summary>Sends the BCAST invalidations. Consecutive changes by one client form one message.</summary>
-    private void TellOfPrefixes(KeyChange[] changes)
+    private void InvalidatePrefixes(KeyChange[] changes)
     {
         var keys = new List<byte[]>();
         foreach (var prefix in _prefixes.All)
@@ -149,12 +149,12 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
     }
 
     /// <summary>Invalidates a key for all clients but the NOLOOP client that changed it, whose copy stays valid and tracked.</summary>
-    private void ForgetOthers(in KeyChange change, Tracker[] members)
+    private void InvalidateOthers(in KeyChange change, Tracker[] members)
     {
         foreach (var tracker in members)
         {
-            if (!tracker.IsOwn(change) && _keys.Find(change.Key) is { } audience)
-                _keys.Leave(audience, tracker);
+            if (!tracker.IsOwn(change) && _keys.Find(change.Key) is { } subscribers)
+                _keys.Leave(subscribers, tracker);
         }
 
         Tell(members, [change.Key!], change.Origin);
@@ -172,10 +172,10 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
             if (tracker.Redirect != 0)
                 session = gateway.Find(tracker.Redirect);
             if (session is null)
-                TellOfBrokenRedirect(tracker);
+                NotifyBrokenRedirect(tracker);
             else if (session.Client.IsResp3)
                 gateway.Channels.Send([session], push ??= Invalidation(keys, isPush: true));
-            else if (tracker.Redirect != 0 && session.Client.Subscriptions?.Listens(ChannelKind.Channel, Channel) == true)
+            else if (tracker.Redirect != 0 && session.Client.Subscriptions?.Contains(ChannelKind.Channel, Channel) == true)
                 gateway.Channels.Send([session], message ??= Invalidation(keys, isPush: false));
         }
     }
@@ -190,7 +190,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         writer.Bulk(isPush ? "invalidate" : "message");
         if (!isPush)
             writer.Bulk(Channel);
-        if (keys == Everything)
+        if (keys == AllKeys)
             writer.Null();
         else
             writer.Array(keys.Length);
@@ -199,7 +199,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         return new ClientMessage(writer);
     }
 
-    private void TellOfBrokenRedirect(Tracker tracker)
+    private void NotifyBrokenRedirect(Tracker tracker)
     {
         if (tracker.IsRedirectBroken || tracker.Session is not { Client.IsResp3: true } session)
             return;
@@ -213,25 +213,25 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
 
     /// <summary>Stops tracking a key.</summary>
     /// <returns>The clients that tracked it; null if there were none.</returns>
-    private Tracker[]? Forget(ReadOnlySpan<byte> key) => _keys.Take(key)?.Members;
+    private Tracker[]? Untrack(ReadOnlySpan<byte> key) => _keys.Take(key)?.Members;
 
     /// <summary>Invalidates an arbitrary key to free space in the table. Callable from any thread.</summary>
-    private void MakeRoom()
+    private void EvictOne()
     {
         byte[] key;
         lock (_prefixes)
         {
-            _oldest ??= _keys.All.GetEnumerator();
-            if (!_oldest.MoveNext())
+            _evictionCursor ??= _keys.All.GetEnumerator();
+            if (!_evictionCursor.MoveNext())
             {
-                _oldest = null;
+                _evictionCursor = null;
                 return;
             }
 
-            key = _oldest.Current.Name;
+            key = _evictionCursor.Current.Name;
         }
 
-        if (Forget(key) is { } members)
+        if (Untrack(key) is { } members)
             Tell(members, [key], null);
     }
 }

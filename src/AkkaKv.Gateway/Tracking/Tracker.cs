@@ -10,10 +10,10 @@ internal sealed class Tracker(ClientSession session) : IReadObserver
     /// <summary>
     /// The approximate maximum of keys tracked for one script or transaction. Beyond it, all of the client's keys are invalidated.
     /// </summary>
-    private const int KeysAtOnceMax = 16_384;
+    private const int KeysPerCommandMax = 16_384;
 
     private volatile ClientSession? _session = session;
-    private int _keysInLog;
+    private int _keysOfCommand;
 
     /// <summary>The client's session; null after tracking is turned off, although the table may still refer to this tracker.</summary>
     public ClientSession? Session => _session;
@@ -42,7 +42,7 @@ internal sealed class Tracker(ClientSession session) : IReadObserver
     public bool IsRedirectBroken { get; set; }
 
     /// <summary>True if the keys of the next read are tracked.</summary>
-    public bool Remembers => !IsBroadcast && (IsOptIn ? Caching == true : Caching != false);
+    public bool TracksNextRead => !IsBroadcast && (IsOptIn ? Caching == true : Caching != false);
 
     /// <summary>Returns true if the client made this change itself and has set NOLOOP.</summary>
     public bool IsOwn(in KeyChange change) => SkipsOwn && _session?.IsOrigin(change.Origin) == true;
@@ -51,19 +51,19 @@ internal sealed class Tracker(ClientSession session) : IReadObserver
     public void EndCommand()
     {
         Caching = null;
-        _keysInLog = 0;
+        _keysOfCommand = 0;
     }
 
     /// <summary>Tracks a read by a script or transaction. Runs on the thread that executes it, so it delays applying the log.</summary>
     public void OnRead(Operation operation, RequestArguments arguments)
     {
-        if (_session?.Gateway.TrackedKeys is not { } keys || _keysInLog > KeysAtOnceMax)
+        if (_session?.Gateway.TrackedKeys is not { } keys || _keysOfCommand > KeysPerCommandMax)
             return;
-        _keysInLog += arguments.Count;
-        if (_keysInLog <= KeysAtOnceMax)
-            keys.Remember(this, operation, arguments);
+        _keysOfCommand += arguments.Count;
+        if (_keysOfCommand <= KeysPerCommandMax)
+            keys.Track(this, operation, arguments);
         else
-            keys.TellOfEverything(this);
+            keys.InvalidateAll(this);
     }
 
     public void Stop() => _session = null;

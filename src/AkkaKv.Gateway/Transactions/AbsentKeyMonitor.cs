@@ -11,7 +11,7 @@ namespace AkkaKv.Gateway.Transactions;
 /// </summary>
 internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
 {
-    private readonly AudienceTable<WatchedKey> _keys = new();
+    private readonly SubscriberTable<WatchedKey> _keys = new();
 
     /// <summary>Keys that a swap in the current entry has made present.</summary>
     private readonly List<WatchedKey> _swappedIn = [];

@@ -20,7 +20,7 @@ internal sealed class WatchedKey(byte[] key, int database)
     public LogIndex LastWrite { get; init; }
 
     /// <summary>The key's registration with the <see cref="AbsentKeyMonitor"/>; null if it has none.</summary>
-    public Audience<WatchedKey>? Registration { get; set; }
+    public SubscriberSet<WatchedKey>? Registration { get; set; }
 
     /// <summary>The last entry that created the key while it was registered. Written on the replica's thread.</summary>
     public LogIndex CreatedAt

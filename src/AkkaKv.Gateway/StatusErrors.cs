@@ -6,7 +6,7 @@ namespace AkkaKv.Gateway;
 /// <summary>
 /// The errors for commands that did not complete. Both the prefix and the text state whether the command may have been executed.
 /// </summary>
-public static class ReplyTable
+public static class StatusErrors
 {
     public const string ReplyTooLarge = "ERR the reply would be larger than this server allows; request less data at once";
 
@@ -15,7 +15,7 @@ public static class ReplyTable
     /// retry automatically; Redis's BUSY refers to scripts, and no client retries it. A full disk uses MISCONF, as Redis does when it
     /// cannot save, because retrying does not help.
     /// </summary>
-    public static string Refusal(ReplyStatus status) => status switch
+    public static string For(ReplyStatus status) => status switch
     {
         ReplyStatus.Loading => "LOADING this server is still recovering or catching up; the command was not executed",
         ReplyStatus.Diverged => "LOADING this server's data differs from the other servers' and must be repaired; "
@@ -33,6 +33,6 @@ public static class ReplyTable
     };
 
     /// <summary>Returns the error for commands that need memory while disk or memory is full; otherwise null.</summary>
-    public static string? RefusalOfGrowth(ReplicaStatus status) =>
-        status.RefusesGrowth ? Refusal(ReplyStatus.DiskFull) : status.IsOutOfMemory ? Refusal(ReplyStatus.OutOfMemory) : null;
+    public static string? ForGrowth(ReplicaStatus status) =>
+        status.RefusesGrowth ? For(ReplyStatus.DiskFull) : status.IsOutOfMemory ? For(ReplyStatus.OutOfMemory) : null;
 }

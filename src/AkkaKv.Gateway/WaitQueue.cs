@@ -6,44 +6,44 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>The clients that compete for the same data of one key, in the order in which they blocked.</summary>
-/// <param name="awaiting">The command of the client that created the queue.</param>
+/// <param name="command">The command of the client that created the queue.</param>
 /// <param name="rivals">See <see cref="IAwaiting.RivalsIn"/>.</param>
-internal sealed class WaitingLine(IAwaiting awaiting, byte[] rivals) : LinkedList<Place>
+internal sealed class WaitQueue(IAwaiting command, byte[] rivals) : LinkedList<WaitQueueEntry>
 {
-    public bool IsForAll => awaiting.IsForAll;
+    public bool WakesAll => command.IsForAll;
 
     /// <summary>The next queue of the same key. Most keys have only one.</summary>
-    public WaitingLine? Other { get; set; }
+    public WaitQueue? NextQueue { get; set; }
 
     public bool IsFor(IAwaiting other, RequestArguments arguments) =>
-        awaiting.Awaited == other.Awaited && IsForAll == other.IsForAll && other.RivalsIn(arguments).SequenceEqual(rivals);
+        command.Awaited == other.Awaited && WakesAll == other.IsForAll && other.RivalsIn(arguments).SequenceEqual(rivals);
 
     /// <summary>Wakes the first client after a write to the key, or all clients if they do not consume the data.</summary>
-    /// <param name="holds">The key's type after the write; null if it was deleted.</param>
-    public void Wake(ItemType? holds)
+    /// <param name="type">The key's type after the write; null if it was deleted.</param>
+    public void Wake(ItemType? type)
     {
-        if (holds != awaiting.Awaited && !awaiting.EndsWithKey)
+        if (type != command.Awaited && !command.EndsWithKey)
             return;
-        for (var place = First; place is not null; place = IsForAll ? place.Next : null)
-            place.Value.Wake();
+        for (var entry = First; entry is not null; entry = WakesAll ? entry.Next : null)
+            entry.Value.Wake();
     }
 
     public void WakeAll()
     {
-        foreach (var place in this)
-            place.Wake();
+        foreach (var entry in this)
+            entry.Wake();
     }
 }
 
 /// <summary>A blocked client's entry in one wait queue.</summary>
-/// <param name="Key">The index of the queue's key among the client's keys.</param>
-internal readonly record struct Place(Waiter Waiter, int Key)
+/// <param name="KeyIndex">The index of the queue's key among the client's keys.</param>
+internal readonly record struct WaitQueueEntry(BlockedClient Client, int KeyIndex)
 {
-    public void Wake() => Waiter.Wake(Key);
+    public void Wake() => Client.Wake(KeyIndex);
 }
 
 /// <summary>A client that is blocked on one or more keys.</summary>
-internal sealed class Waiter(ClientSession session, IAwaiting awaiting, int database, byte[][] keys)
+internal sealed class BlockedClient(ClientSession session, IAwaiting command, int database, byte[][] keys)
 {
     private const int NoKey = -1;
     private const int AnyKey = -2;
@@ -51,16 +51,16 @@ internal sealed class Waiter(ClientSession session, IAwaiting awaiting, int data
     /// <summary>The index of the key that changed since the last check, which avoids checking all keys after every change.</summary>
     private int _hint = AnyKey;
 
-    public IAwaiting Awaiting { get; } = awaiting;
+    public IAwaiting Command { get; } = command;
 
     public int Database { get; } = database;
 
     public byte[][] Keys { get; } = keys;
 
-    public LinkedListNode<Place>[] Places { get; } = new LinkedListNode<Place>[keys.Length];
+    public LinkedListNode<WaitQueueEntry>[] Entries { get; } = new LinkedListNode<WaitQueueEntry>[keys.Length];
 
     /// <summary>The index of the key that the current attempt is for.</summary>
-    public int Tries { get; set; }
+    public int AttemptKeyIndex { get; set; }
 
     /// <summary>True until the first check completes. A key of the wrong type is an error only during that check.</summary>
     public bool IsNew { get; set; } = true;
@@ -68,7 +68,7 @@ internal sealed class Waiter(ClientSession session, IAwaiting awaiting, int data
     /// <summary>
     /// The last write to any of the keys that was already in the log when the client blocked. Such writes raise no notification.
     /// </summary>
-    public LogIndex UntoldUpTo { get; set; }
+    public LogIndex UnnotifiedUpTo { get; set; }
 
     public void Wake(int key)
     {

@@ -4,26 +4,26 @@ namespace AkkaKv.Gateway;
 /// Limits how many expensive commands run at once, and queues the rest in order. Without a limit they would take the CPUs from all other
 /// clients, and memory for as many large replies. Ordinary commands bypass the limiter.
 /// </summary>
-/// <param name="servedMax">The number of permits.</param>
-internal sealed class LongLine(int servedMax)
+/// <param name="permits">The number of permits.</param>
+internal sealed class ConcurrencyLimiter(int permits)
 {
     private readonly Queue<ClientSession> _waiting = new();
-    private int _served;
+    private int _inUse;
 
     /// <summary>The number of permits in use.</summary>
-    public int Served => Volatile.Read(ref _served);
+    public int InUse => Volatile.Read(ref _inUse);
 
     /// <summary>
     /// Acquires a permit, or queues the session and returns false. A queued session is notified when it gets the permit. Callable from any
     /// thread.
     /// </summary>
-    public bool TryEnter(ClientSession session)
+    public bool TryAcquire(ClientSession session)
     {
         lock (_waiting)
         {
-            if (_served < servedMax)
+            if (_inUse < permits)
             {
-                _served++;
+                _inUse++;
                 return true;
             }
 
@@ -33,14 +33,14 @@ internal sealed class LongLine(int servedMax)
     }
 
     /// <summary>Releases a permit to the next queued session. That session must release it in turn, even if it has disconnected.</summary>
-    public void Leave()
+    public void Release()
     {
         lock (_waiting)
         {
             if (_waiting.TryDequeue(out var next))
-                next.CallToTurn();
+                next.GrantPermit();
             else
-                _served--;
+                _inUse--;
         }
     }
 }

@@ -8,29 +8,29 @@ namespace AkkaKv.Gateway;
 /// lock out real clients, whose handshakes take milliseconds. Used only on the gateway actor's thread.
 /// </summary>
 /// <param name="gateway">The owning gateway.</param>
-/// <param name="greeted">Called when a handshake succeeds or fails.</param>
-internal sealed class Newcomers(GatewayContext gateway, Action<Newcomer, Caller?> greeted)
+/// <param name="onCompleted">Called when a handshake succeeds or fails.</param>
+internal sealed class PendingHandshakes(GatewayContext gateway, Action<PendingHandshake, IncomingClient?> onCompleted)
 {
-    private const int Max = 1000;
+    private const int HandshakesMax = 1000;
 
-    private readonly LinkedList<Newcomer> _all = new();
+    private readonly LinkedList<PendingHandshake> _all = new();
 
     public void Add(ClientLoop loop, Socket socket)
     {
-        if (_all.Count == Max)
+        if (_all.Count == HandshakesMax)
             EndOldest();
-        var newcomer = new Newcomer(loop, socket, gateway, greeted);
-        _all.AddLast(newcomer);
-        newcomer.Begin();
+        var handshake = new PendingHandshake(loop, socket, gateway, onCompleted);
+        _all.AddLast(handshake);
+        handshake.Begin();
     }
 
     /// <summary>Removes a finished handshake. Returns false if it was already closed.</summary>
-    public bool Remove(Newcomer newcomer) => _all.Remove(newcomer);
+    public bool Remove(PendingHandshake handshake) => _all.Remove(handshake);
 
     /// <summary>Closes the handshakes that have exceeded the login timeout.</summary>
-    public void EndLate()
+    public void EndExpired()
     {
-        while (_all.First is { } oldest && EventLoop.Clock - oldest.Value.Since > gateway.Settings.LoginDeadline.TotalMilliseconds)
+        while (_all.First is { } oldest && EventLoop.Clock - oldest.Value.AcceptedAt > gateway.Settings.LoginDeadline.TotalMilliseconds)
             EndOldest();
     }
 

@@ -6,32 +6,32 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Commands;
 
 /// <summary>The monitoring commands: SLOWLOG, LATENCY and MONITOR.</summary>
-internal static class WatchingCommands
+internal static class MonitoringCommands
 {
-    private const CommandFlags Always = CommandFlags.Admin | CommandFlags.Loading | CommandFlags.Stale;
-    private const int SlowDefault = 10;
+    private const CommandFlags BaseFlags = CommandFlags.Admin | CommandFlags.Loading | CommandFlags.Stale;
+    private const int SlowLogCountDefault = 10;
 
-    public static readonly LocalCommand[] Rows =
+    public static readonly LocalCommand[] Commands =
     [
-        new("server", "SLOWLOG|GET [count]", "Returns the most recent slow log entries.", Always, GetSlow,
+        new("server", "SLOWLOG|GET [count]", "Returns the most recent slow log entries.", BaseFlags, GetSlow,
             static (session, _) => session.Gateway.SlowLog.Count > Findings.QuickKeysMax),
-        new("server", "SLOWLOG|LEN", "Returns the length of the slow log.", Always,
+        new("server", "SLOWLOG|LEN", "Returns the length of the slow log.", BaseFlags,
             static (session, _) => session.Replies.Integer(session.Gateway.SlowLog.Count)),
-        new("server", "SLOWLOG|RESET", "Clears the slow log.", Always, ResetSlow),
-        new("server", "LATENCY|LATEST", "Returns the most recent latency spike.", Always | CommandFlags.NoScript, Latest),
-        new("server", "LATENCY|HISTORY event", "Returns the recorded latency spikes of an event.", Always | CommandFlags.NoScript,
+        new("server", "SLOWLOG|RESET", "Clears the slow log.", BaseFlags, ResetSlow),
+        new("server", "LATENCY|LATEST", "Returns the most recent latency spike.", BaseFlags | CommandFlags.NoScript, Latest),
+        new("server", "LATENCY|HISTORY event", "Returns the recorded latency spikes of an event.", BaseFlags | CommandFlags.NoScript,
             History),
-        new("server", "LATENCY|RESET [event ...]", "Clears the recorded latency spikes.", Always | CommandFlags.NoScript, ResetLatency),
-        new("server", "LATENCY|DOCTOR", "Summarizes the recorded latency spikes.", Always | CommandFlags.NoScript, Diagnose),
+        new("server", "LATENCY|RESET [event ...]", "Clears the recorded latency spikes.", BaseFlags | CommandFlags.NoScript, ResetLatency),
+        new("server", "LATENCY|DOCTOR", "Summarizes the recorded latency spikes.", BaseFlags | CommandFlags.NoScript, Diagnose),
         new("server", "LATENCY|HISTOGRAM [command ...]", "Returns the latency distribution of commands.",
-            Always | CommandFlags.NoScript | CommandFlags.TakesLong, Histogram),
-        new("server", "MONITOR", "Streams the commands sent to this server.", Always | CommandFlags.NoScript | CommandFlags.NoMulti,
+            BaseFlags | CommandFlags.NoScript | CommandFlags.TakesLong, Histogram),
+        new("server", "MONITOR", "Streams the commands sent to this server.", BaseFlags | CommandFlags.NoScript | CommandFlags.NoMulti,
             Monitor),
     ];
 
     private static void GetSlow(ClientSession session, RequestArguments arguments)
     {
-        var count = (long)SlowDefault;
+        var count = (long)SlowLogCountDefault;
         if (arguments.Count > 3 || (arguments.Count == 3 && (!RespNumber.TryParse(arguments[2], out count) || count < -1)))
         {
             session.Replies.Error(arguments.Count > 3 ? Errors.Syntax : "ERR count should be greater than or equal to -1");
@@ -89,10 +89,10 @@ internal static class WatchingCommands
 
     private static void ResetLatency(ClientSession session, RequestArguments arguments)
     {
-        var isMeant = arguments.Count == 2;
+        var isSelected = arguments.Count == 2;
         for (var i = 2; i < arguments.Count; i++)
-            isMeant |= IsEvent(arguments[i]);
-        session.Replies.Integer(isMeant && session.Gateway.Latency.Forget() ? 1 : 0);
+            isSelected |= IsEvent(arguments[i]);
+        session.Replies.Integer(isSelected && session.Gateway.Latency.Reset() ? 1 : 0);
     }
 
     private static void Diagnose(ClientSession session, RequestArguments arguments)
@@ -113,19 +113,19 @@ internal static class WatchingCommands
     {
         var wanted = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 2; i < arguments.Count; i++)
-            wanted.Add(Words.Text(arguments[i]).ToLowerInvariant());
-        var found = session.Gateway.Figures.ByCommand()
+            wanted.Add(ArgumentText.Decode(arguments[i]).ToLowerInvariant());
+        var found = session.Gateway.Statistics.ByCommand()
             .Where(pair => wanted.Count == 0 || wanted.Contains(pair.Key) || wanted.Contains(pair.Key.Split('|')[0]))
             .Where(static pair => pair.Value.Calls > 0)
             .ToList();
         session.Replies.Map(found.Count);
-        foreach (var (name, figures) in found)
+        foreach (var (name, statistics) in found)
         {
-            var steps = figures.Times.Doublings().ToList();
+            var steps = statistics.Latencies.Doublings().ToList();
             session.Replies.Bulk(name);
             session.Replies.Map(2);
             session.Replies.Bulk("calls"u8);
-            session.Replies.Integer(figures.Calls);
+            session.Replies.Integer(statistics.Calls);
             session.Replies.Bulk("histogram_usec"u8);
             session.Replies.Map(steps.Count);
             foreach (var (microseconds, count) in steps)
@@ -139,9 +139,9 @@ internal static class WatchingCommands
     private static void Monitor(ClientSession session, RequestArguments arguments)
     {
         session.Client.ExpectMessages(session.Gateway.Channels);
-        session.Confirm(
+        session.ReplyOkOrError(
             session.Gateway.Monitors.TryAdd(session) ? null : $"ERR max number of MONITOR clients ({Monitors.ClientsMax}) reached");
     }
 
-    private static bool IsEvent(ReadOnlySpan<byte> name) => Words.Is(name, "COMMAND"u8);
+    private static bool IsEvent(ReadOnlySpan<byte> name) => ArgumentText.Is(name, "COMMAND"u8);
 }

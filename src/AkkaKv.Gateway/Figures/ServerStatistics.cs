@@ -5,7 +5,7 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Gateway.Figures;
 
 /// <summary>The client statistics of this server since it started, or since CONFIG RESETSTAT.</summary>
-internal sealed class ServerFigures
+internal sealed class ServerStatistics
 {
     /// <summary>The maximum number of distinct error prefixes that are counted. Scripts can produce arbitrary ones.</summary>
     private const int ErrorKindsMax = 128;
@@ -15,29 +15,29 @@ internal sealed class ServerFigures
 
     private readonly ConcurrentDictionary<string, StrongBox<long>> _errors = new();
     private readonly ConcurrentDictionary<string, long> _denials = new();
-    private readonly Queue<Sample> _samples = new();
-    private Census _census;
+    private readonly Queue<RateSample> _samples = new();
+    private ClientSummary _clients;
     private long _errorReplies;
     private long _connectionsReceived;
     private long _connectionsRejected;
     private long _outputDisconnections;
 
     /// <summary>The event loops; null until the gateway has started.</summary>
-    public ClientLoops? Loops { private get; set; }
+    public ClientLoopGroup? Loops { private get; set; }
 
     /// <summary>The summary of the connected clients, at most half a second old.</summary>
-    public Census Census
+    public ClientSummary Clients
     {
         get
         {
             lock (_samples)
-                return _census;
+                return _clients;
         }
 
         set
         {
             lock (_samples)
-                _census = value;
+                _clients = value;
         }
     }
 
@@ -50,15 +50,15 @@ internal sealed class ServerFigures
 
     public long ErrorReplies => Volatile.Read(ref _errorReplies);
 
-    public long Commands => Sum(static figures => figures.Commands);
+    public long Commands => Sum(static statistics => statistics.Commands);
 
-    public long BytesReceived => Sum(static figures => figures.BytesReceived);
+    public long BytesReceived => Sum(static statistics => statistics.BytesReceived);
 
-    public long BytesSent => Sum(static figures => figures.BytesSent);
+    public long BytesSent => Sum(static statistics => statistics.BytesSent);
 
-    public long Hits => Sum(static figures => figures.Hits);
+    public long Hits => Sum(static statistics => statistics.Hits);
 
-    public long Misses => Sum(static figures => figures.Misses);
+    public long Misses => Sum(static statistics => statistics.Misses);
 
     /// <summary>The number of error replies by prefix.</summary>
     public IEnumerable<(string Kind, long Count)> Errors =>
@@ -84,23 +84,23 @@ internal sealed class ServerFigures
     }
 
     /// <summary>Returns the statistics of every command that was used, by name and summed over all loops.</summary>
-    public SortedDictionary<string, CommandFigures> ByCommand()
+    public SortedDictionary<string, CommandStatistics> ByCommand()
     {
-        var all = new SortedDictionary<string, CommandFigures>(StringComparer.Ordinal);
-        foreach (var (command, figures) in (Loops?.All ?? []).SelectMany(static loop => loop.Figures.ByCommand))
+        var all = new SortedDictionary<string, CommandStatistics>(StringComparer.Ordinal);
+        foreach (var (command, statistics) in (Loops?.All ?? []).SelectMany(static loop => loop.Statistics.ByCommand))
         {
             if (command == CommandTable.Unknown)
                 continue;
             if (!all.TryGetValue(command.Name, out var sum))
-                all[command.Name] = sum = new CommandFigures();
-            sum.Add(figures);
+                all[command.Name] = sum = new CommandStatistics();
+            sum.Add(statistics);
         }
 
         return all;
     }
 
     /// <summary>Returns the per-loop statistics of all non-blocking commands that have a flag.</summary>
-    public IEnumerable<CommandFigures> Of(CommandFlags kind) => (Loops?.All ?? []).SelectMany(static loop => loop.Figures.ByCommand)
+    public IEnumerable<CommandStatistics> Of(CommandFlags kind) => (Loops?.All ?? []).SelectMany(static loop => loop.Statistics.ByCommand)
         .Where(pair => pair.Key.Is(kind) && !pair.Key.Is(CommandFlags.Blocking)).Select(static pair => pair.Value);
 
     /// <summary>Returns the number of denials for a reason, as ACL LOG names it.</summary>
@@ -144,7 +144,7 @@ internal sealed class ServerFigures
         {
             if (_samples.Count > 0 && _samples.Last().Time == now)
                 return;
-            _samples.Enqueue(new Sample(now, Commands, BytesReceived, BytesSent));
+            _samples.Enqueue(new RateSample(now, Commands, BytesReceived, BytesSent));
             if (_samples.Count > SamplesMax)
                 _samples.Dequeue();
         }
@@ -154,7 +154,7 @@ internal sealed class ServerFigures
     public void Reset()
     {
         foreach (var loop in Loops?.All ?? [])
-            loop.ResetFigures();
+            loop.ResetStatistics();
         _errors.Clear();
         _denials.Clear();
         lock (_samples)
@@ -162,7 +162,7 @@ internal sealed class ServerFigures
         _errorReplies = _connectionsReceived = _connectionsRejected = _outputDisconnections = 0;
     }
 
-    private long Sum(Func<LoopFigures, long> figure) => (Loops?.All ?? []).Sum(loop => figure(loop.Figures));
+    private long Sum(Func<LoopStatistics, long> select) => (Loops?.All ?? []).Sum(loop => select(loop.Statistics));
 
-    private readonly record struct Sample(long Time, long Commands, long BytesReceived, long BytesSent);
+    private readonly record struct RateSample(long Time, long Commands, long BytesReceived, long BytesSent);
 }

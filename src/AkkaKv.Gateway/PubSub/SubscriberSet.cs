@@ -3,11 +3,11 @@ namespace AkkaKv.Gateway.PubSub;
 /// <summary>
 /// The subscribers of one channel, pattern or key. Optimized for a single member, because there may be a million such sets.
 /// </summary>
-internal sealed class Audience<T>(byte[] name)
+internal sealed class SubscriberSet<T>(byte[] name)
     where T : class
 {
     private readonly Lock _lock = new();
-    private T? _only;
+    private T? _single;
     private HashSet<T>? _many;
 
     /// <summary>The cached result of <see cref="Members"/>; null after a change.</summary>
@@ -20,7 +20,7 @@ internal sealed class Audience<T>(byte[] name)
         get
         {
             lock (_lock)
-                return _many?.Count ?? (_only is null ? 0 : 1);
+                return _many?.Count ?? (_single is null ? 0 : 1);
         }
     }
 
@@ -32,14 +32,14 @@ internal sealed class Audience<T>(byte[] name)
             if (_members is { } members)
                 return members;
             lock (_lock)
-                return _members = _many is not null ? [.. _many] : _only is null ? [] : [_only];
+                return _members = _many is not null ? [.. _many] : _single is null ? [] : [_single];
         }
     }
 
     public bool Has(T member)
     {
         lock (_lock)
-            return _many?.Contains(member) ?? (_only == member);
+            return _many?.Contains(member) ?? (_single == member);
     }
 
     /// <summary>Adds a member. Returns false if it is already present.</summary>
@@ -47,11 +47,11 @@ internal sealed class Audience<T>(byte[] name)
     {
         lock (_lock)
         {
-            if (_many is null && _only == member)
+            if (_many is null && _single == member)
                 return false;
-            if (_only is null && _many is null)
-                _only = member;
-            else if (!(_many ??= [_only!]).Add(member))
+            if (_single is null && _many is null)
+                _single = member;
+            else if (!(_many ??= [_single!]).Add(member))
                 return false;
             _members = null;
             return true;
@@ -63,9 +63,9 @@ internal sealed class Audience<T>(byte[] name)
     {
         lock (_lock)
         {
-            if (_many is not null ? !_many.Remove(member) : _only != member)
+            if (_many is not null ? !_many.Remove(member) : _single != member)
                 return false;
-            _only = null;
+            _single = null;
             _members = null;
             return true;
         }

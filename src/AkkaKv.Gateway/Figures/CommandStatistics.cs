@@ -4,9 +4,9 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Figures;
 
 /// <summary>The call counts and server-side latency of one command. Callable from any thread.</summary>
-internal sealed class CommandFigures
+internal sealed class CommandStatistics
 {
-    private const long NanosecondsOfSecond = 1_000_000_000;
+    private const long NanosecondsPerSecond = 1_000_000_000;
 
     private long _calls;
     private long _failed;
@@ -24,7 +24,7 @@ internal sealed class CommandFigures
 
     public double Microseconds => Volatile.Read(ref _ticks) * 1e6 / Stopwatch.Frequency;
 
-    public Histogram Times { get; } = new();
+    public Histogram Latencies { get; } = new();
 
     /// <summary>Records completed calls.</summary>
     /// <param name="calls">The number of calls.</param>
@@ -33,17 +33,17 @@ internal sealed class CommandFigures
     {
         Interlocked.Add(ref _calls, calls);
         Interlocked.Add(ref _ticks, ticks);
-        Times.Add(ticks * NanosecondsOfSecond / Stopwatch.Frequency / calls, calls);
+        Latencies.Add(ticks * NanosecondsPerSecond / Stopwatch.Frequency / calls, calls);
     }
 
     public void AddError(bool isRejected) => Interlocked.Increment(ref isRejected ? ref _rejected : ref _failed);
 
-    public void Add(CommandFigures other)
+    public void Add(CommandStatistics other)
     {
         _calls += Volatile.Read(ref other._calls);
         _failed += other.Failed;
         _rejected += other.Rejected;
         _ticks += Volatile.Read(ref other._ticks);
-        Times.Add(other.Times);
+        Latencies.Add(other.Latencies);
     }
 }

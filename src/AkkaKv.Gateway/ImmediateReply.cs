@@ -3,7 +3,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>Replies that are known without submitting the command, in the encoding that <see cref="ReplyTranscoder"/> reads.</summary>
-internal static class ReadyReply
+internal static class ImmediateReply
 {
     public static readonly byte[] Ok = "+OK\r\n"u8.ToArray();
     public static readonly byte[] Queued = "+QUEUED\r\n"u8.ToArray();

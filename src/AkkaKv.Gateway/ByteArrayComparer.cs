@@ -3,9 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaKv.Gateway;
 
 /// <summary>Compares byte arrays by content. Dictionaries that use it can be searched with a span, without allocating.</summary>
-public sealed class Bytes : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
+public sealed class ByteArrayComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
-    public static readonly Bytes Comparer = new();
+    public static readonly ByteArrayComparer Instance = new();
 
     public bool Equals(byte[]? one, byte[]? other) => one.AsSpan().SequenceEqual(other);
 

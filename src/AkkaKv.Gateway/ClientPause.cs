@@ -5,8 +5,8 @@ namespace AkkaKv.Gateway;
 
 /// <summary>The state of CLIENT PAUSE, which affects only the clients of this server.</summary>
 /// <param name="Until">The end of the pause, in milliseconds of the loops' clock.</param>
-/// <param name="IsOfAll">True if reads are paused too.</param>
-internal sealed record Pause(long Until, bool IsOfAll)
+/// <param name="IncludesReads">True if reads are paused too.</param>
+internal sealed record ClientPause(long Until, bool IncludesReads)
 {
     /// <summary>
     /// Returns true if CLIENT PAUSE WRITE delays a command: one that may write, or one of the few others that Redis replicates.

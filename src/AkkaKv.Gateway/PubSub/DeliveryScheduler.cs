@@ -6,24 +6,24 @@ namespace AkkaKv.Gateway.PubSub;
 /// The sessions of one loop that have queued messages. Only a few are served per time slice, because a message to ten thousand clients
 /// takes ten thousand system calls and other clients must be served in between.
 /// </summary>
-internal sealed class Deliveries(EventLoop loop) : LoopMember(loop)
+internal sealed class DeliveryScheduler(EventLoop loop) : LoopMember(loop)
 {
-    private const int SessionsOfTurn = 32;
+    private const int SessionsPerTimeSlice = 32;
 
     private readonly Queue<ClientSession> _sessions = new();
-    private bool _isCalled;
+    private bool _isScheduled;
 
     /// <summary>Schedules a session to send its messages.</summary>
     public void Add(ClientSession session)
     {
         _sessions.Enqueue(session);
-        CallAgain();
+        Schedule();
     }
 
     public override void OnTimeSlice()
     {
-        _isCalled = false;
-        for (var i = 0; i < SessionsOfTurn && _sessions.TryDequeue(out var session); i++)
+        _isScheduled = false;
+        for (var i = 0; i < SessionsPerTimeSlice && _sessions.TryDequeue(out var session); i++)
         {
             try
             {
@@ -36,7 +36,7 @@ internal sealed class Deliveries(EventLoop loop) : LoopMember(loop)
         }
 
         if (_sessions.Count > 0)
-            CallAgain();
+            Schedule();
     }
 
     /// <summary>Does nothing: <see cref="OnTimeSlice"/> passes each failure to its session.</summary>
@@ -44,10 +44,10 @@ internal sealed class Deliveries(EventLoop loop) : LoopMember(loop)
     {
     }
 
-    private void CallAgain()
+    private void Schedule()
     {
-        if (!_isCalled)
+        if (!_isScheduled)
             Loop.ScheduleSlice(this);
-        _isCalled = true;
+        _isScheduled = true;
     }
 }

@@ -5,14 +5,14 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway;
 
 /// <summary>The event loops of one gateway.</summary>
-internal sealed class ClientLoops
+internal sealed class ClientLoopGroup
 {
     private readonly ClientLoop[] _loops;
 
     public IReadOnlyList<ClientLoop> All => _loops;
 
     /// <summary>Starts <paramref name="count"/> loops, each on its own thread.</summary>
-    public ClientLoops(int count, bool isPortable)
+    public ClientLoopGroup(int count, bool isPortable)
     {
         _loops = new ClientLoop[count];
         for (var i = 0; i < count; i++)
@@ -20,16 +20,16 @@ internal sealed class ClientLoops
     }
 
     /// <summary>Returns the loop with the fewest members. A connection never moves to another loop.</summary>
-    public ClientLoop Idlest()
+    public ClientLoop LeastLoaded()
     {
-        var idlest = _loops[0];
+        var leastLoaded = _loops[0];
         foreach (var loop in _loops)
         {
-            if (loop.Load < idlest.Load)
-                idlest = loop;
+            if (loop.Load < leastLoaded.Load)
+                leastLoaded = loop;
         }
 
-        return idlest;
+        return leastLoaded;
     }
 
     /// <summary>Stops each loop once its last member has left.</summary>
@@ -44,20 +44,20 @@ internal sealed class ClientLoops
 internal sealed class ClientLoop : EventLoop
 {
     /// <summary>The send budget of one round, in bytes. Without it, fast clients with large replies would delay all others.</summary>
-    private const int SentOfRoundMax = 1024 * 1024;
+    private const int RoundSendBytesMax = 1024 * 1024;
 
     /// <summary>The bytes that a session may send in its time slice even when the round's budget is exhausted.</summary>
-    private const int SentOfTurnMin = 64 * 1024;
+    private const int SliceSendBytesMin = 64 * 1024;
 
-    private volatile LoopFigures _figures = new();
+    private volatile LoopStatistics _statistics = new();
     private long _round;
-    private int _sentOfRound;
+    private int _sentInRound;
 
     public ClientLoop(string name, bool isPortable = false)
         : base(name, isPortable)
     {
-        Deliveries = new Deliveries(this);
-        Arrivals = new Arrivals(Lookahead);
+        Deliveries = new DeliveryScheduler(this);
+        Batch = new SessionBatch(Lookahead);
     }
 
     /// <summary>The reply writers that the loop's sessions share.</summary>
@@ -67,37 +67,37 @@ internal sealed class ClientLoop : EventLoop
     public Lookahead Lookahead { get; } = new();
 
     /// <summary>The sessions that received input in the current round.</summary>
-    public Arrivals Arrivals { get; }
+    public SessionBatch Batch { get; }
 
     /// <summary>The sessions that have messages to send.</summary>
-    public Deliveries Deliveries { get; }
+    public DeliveryScheduler Deliveries { get; }
 
     /// <summary>The counters of the loop's sessions.</summary>
-    public LoopFigures Figures => _figures;
+    public LoopStatistics Statistics => _statistics;
 
     /// <summary>
     /// Returns the bytes that a session may send in its time slice. The budget is shared, so many sessions with large replies also delay
     /// the others only briefly.
     /// </summary>
-    public int MaySend()
+    public int GetSendBudget()
     {
         if (_round != Iterations)
-            (_round, _sentOfRound) = (Iterations, 0);
-        return Math.Max(SentOfTurnMin, SentOfRoundMax - _sentOfRound);
+            (_round, _sentInRound) = (Iterations, 0);
+        return Math.Max(SliceSendBytesMin, RoundSendBytesMax - _sentInRound);
     }
 
     /// <summary>Charges sent bytes to the round's budget and to the statistics.</summary>
     public void CountSent(int bytes)
     {
-        _sentOfRound += bytes;
-        _figures.BytesSent += bytes;
+        _sentInRound += bytes;
+        _statistics.BytesSent += bytes;
     }
 
     /// <summary>Resets the counters. Callable from any thread.</summary>
-    public void ResetFigures() => _figures = new LoopFigures();
+    public void ResetStatistics() => _statistics = new LoopStatistics();
 
     /// <inheritdoc/>
-    protected override void OnBatchDispatched() => Arrivals.Serve();
+    protected override void OnBatchDispatched() => Batch.Run();
 
     /// <inheritdoc/>
     protected override void OnStopped() => Replies.Dispose();

@@ -11,42 +11,42 @@ namespace AkkaKv.Gateway;
 /// download, so a backup expires when the client stops requesting chunks.
 /// </summary>
 /// <param name="number">Distinguishes this backup from earlier ones.</param>
-internal sealed class Backup(long number) : IClientReadSink, IDisposable
+internal sealed class BackupDownload(long number) : IClientReadSink, IDisposable
 {
-    public const string Ended = "it was replaced by a newer one, or was not read for 30 seconds";
+    public const string ExpiredReason = "it was replaced by a newer one, or was not read for 30 seconds";
 
     /// <summary>The target size of a chunk, which takes a few milliseconds to encode. A chunk may be slightly larger.</summary>
-    private const int PieceBytes = 1024 * 1024;
-    private const long PatienceMilliseconds = 30_000;
+    private const int ChunkBytes = 1024 * 1024;
+    private const long TimeoutMilliseconds = 30_000;
 
     private readonly Lock _lock = new();
-    private readonly ArrayBufferWriter<byte> _piece = new();
-    private long _asked = EventLoop.Clock;
-    private Capture? _capture;
+    private readonly ArrayBufferWriter<byte> _chunk = new();
+    private long _lastRequestedAt = EventLoop.Clock;
+    private Capture? _view;
     private SnapshotWriter? _writer;
-    private ReplyStatus? _refusal;
-    private bool _isOver;
+    private ReplyStatus? _rejection;
+    private bool _isDisposed;
 
     public long Number => number;
 
-    public bool IsForgotten(long now) => now - Volatile.Read(ref _asked) > PatienceMilliseconds;
+    public bool IsExpired(long now) => now - Volatile.Read(ref _lastRequestedAt) > TimeoutMilliseconds;
 
     /// <summary>Opens the view. The state contains every write that was acknowledged before the client requested the backup.</summary>
     public void OnReadable(KeyValueState state)
     {
         lock (_lock)
         {
-            if (_isOver)
+            if (_isDisposed)
                 return;
-            _capture = state.BeginCapture();
-            _writer = new SnapshotWriter(_capture);
+            _view = state.BeginCapture();
+            _writer = new SnapshotWriter(_view);
         }
     }
 
     public void OnRefused(ReplyStatus status)
     {
         lock (_lock)
-            _refusal = status;
+            _rejection = status;
     }
 
     /// <summary>Replies with the next chunk: an empty one until the view is open, and nil after the last.</summary>
@@ -54,28 +54,28 @@ internal sealed class Backup(long number) : IClientReadSink, IDisposable
     {
         lock (_lock)
         {
-            Volatile.Write(ref _asked, EventLoop.Clock);
-            if (_refusal is { } refusal)
+            Volatile.Write(ref _lastRequestedAt, EventLoop.Clock);
+            if (_rejection is { } rejection)
             {
-                reply.Error(ReplyTable.Refusal(refusal));
+                reply.Error(StatusErrors.For(rejection));
                 return;
             }
 
-            if (_isOver)
+            if (_isDisposed)
             {
-                reply.Error($"ERR there is no such backup: {Ended}");
+                reply.Error($"ERR there is no such backup: {ExpiredReason}");
                 return;
             }
 
-            _piece.ResetWrittenCount();
-            while (_writer is not null && _piece.WrittenCount < PieceBytes && _writer.WriteNext(_piece))
+            _chunk.ResetWrittenCount();
+            while (_writer is not null && _chunk.WrittenCount < ChunkBytes && _writer.WriteNext(_chunk))
             {
             }
 
-            if (_writer is not null && _piece.WrittenCount == 0)
+            if (_writer is not null && _chunk.WrittenCount == 0)
                 reply.Null();
             else
-                reply.Bulk(_piece.WrittenSpan);
+                reply.Bulk(_chunk.WrittenSpan);
         }
     }
 
@@ -83,8 +83,8 @@ internal sealed class Backup(long number) : IClientReadSink, IDisposable
     {
         lock (_lock)
         {
-            _isOver = true;
-            _capture?.Dispose();
+            _isDisposed = true;
+            _view?.Dispose();
         }
     }
 }

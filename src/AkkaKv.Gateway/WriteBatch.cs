@@ -7,29 +7,29 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>Reports that a command of a write batch got an error reply.</summary>
-/// <param name="place">The command's index in the batch.</param>
+/// <param name="index">The command's index in the batch.</param>
 /// <param name="error">The RESP-encoded error.</param>
-/// <param name="isRefused">True if the command was rejected without being submitted.</param>
-internal delegate void CommandFailed(int place, ReadOnlySpan<byte> error, bool isRefused);
+/// <param name="isRejected">True if the command was rejected without being submitted.</param>
+internal delegate void CommandFailed(int index, ReadOnlySpan<byte> error, bool isRejected);
 
 /// <summary>
 /// Consecutive write commands of one connection, encoded into one submission. A command that is invalid or already has its reply is not
 /// submitted, but keeps its position among the replies.
 /// </summary>
 /// <param name="gateway">Provides the limits and encodes scripts.</param>
-/// <param name="failed">Called for every error reply.</param>
-/// <param name="read">Called for every read in the batch, with whether it found its key.</param>
-internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Action<bool> read)
+/// <param name="onFailed">Called for every error reply.</param>
+/// <param name="onRead">Called for every read in the batch, with whether it found its key.</param>
+internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed, Action<bool> onRead)
 {
     /// <summary>
     /// A batch of at least this many commands ends before it would become a large request, which is throttled (rule R18).
     /// </summary>
-    private const int SharingCommandsMin = 8;
+    private const int SplitCommandsMin = 8;
 
     private readonly OperationWriter _commands = new();
 
     /// <summary>The commands whose replies are not simply copied from the results, in order. Most batches have none.</summary>
-    private readonly List<Exception> _exceptions = [];
+    private readonly List<SpecialReply> _specials = [];
     private int _length;
 
     /// <summary>The submitted commands, or the remainder that must be resubmitted.</summary>
@@ -37,8 +37,8 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
     private int _submittedCount;
 
     /// <summary>The number of commands in the batch whose replies have been written.</summary>
-    private int _answered;
-    private int _rest;
+    private int _replied;
+    private int _deferred;
 
     /// <summary>The bytes of input that were received while the batch was open.</summary>
     private int _gatheredBytes;
@@ -49,13 +49,13 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
     public ReadOnlyMemory<byte> Submitted => _submitted;
 
     /// <summary>The number of commands to submit, which excludes rejected ones.</summary>
-    public int Count => HasRest ? _rest : _commands.Count;
+    public int Count => HasDeferred ? _deferred : _commands.Count;
 
     /// <summary>
     /// True if the replica deferred some commands because the batch exceeded its budget. They are resubmitted once the client has read the
     /// earlier replies, and before any new command joins.
     /// </summary>
-    public bool HasRest => _rest > 0;
+    public bool HasDeferred => _deferred > 0;
 
     /// <summary>
     /// Returns true if a request of this size must wait for the next submission. A single request always fits. A transaction with local
@@ -63,7 +63,7 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
     /// </summary>
     public bool IsFull(int requestBytes) =>
         _length > 0 && (_length >= Limits.CommandsPerRequestMax || _commands.Length + requestBytes > BytesMax
-            || (_exceptions.Count > 0 && _exceptions[^1].Transaction is not null));
+            || (_specials.Count > 0 && _specials[^1].Transaction is not null));
 
     /// <summary>The size of the encoded commands.</summary>
     public int Bytes => _commands.Length;
@@ -71,7 +71,7 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
     /// <summary>True while the batch has writes and may take in more input before it is submitted.</summary>
     public bool MayGather => _commands.Count > 0 && _gatheredBytes < Limits.EntryBytesTarget;
 
-    private int BytesMax => _commands.Count >= SharingCommandsMin && _commands.Length <= Limits.ShortRequestBytesMax
+    private int BytesMax => _commands.Count >= SplitCommandsMin && _commands.Length <= Limits.ShortRequestBytesMax
         ? Limits.ShortRequestBytesMax - RequestCodec.HeaderBytes
         : Limits.EntryBytesTarget;
 
@@ -85,7 +85,7 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
     public Span<byte> Reserve(int bytes) => _commands.Reserve(bytes);
 
     /// <summary>Releases the reserved space, unless a command was written to it.</summary>
-    public void Unreserve()
+    public void CancelReservation()
     {
         if (_commands.Count == 0)
             _commands.Reset();
@@ -93,116 +93,117 @@ internal sealed class WriteRun(GatewayContext gateway, CommandFailed failed, Act
 
     /// <summary>Adds a command, or its error reply if it is invalid.</summary>
     /// <param name="level">The committed feature level. Syntax of a later level must not enter the log.</param>
-    /// <param name="refusal">The error for commands that need memory; null if they are allowed.</param>
+    /// <param name="rejection">The error for commands that need memory; null if they are allowed.</param>
     /// <param name="database">The command's database.</param>
-    /// <param name="isMuted">True if CLIENT REPLY suppresses the reply.</param>
+    /// <param name="isSuppressed">True if CLIENT REPLY suppresses the reply.</param>
     /// <param name="user">The client's user, whose permissions limit a script.</param>
-    public void Add(Operation operation, RequestArguments arguments, int level, string? refusal, int database, bool isMuted, User user)
+    public void Add(
+        Operation operation, RequestArguments arguments, int level, string? rejection, int database, bool isSuppressed, User user)
     {
         var settings = gateway.Settings;
         var error = operation.Objection(arguments, settings.KeyBytesMax, settings.ValueBytesMax, level);
         if (operation.Is(CommandFlags.DenyOutOfMemory))
-            error ??= refusal;
+            error ??= rejection;
         if (error is not null)
         {
-            Answer(ReadyReply.Error(error), isMuted);
+            AddReply(ImmediateReply.Error(error), isSuppressed);
             return;
         }
 
-        var valueBytesMax = refusal is null ? settings.ValueBytesMax : 0; // A script may still delete.
+        var valueBytesMax = rejection is null ? settings.ValueBytesMax : 0; // A script may still delete.
         if (operation is ScriptOperation)
             gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
         else
             _commands.Write(operation, arguments, valueBytesMax, database);
         var isRead = operation.Is(CommandFlags.ReadOnly) && operation is not ScriptOperation;
-        if (isMuted || isRead)
-            _exceptions.Add(new Exception(_length, null, null, isMuted, isRead));
+        if (isSuppressed || isRead)
+            _specials.Add(new SpecialReply(_length, null, null, isSuppressed, isRead));
         _length++;
     }
 
     /// <summary>Adds a transaction.</summary>
     /// <param name="replies">Builds the reply if the transaction has local commands; otherwise null.</param>
-    public void Add(TransactionQueue transaction, TransactionReply? replies, bool isMuted)
+    public void Add(TransactionQueue transaction, TransactionReply? replies, bool isSuppressed)
     {
         transaction.WriteTo(_commands);
-        if (replies is not null || isMuted)
-            _exceptions.Add(new Exception(_length, null, replies, isMuted));
+        if (replies is not null || isSuppressed)
+            _specials.Add(new SpecialReply(_length, null, replies, isSuppressed));
         _length++;
     }
 
     /// <summary>Adds the reply of a command that is not submitted.</summary>
-    /// <param name="reply">See <see cref="ReadyReply"/>.</param>
-    public void Answer(byte[] reply, bool isMuted) => _exceptions.Add(new Exception(_length++, reply, null, isMuted));
+    /// <param name="reply">See <see cref="ImmediateReply"/>.</param>
+    public void AddReply(byte[] reply, bool isSuppressed) => _specials.Add(new SpecialReply(_length++, reply, null, isSuppressed));
 
     /// <summary>Returns the encoded commands, in memory that the batch does not reuse.</summary>
     public ReadOnlyMemory<byte> Take()
     {
         _submittedCount = Count;
         _gatheredBytes = 0;
-        if (!HasRest)
+        if (!HasDeferred)
             _submitted = _commands.Take();
         return _submitted;
     }
 
     /// <summary>
     /// Writes the replies in command order, and empties the batch. If there are fewer replies than commands, the remaining commands stay in
-    /// the batch and <see cref="HasRest"/> becomes true.
+    /// the batch and <see cref="HasDeferred"/> becomes true.
     /// </summary>
     /// <param name="replies">The replies of the executed commands.</param>
     public void WriteReplies(ReplyWriter writer, ReplyStatus status, ReadOnlySpan<byte> replies)
     {
-        var (place, exceptions, executed) = (0, 0, 0);
-        for (; place < _length; place++)
+        var (index, specials, executed) = (0, 0, 0);
+        for (; index < _length; index++)
         {
-            var isException = exceptions < _exceptions.Count && _exceptions[exceptions].Place == place;
-            var exception = isException ? _exceptions[exceptions] : default;
-            var isSubmitted = exception.Ready is null;
+            var isSpecial = specials < _specials.Count && _specials[specials].Index == index;
+            var special = isSpecial ? _specials[specials] : default;
+            var isSubmitted = special.Immediate is null;
             if (isSubmitted && status == ReplyStatus.Committed && (replies.IsEmpty || replies.SequenceEqual(ScriptOnAnyKeys.Mark)))
                 break;
 
             var mark = writer.Length;
             if (!isSubmitted)
-                ReadyReply.Write(exception.Ready, writer);
+                ImmediateReply.Write(special.Immediate, writer);
             else if (status != ReplyStatus.Committed)
-                writer.Error(ReplyTable.Refusal(status));
-            else if (exception.Transaction is { } transaction)
+                writer.Error(StatusErrors.For(status));
+            else if (special.Transaction is { } transaction)
                 transaction.Write(ref replies, writer);
             else
                 ReplyTranscoder.Copy(ref replies, writer);
 
             var reply = writer.From(mark).Span;
             if (!reply.IsEmpty && reply[0] == (byte)'-')
-                failed(_answered + place, reply, !isSubmitted);
-            else if (exception.IsRead)
-                read(!reply.StartsWith("$-1"u8) && !reply.StartsWith("_"u8) && !reply.StartsWith(":0\r"u8));
+                onFailed(_replied + index, reply, !isSubmitted);
+            else if (special.IsRead)
+                onRead(!reply.StartsWith("$-1"u8) && !reply.StartsWith("_"u8) && !reply.StartsWith(":0\r"u8));
             if (isSubmitted)
                 executed++;
-            if (exception.IsMuted)
+            if (special.IsSuppressed)
                 writer.Truncate(mark);
-            if (isException)
-                exceptions++;
+            if (isSpecial)
+                specials++;
         }
 
-        Forget(place, exceptions);
-        _rest = IsEmpty ? 0 : _submittedCount - executed;
+        RemoveReplied(index, specials);
+        _deferred = IsEmpty ? 0 : _submittedCount - executed;
         _submitted = IsEmpty ? default : new OperationReader().RestOf(_submitted, executed, replies, gateway.WideScripts);
     }
 
-    private void Forget(int commands, int exceptions)
+    private void RemoveReplied(int commands, int specials)
     {
         _length -= commands;
-        _answered = IsEmpty ? 0 : _answered + commands;
-        _exceptions.RemoveRange(0, exceptions);
-        for (var i = 0; i < _exceptions.Count; i++)
-            _exceptions[i] = _exceptions[i] with { Place = _exceptions[i].Place - commands };
+        _replied = IsEmpty ? 0 : _replied + commands;
+        _specials.RemoveRange(0, specials);
+        for (var i = 0; i < _specials.Count; i++)
+            _specials[i] = _specials[i] with { Index = _specials[i].Index - commands };
     }
 
     /// <summary>A command whose reply needs special handling.</summary>
-    /// <param name="Place">The command's index in the batch.</param>
-    /// <param name="Ready">The reply, if the command was not submitted.</param>
+    /// <param name="Index">The command's index in the batch.</param>
+    /// <param name="Immediate">The reply, if the command was not submitted.</param>
     /// <param name="Transaction">Builds the reply of a transaction with local commands.</param>
-    /// <param name="IsMuted">True if the reply is suppressed.</param>
+    /// <param name="IsSuppressed">True if the reply is suppressed.</param>
     /// <param name="IsRead">True for a read, which counts as a keyspace hit or miss.</param>
-    private readonly record struct Exception(
-        int Place, byte[]? Ready, TransactionReply? Transaction, bool IsMuted, bool IsRead = false);
+    private readonly record struct SpecialReply(
+        int Index, byte[]? Immediate, TransactionReply? Transaction, bool IsSuppressed, bool IsRead = false);
 }

@@ -4,25 +4,25 @@ using System.Net.Sockets;
 namespace AkkaKv.Gateway;
 
 /// <summary>Enforces the connection limits, in total and per address. Used only on the gateway actor's thread.</summary>
-internal sealed class Admission(GatewayContext gateway)
+internal sealed class AdmissionControl(GatewayContext gateway)
 {
-    private const int NetworkBytes = 8;
+    private const int IPv6PrefixBytes = 8;
 
     private readonly Dictionary<IPAddress, int> _connected = [];
 
     /// <summary>The sessions that were unauthenticated when they connected, oldest first.</summary>
-    private readonly LinkedList<ClientSession> _strangers = new();
+    private readonly LinkedList<ClientSession> _unauthenticated = new();
 
-    /// <summary>Each session's node in <see cref="_strangers"/>, so that it can be removed in constant time when it ends.</summary>
+    /// <summary>Each session's node in <see cref="_unauthenticated"/>, so that it can be removed in constant time when it ends.</summary>
     private readonly Dictionary<ClientSession, LinkedListNode<ClientSession>> _nodes = [];
 
     /// <summary>
     /// Returns the error for a connection that exceeds a limit, or null to admit it. May disconnect the oldest unauthenticated client to
     /// free a connection.
     /// </summary>
-    public string? Refusal(EndPoint? from)
+    public string? CheckLimits(EndPoint? from)
     {
-        if (gateway.Sessions.Count >= gateway.MaxClients && !TryMakeRoom())
+        if (gateway.Sessions.Count >= gateway.MaxClients && !TryEvictUnauthenticated())
             return "-ERR max number of clients reached\r\n";
         var max = gateway.Settings.MaxClientsPerAddress;
         return max > 0 && NetworkOf(from) is { } network && _connected.GetValueOrDefault(network) >= max
@@ -35,14 +35,14 @@ internal sealed class Admission(GatewayContext gateway)
     {
         if (gateway.Settings.MaxClientsPerAddress > 0 && NetworkOf(session.Client.Remote) is { } network)
             _connected[network] = _connected.GetValueOrDefault(network) + 1;
-        if (IsStranger(session))
-            _nodes[session] = _strangers.AddLast(session);
+        if (IsUnauthenticated(session))
+            _nodes[session] = _unauthenticated.AddLast(session);
     }
 
     /// <summary>Unregisters a session that has ended.</summary>
     public void Remove(ClientSession session)
     {
-        Unlist(session);
+        RemoveUnauthenticated(session);
         if (NetworkOf(session.Client.Remote) is not { } network || !_connected.TryGetValue(network, out var count))
             return;
         if (count > 1)
@@ -51,23 +51,23 @@ internal sealed class Admission(GatewayContext gateway)
             _connected.Remove(network);
     }
 
-    private void Unlist(ClientSession session)
+    private void RemoveUnauthenticated(ClientSession session)
     {
         if (_nodes.Remove(session, out var node))
-            _strangers.Remove(node);
+            _unauthenticated.Remove(node);
     }
 
-    private static bool IsStranger(ClientSession session) => session.Client.User is null && !session.IsGone;
+    private static bool IsUnauthenticated(ClientSession session) => session.Client.User is null && !session.IsDisconnected;
 
     /// <summary>
     /// Disconnects the oldest unauthenticated client, so that a flood of idle connections cannot lock out clients that have a password.
     /// </summary>
-    private bool TryMakeRoom()
+    private bool TryEvictUnauthenticated()
     {
-        while (_strangers.First?.Value is { } oldest)
+        while (_unauthenticated.First?.Value is { } oldest)
         {
-            Unlist(oldest);
-            if (!IsStranger(oldest))
+            RemoveUnauthenticated(oldest);
+            if (!IsUnauthenticated(oldest))
                 continue;
             oldest.Abort();
             return true;
@@ -87,7 +87,7 @@ internal sealed class Admission(GatewayContext gateway)
         if (address is not { AddressFamily: AddressFamily.InterNetworkV6 })
             return address;
         var network = address.GetAddressBytes();
-        network.AsSpan(NetworkBytes).Clear();
+        network.AsSpan(IPv6PrefixBytes).Clear();
         return new IPAddress(network);
     }
 }

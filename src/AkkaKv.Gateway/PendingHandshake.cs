@@ -10,52 +10,53 @@ namespace AkkaKv.Gateway;
 /// <param name="loop">The loop that will serve the client.</param>
 /// <param name="socket">The accepted socket; this object takes ownership.</param>
 /// <param name="gateway">Provides the certificate.</param>
-/// <param name="greeted">Called once: with the client if the handshake succeeded, otherwise with null.</param>
-internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext gateway, Action<Newcomer, Caller?> greeted) : LoopMember(loop)
+/// <param name="onCompleted">Called once: with the client if the handshake succeeded, otherwise with null.</param>
+internal sealed class PendingHandshake(
+    ClientLoop loop, Socket socket, GatewayContext gateway, Action<PendingHandshake, IncomingClient?> onCompleted) : LoopMember(loop)
 {
-    private const int Begun = 1;
-    private const int Ended = 2;
+    private const int BeginSignal = 1;
+    private const int EndSignal = 2;
 
     private TlsConnection? _connection;
-    private bool _isOver;
-    private string? _refusal;
+    private bool _isFinished;
+    private string? _rejection;
 
     public ClientLoop ClientLoop => loop;
 
     /// <summary>When the connection was accepted, in milliseconds of <see cref="EventLoop.Clock"/>.</summary>
-    public long Since { get; } = EventLoop.Clock;
+    public long AcceptedAt { get; } = EventLoop.Clock;
 
     /// <summary>Starts the handshake. Call once, from any thread.</summary>
     public void Begin()
     {
         Loop.AddMember();
-        Post(Begun);
+        Post(BeginSignal);
     }
 
     /// <summary>Closes the connection, during the handshake or after it if no session was created. Callable from any thread.</summary>
-    /// <param name="refusal">The RESP-encoded error to send first, if the handshake has completed.</param>
-    public void End(string? refusal = null)
+    /// <param name="rejection">The RESP-encoded error to send first, if the handshake has completed.</param>
+    public void End(string? rejection = null)
     {
-        _refusal = refusal;
-        Post(Ended);
+        _rejection = rejection;
+        Post(EndSignal);
     }
 
     /// <inheritdoc/>
     public override void OnSignals(int signals)
     {
-        if ((signals & Begun) != 0)
+        if ((signals & BeginSignal) != 0)
         {
             var settings = gateway.Settings;
             _connection = TlsConnection.Accept(
-                this, socket, () => settings.Certificate!.CreateServerOptions(settings.WantsClientCertificates), gateway.Greeter,
+                this, socket, () => settings.Certificate!.CreateServerOptions(settings.RequiresClientCertificates), gateway.HandshakePool,
                 NativeSocket.Out);
         }
 
-        if ((signals & Ended) == 0)
+        if ((signals & EndSignal) == 0)
             return;
-        if (_refusal is not null)
+        if (_rejection is not null)
         {
-            _connection?.Send(Encoding.ASCII.GetBytes(_refusal));
+            _connection?.Send(Encoding.ASCII.GetBytes(_rejection));
             _connection?.ShutdownSend();
         }
 
@@ -66,14 +67,14 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
     /// <inheritdoc/>
     public override void OnReady(int ready)
     {
-        if (_isOver)
+        if (_isFinished)
             return;
         try
         {
             if ((ready & (NativeSocket.Error | NativeSocket.HangUp)) == 0)
             {
                 _connection!.SetInterest(0);
-                Finish(new Caller(socket.RemoteEndPoint, socket.LocalEndPoint, Connect));
+                Finish(new IncomingClient(socket.RemoteEndPoint, socket.LocalEndPoint, Connect));
                 return;
             }
         }
@@ -102,12 +103,12 @@ internal sealed class Newcomer(ClientLoop loop, Socket socket, GatewayContext ga
         return connection;
     }
 
-    private void Finish(Caller? caller)
+    private void Finish(IncomingClient? client)
     {
-        if (_isOver)
+        if (_isFinished)
             return;
-        _isOver = true;
+        _isFinished = true;
         Loop.RemoveMember();
-        greeted(this, caller);
+        onCompleted(this, client);
     }
 }

@@ -8,10 +8,10 @@ namespace AkkaKv.Gateway;
 /// <param name="Remote">The client's endpoint.</param>
 /// <param name="Local">The server endpoint that the client connected to.</param>
 /// <param name="Connect">Attaches the connection to its session. Runs on the thread of the session's loop.</param>
-internal sealed record Caller(EndPoint? Remote, EndPoint? Local, Func<LoopMember, PolledConnection> Connect)
+internal sealed record IncomingClient(EndPoint? Remote, EndPoint? Local, Func<LoopMember, PolledConnection> Connect)
 {
     /// <summary>Creates a client that uses plain TCP.</summary>
     /// <exception cref="SocketException">The client has already disconnected.</exception>
-    public static Caller By(Socket socket) =>
+    public static IncomingClient FromSocket(Socket socket) =>
         new(socket.RemoteEndPoint, socket.LocalEndPoint, session => new PolledSocket(session, socket, NativeSocket.In));
 }

@@ -7,7 +7,7 @@ namespace AkkaKv.Gateway;
 /// Input that was read from a connection before its session can process it. The input is stored in fixed-size blocks, so growth never
 /// copies it. Used only on the loop's thread.
 /// </summary>
-internal sealed class Backlog : IDisposable
+internal sealed class InputBacklog : IDisposable
 {
     private const int BlockBytes = 16 * 1024;
 
@@ -34,13 +34,13 @@ internal sealed class Backlog : IDisposable
 
     /// <summary>Moves the oldest bytes into a buffer.</summary>
     /// <returns>The number of bytes moved.</returns>
-    public int Take(Span<byte> room)
+    public int Take(Span<byte> destination)
     {
         var taken = 0;
-        while (Bytes > 0 && taken < room.Length)
+        while (Bytes > 0 && taken < destination.Length)
         {
-            var count = Math.Min(Math.Min(Bytes, BlockBytes - _start), room.Length - taken);
-            _blocks.Peek().AsSpan(_start, count).CopyTo(room[taken..]);
+            var count = Math.Min(Math.Min(Bytes, BlockBytes - _start), destination.Length - taken);
+            _blocks.Peek().AsSpan(_start, count).CopyTo(destination[taken..]);
             (taken, _start, Bytes) = (taken + count, (_start + count) % BlockBytes, Bytes - count);
             if (_start == 0)
                 ArrayPool<byte>.Shared.Return(_blocks.Dequeue());

@@ -6,7 +6,7 @@ namespace AkkaKv.Gateway;
 /// another core of a virtual machine; sent together, the replies wake a client with several connections only once. Used only on the loop's
 /// thread.
 /// </summary>
-internal sealed class Arrivals(Lookahead lookahead)
+internal sealed class SessionBatch(Lookahead lookahead)
 {
     /// <summary>The maximum batch size. Each session holds its buffers during the batch, and the first reply waits for the last.</summary>
     public const int SessionsMax = 32;
@@ -18,20 +18,20 @@ internal sealed class Arrivals(Lookahead lookahead)
     {
         _sessions.Add(session);
         if (_sessions.Count == SessionsMax)
-            Serve();
+            Run();
     }
 
     /// <summary>Runs all sessions of the batch and empties it.</summary>
-    public void Serve()
+    public void Run()
     {
         if (_sessions.Count > 1)
         {
-            ForEach(static session => session.LookAhead());
+            ForEach(static session => session.ScanAhead());
             lookahead.Fetch(_sessions[0].Gateway.View.State);
-            ForEach(static session => session.GoOnWithOthers(holdsReplies: true));
+            ForEach(static session => session.ContinueInBatch(holdsReplies: true));
         }
 
-        ForEach(static session => session.GoOnWithOthers(holdsReplies: false));
+        ForEach(static session => session.ContinueInBatch(holdsReplies: false));
         _sessions.Clear();
     }
 

@@ -6,7 +6,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Figures;
 
 /// <summary>Formats commands for SLOWLOG and MONITOR: truncated, and with passwords redacted.</summary>
-internal static class ShownArguments
+internal static class RedactedArguments
 {
     private static readonly byte[] Redacted = "(redacted)"u8.ToArray();
 
@@ -16,31 +16,31 @@ internal static class ShownArguments
     public static byte[][] Of(Declaration command, RequestArguments arguments, int bytesMax, int countMax)
     {
         // A command decoded from the log has no name argument, and the arguments of EXEC are the whole encoded transaction.
-        var word = (command.Parent ?? command.Name).ToUpperInvariant();
-        var name = arguments[0].IsEmpty ? Encoding.ASCII.GetBytes(word) : arguments[0].ToArray();
+        var commandName = (command.Parent ?? command.Name).ToUpperInvariant();
+        var name = arguments[0].IsEmpty ? Encoding.ASCII.GetBytes(commandName) : arguments[0].ToArray();
         if (command == CommandTable.Exec)
             return [name];
         var shown = new byte[Math.Min(arguments.Count, countMax)][];
-        shown[0] = Cut(name, bytesMax);
+        shown[0] = Truncate(name, bytesMax);
         for (var i = 1; i < shown.Length; i++)
         {
             shown[i] = i + 1 == countMax && arguments.Count > countMax
                 ? Encoding.ASCII.GetBytes($"... ({arguments.Count - i} more arguments)")
-                : IsSecret(command, arguments, i) ? Redacted : Cut(arguments[i], bytesMax);
+                : IsSecret(command, arguments, i) ? Redacted : Truncate(arguments[i], bytesMax);
         }
 
         return shown;
     }
 
-    private static byte[] Cut(ReadOnlySpan<byte> argument, int bytesMax) => argument.Length <= bytesMax ? argument.ToArray()
+    private static byte[] Truncate(ReadOnlySpan<byte> argument, int bytesMax) => argument.Length <= bytesMax ? argument.ToArray()
         : [.. argument[..bytesMax], .. Encoding.ASCII.GetBytes($"... ({argument.Length - bytesMax} more bytes)")];
 
     private static bool IsSecret(Declaration command, RequestArguments arguments, int i) => command.Name switch
     {
         "auth" => i > 0,
-        "hello" => (i > 1 && Words.Is(arguments[i - 1], "AUTH"u8)) || (i > 2 && Words.Is(arguments[i - 2], "AUTH"u8)),
+        "hello" => (i > 1 && ArgumentText.Is(arguments[i - 1], "AUTH"u8)) || (i > 2 && ArgumentText.Is(arguments[i - 2], "AUTH"u8)),
         "acl|setuser" or "acl|deluser" or "acl|load" => i > 1, // Their log form contains all users.
-        "config|set" => i > 2 && i % 2 == 1 && Words.Text(arguments[i - 1]).Contains("pass", StringComparison.OrdinalIgnoreCase),
+        "config|set" => i > 2 && i % 2 == 1 && ArgumentText.Decode(arguments[i - 1]).Contains("pass", StringComparison.OrdinalIgnoreCase),
         _ => false,
     };
 }

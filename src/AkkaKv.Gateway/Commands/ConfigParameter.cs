@@ -15,10 +15,10 @@ namespace AkkaKv.Gateway.Commands;
 /// Parses a value, and returns the action that applies it, or null if the value is invalid. Null for a read-only parameter.
 /// </param>
 /// <param name="Rule">The error text for an invalid value.</param>
-internal sealed record Parameter(
+internal sealed record ConfigParameter(
     string Name, Func<GatewayContext, string> Get, Func<GatewayContext, string, Action?>? Set = null, string Rule = "")
 {
-    public static readonly Parameter[] All =
+    public static readonly ConfigParameter[] All =
     [
         Fixed("appendfsync", "always"),
         Fixed("appendonly", "yes"),
@@ -40,7 +40,7 @@ internal sealed record Parameter(
         new("port", static gateway => Text(gateway.Port)),
         new("proto-max-bulk-len", static gateway => Text(gateway.Settings.RespLimits.BulkBytesMax)),
         Fixed("replica-read-only", "no"),
-        new("requirepass", static gateway => gateway.FirstUser is null ? "(hidden)" : "", static (_, _) => null,
+        new("requirepass", static gateway => gateway.ImplicitUser is null ? "(hidden)" : "", static (_, _) => null,
             "set it in a separate CONFIG SET, because it applies to all servers"),
         Fixed("save", ""),
         Fixed("slave-read-only", "no"),
@@ -55,9 +55,9 @@ internal sealed record Parameter(
         Fixed("tracking-table-max-keys", Text(TrackedKeys.KeysMax)),
     ];
 
-    private static Parameter Fixed(string name, string value) => new(name, _ => value);
+    private static ConfigParameter Fixed(string name, string value) => new(name, _ => value);
 
-    private static Parameter Number(
+    private static ConfigParameter Number(
         string name, long max, Func<GatewayContext, long> get, Action<GatewayContext, long> set, long min = 0) => new(
             name,
             gateway => Text(get(gateway)),
@@ -69,7 +69,7 @@ internal sealed record Parameter(
     private static Action? SetEvents(GatewayContext gateway, string text) => NotifiedEvents.Read(text) is not { } events ? null : () =>
     {
         gateway.NotifiedEvents = events;
-        gateway.TellNotifiedEvents();
+        gateway.BroadcastNotifiedEvents();
     };
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);

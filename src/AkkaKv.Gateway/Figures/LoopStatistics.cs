@@ -4,9 +4,9 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Gateway.Figures;
 
 /// <summary>The counters of one event loop. Each loop has its own, to avoid contention for cache lines; readers add them up.</summary>
-internal sealed class LoopFigures
+internal sealed class LoopStatistics
 {
-    private readonly ConcurrentDictionary<Declaration, CommandFigures> _commands = new();
+    private readonly ConcurrentDictionary<Declaration, CommandStatistics> _commands = new();
 
     /// <summary>The number of commands processed. Only the loop's thread writes this and the following counters.</summary>
     public long Commands { get; set; }
@@ -21,9 +21,9 @@ internal sealed class LoopFigures
     /// <summary>The number of key lookups that did not find the key.</summary>
     public long Misses { get; set; }
 
-    public IEnumerable<KeyValuePair<Declaration, CommandFigures>> ByCommand => _commands;
+    public IEnumerable<KeyValuePair<Declaration, CommandStatistics>> ByCommand => _commands;
 
     /// <summary>Returns the statistics of a command. Callable from any thread.</summary>
-    public CommandFigures Of(Declaration command) =>
-        _commands.TryGetValue(command, out var figures) ? figures : _commands.GetOrAdd(command, static _ => new CommandFigures());
+    public CommandStatistics Of(Declaration command) =>
+        _commands.TryGetValue(command, out var statistics) ? statistics : _commands.GetOrAdd(command, static _ => new CommandStatistics());
 }

@@ -1,7 +1,7 @@
 namespace AkkaKv.Gateway;
 
 /// <summary>The next action of a <see cref="ClientSession"/>.</summary>
-internal enum Step
+internal enum SessionStep
 {
     /// <summary>Continue with the next command: the current one has its reply or has joined the write batch.</summary>
     Next,
@@ -13,19 +13,19 @@ internal enum Step
     Submit,
 
     /// <summary>Have the replica read the current command's key.</summary>
-    AskKey,
+    ReadKeyOnReplica,
 
     /// <summary>Have the replica run the current read against the whole store.</summary>
-    AskStore,
+    ReadStoreOnReplica,
 
     /// <summary>Run the current command on the thread pool, because it may be slow.</summary>
-    GoAway,
+    RunOnThreadPool,
 
     /// <summary>Yield to other sessions, then continue the current command.</summary>
-    Again,
+    Yield,
 
     /// <summary>Reserve a buffer on the thread pool before the current, large command is copied.</summary>
-    MakeRoom,
+    ReserveBuffer,
 
     /// <summary>Wait for a key, other servers, invalidations or the end of a pause.</summary>
     Wait,
