@@ -108,23 +108,23 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
     {
         template.Bytes.CopyTo(output);
         var score = ((long)key * 7919) + version;
-        foreach (var (gap, at) in template.Placeholders)
+        foreach (var (placeholder, at) in template.Placeholders)
         {
             var target = output[at..];
-            if (gap == Gap.Value)
+            if (placeholder == Placeholder.Value)
                 Data.WriteValue(target[..Data.ValueBytes], key, version);
-            else if (gap == Gap.Score)
+            else if (placeholder == Placeholder.Score)
                 Dataset.WriteDigits(target, ScoreMin + score);
-            else if (gap == Gap.Random)
+            else if (placeholder == Placeholder.Random)
                 Dataset.WriteDigits(target, ScoreMin + (score % ScoreRange * 618_033_989 % ScoreRange));
             else
-                Dataset.WriteKey(target, gap == Gap.Key ? key : key / commands.Elements);
+                Dataset.WriteKey(target, placeholder == Placeholder.Key ? key : key / commands.Elements);
         }
 
         return template.Bytes.Length;
     }
 
-    private enum Gap
+    private enum Placeholder
     {
         Collection,
         Key,
@@ -136,30 +136,31 @@ public sealed class CollectionWire(Dataset data, CollectionCommands commands, in
     /// <summary>
     /// An encoded request with placeholders for the variable parts, so that it costs the load generator no more than a GET.
     /// </summary>
-    private sealed record Template(byte[] Bytes, (Gap Gap, int At)[] Placeholders)
+    private sealed record Template(byte[] Bytes, (Placeholder Placeholder, int At)[] Placeholders)
     {
         public static Template Of(string command, int valueBytes)
         {
             var tokens = command.Split(' ');
-            var (text, gaps) = (new StringBuilder().Append(CultureInfo.InvariantCulture, $"*{tokens.Length}\r\n"), new List<(Gap, int)>());
+            var (text, placeholders) =
+                (new StringBuilder().Append(CultureInfo.InvariantCulture, $"*{tokens.Length}\r\n"), new List<(Placeholder, int)>());
             foreach (var token in tokens)
             {
-                (string Prefix, Gap Gap, int Bytes) part = token switch
+                (string Prefix, Placeholder Placeholder, int Bytes) part = token switch
                 {
-                    "key" => ("", Gap.Key, Dataset.KeyBytes),
-                    "value" => ("", Gap.Value, valueBytes),
-                    "score" => ("", Gap.Score, Dataset.Digits),
-                    "random" => ("", Gap.Random, Dataset.Digits),
-                    [.. var name, '#'] => (name, Gap.Collection, Dataset.KeyBytes),
+                    "key" => ("", Placeholder.Key, Dataset.KeyBytes),
+                    "value" => ("", Placeholder.Value, valueBytes),
+                    "score" => ("", Placeholder.Score, Dataset.Digits),
+                    "random" => ("", Placeholder.Random, Dataset.Digits),
+                    [.. var name, '#'] => (name, Placeholder.Collection, Dataset.KeyBytes),
                     _ => (token, default, 0),
                 };
                 text.Append(CultureInfo.InvariantCulture, $"${part.Prefix.Length + part.Bytes}\r\n{part.Prefix}");
                 if (part.Bytes > 0)
-                    gaps.Add((part.Gap, text.Length));
+                    placeholders.Add((part.Placeholder, text.Length));
                 text.Append(' ', part.Bytes).Append("\r\n");
             }
 
-            return new Template(Encoding.ASCII.GetBytes(text.ToString()), [.. gaps]);
+            return new Template(Encoding.ASCII.GetBytes(text.ToString()), [.. placeholders]);
         }
     }
 }
