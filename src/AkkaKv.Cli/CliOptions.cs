@@ -69,14 +69,14 @@ internal sealed record CliOptions
           -u URI           one server, as redis://[user:password@]host[:port][/database], or rediss:// for TLS
           -a PASSWORD      the password; prefer the variable AKKAKV_AUTH, which does not show in the process list
           --tls            connect with TLS
-                    --cacert FILE    CA certificates to trust, in PEM (default: the system's trust store)
+          --cacert FILE    CA certificates to trust, in PEM (default: the system's trust store)
           --cert FILE      client certificate, in PEM
-                    --key FILE       private key of the client certificate, in PEM (default: read from the --cert file)
+          --key FILE       private key of the client certificate, in PEM (default: read from the --cert file)
           --user NAME      the ACL user to authenticate as
           -n DATABASE      the database to select
           -x               read the last argument from standard input, unmodified
           -r COUNT         run the command COUNT times (-1: forever)
-                    -i SECONDS       wait between repeated commands
+          -i SECONDS       wait between repeated commands
           --raw            print unformatted values, one per line (the default when output is not a terminal)
           --json, --csv    print each reply as one line of JSON or CSV
           --no-color       disable colors (or set the variable NO_COLOR)

@@ -6,10 +6,10 @@ using Xunit.Abstractions;
 namespace AkkaKv.Libraries.Tests;
 
 /// <summary>Tests Microsoft's caches: an entry that one application stores is visible to another.</summary>
-public sealed class CachingTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
+public sealed class CachingTests(LibraryFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task Distributed_cache() => PlayAsync(async () =>
+    public Task Distributed_cache() => RunScenarioAsync(async () =>
     {
         await using var application = Application();
         await using var another = Application();
@@ -29,7 +29,7 @@ public sealed class CachingTests(ClusterFixture fixture, ITestOutputHelper outpu
     });
 
     [Fact]
-    public Task Hybrid_cache() => PlayAsync(async () =>
+    public Task Hybrid_cache() => RunScenarioAsync(async () =>
     {
         await using var application = Application();
         await using var another = Application();

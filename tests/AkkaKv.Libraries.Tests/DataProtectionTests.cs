@@ -5,10 +5,10 @@ using Xunit.Abstractions;
 namespace AkkaKv.Libraries.Tests;
 
 /// <summary>Tests the key ring that ASP.NET Core uses to protect cookies and tokens, which all applications must share.</summary>
-public sealed class DataProtectionTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
+public sealed class DataProtectionTests(LibraryFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task Applications_unprotect_each_others_payloads() => PlayAsync(async () =>
+    public Task Applications_unprotect_each_others_payloads() => RunScenarioAsync(async () =>
     {
         await using var redis = await ConnectAsync();
         var key = NewName("keys");

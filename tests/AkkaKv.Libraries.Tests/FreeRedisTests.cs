@@ -6,10 +6,10 @@ namespace AkkaKv.Libraries.Tests;
 /// <summary>
 /// Tests FreeRedis, which is not built on StackExchange.Redis. It connects to one server, and waits for that server to return.
 /// </summary>
-public sealed class FreeRedisTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
+public sealed class FreeRedisTests(LibraryFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task Basic_commands_work_on_each_data_type() => PlayAsync(() =>
+    public Task Basic_commands_work_on_each_data_type() => RunScenarioAsync(() =>
     {
         using var redis = new RedisClient($"{Servers[0]},protocol=RESP3");
         var (text, hash, list, set, sorted) = (NewName(), NewName(), NewName(), NewName(), NewName());
@@ -38,7 +38,7 @@ public sealed class FreeRedisTests(ClusterFixture fixture, ITestOutputHelper out
     });
 
     [Fact]
-    public Task No_increment_is_lost_or_duplicated_when_the_server_is_killed_and_restarted() => PlayAsync(async () =>
+    public Task No_increment_is_lost_or_duplicated_when_the_server_is_killed_and_restarted() => RunScenarioAsync(async () =>
     {
         using var redis = new RedisClient(Servers[0]);
         var key = NewName("count");

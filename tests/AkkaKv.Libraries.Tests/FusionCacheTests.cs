@@ -7,10 +7,10 @@ using ZiggyCreatures.Caching.Fusion.Serialization.SystemTextJson;
 
 namespace AkkaKv.Libraries.Tests;
 
-public sealed class FusionCacheTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
+public sealed class FusionCacheTests(LibraryFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task Backplane_invalidates_the_local_cache_of_another_application() => PlayAsync(async () =>
+    public Task Backplane_invalidates_the_local_cache_of_another_application() => RunScenarioAsync(async () =>
     {
         await using var application = Application();
         await using var another = Application();

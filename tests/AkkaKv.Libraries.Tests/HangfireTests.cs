@@ -5,10 +5,10 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Libraries.Tests;
 
-public sealed class HangfireTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
+public sealed class HangfireTests(LibraryFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task Each_job_runs() => PlayAsync(async () =>
+    public Task Each_job_runs() => RunScenarioAsync(async () =>
     {
         const int jobs = 40;
         const int inFlightMax = 3;

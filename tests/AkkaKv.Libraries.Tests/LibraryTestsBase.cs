@@ -9,7 +9,7 @@ namespace AkkaKv.Libraries.Tests;
 /// The base class of library tests: a library does its work, its server is killed, and the library must continue. The libraries are
 /// unmodified, and use only settings that an application would use.
 /// </summary>
-public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper output) : IClassFixture<ClusterFixture>
+public abstract class LibraryTestsBase(LibraryFixture fixture, ITestOutputHelper output) : IClassFixture<LibraryFixture>
 {
     private protected static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
@@ -18,9 +18,9 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
     /// <summary>The StackExchange.Redis configuration string for all servers.</summary>
     private protected static string Configuration => $"{string.Join(',', Servers)},connectTimeout=1000,abortConnect=false";
 
-    private protected static IReadOnlyList<string> Servers => ClusterFixture.Servers;
+    private protected static IReadOnlyList<string> Servers => LibraryFixture.Servers;
 
-    private protected async Task PlayAsync(Func<Task> scenario)
+    private protected async Task RunScenarioAsync(Func<Task> scenario)
     {
         try
         {
@@ -28,7 +28,7 @@ public abstract class LibraryTestsBase(ClusterFixture fixture, ITestOutputHelper
         }
         catch
         {
-            output.WriteLine(ClusterFixture.RetainLogs());
+            output.WriteLine(LibraryFixture.RetainLogs());
             throw;
         }
         finally

@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Libraries.Tests;
 
 /// <summary>Tests lock libraries, which rely on scripts.</summary>
-public sealed class LockTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
+public sealed class LockTests(LibraryFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     /// <summary>How long a lock stays held if its release is lost with the server.</summary>
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(4);
@@ -17,7 +17,7 @@ public sealed class LockTests(ClusterFixture fixture, ITestOutputHelper output) 
     private readonly ITestOutputHelper _output = output;
 
     [Fact]
-    public Task DistributedLock_has_one_holder_at_a_time() => PlayAsync(async () =>
+    public Task DistributedLock_has_one_holder_at_a_time() => RunScenarioAsync(async () =>
     {
         var name = NewName("lock");
         await ContendThroughKillAsync(redis =>
@@ -28,7 +28,7 @@ public sealed class LockTests(ClusterFixture fixture, ITestOutputHelper output) 
     });
 
     [Fact]
-    public Task RedLock_has_one_holder_at_a_time() => PlayAsync(async () =>
+    public Task RedLock_has_one_holder_at_a_time() => RunScenarioAsync(async () =>
     {
         var name = NewName("lock");
         await ContendThroughKillAsync(redis =>

@@ -9,10 +9,10 @@ using Xunit.Abstractions;
 namespace AkkaKv.Libraries.Tests;
 
 /// <summary>Tests Orleans, which stores its membership table and grain state in the cluster.</summary>
-public sealed class OrleansTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
+public sealed class OrleansTests(LibraryFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task Two_silos_share_a_grain_that_remembers() => PlayAsync(async () =>
+    public Task Two_silos_share_a_persistent_grain() => RunScenarioAsync(async () =>
     {
         var name = NewName("orleans");
         using var silo = await StartAsync(name);
@@ -22,7 +22,7 @@ public sealed class OrleansTests(ClusterFixture fixture, ITestOutputHelper outpu
 
         await CountThroughKillAsync(counter.CountAsync, async () =>
         {
-            await counter.ForgetAsync();
+            await counter.DeactivateAsync();
             return await counter.SumAsync();
         });
 
@@ -52,7 +52,7 @@ public interface ICounter : IGrainWithStringKey
     Task<long> SumAsync();
 
     /// <summary>Deactivates the grain, so that the next call loads its state from storage.</summary>
-    Task ForgetAsync();
+    Task DeactivateAsync();
 }
 
 public sealed class Counter([PersistentState("sum")] IPersistentState<Sum> sum) : Grain, ICounter
@@ -66,7 +66,7 @@ public sealed class Counter([PersistentState("sum")] IPersistentState<Sum> sum) 
 
     public Task<long> SumAsync() => Task.FromResult(sum.State.Value);
 
-    public Task ForgetAsync()
+    public Task DeactivateAsync()
     {
         DeactivateOnIdle();
         return Task.CompletedTask;

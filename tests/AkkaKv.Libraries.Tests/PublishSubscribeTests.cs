@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Libraries.Tests;
 
 /// <summary>Tests messages and keyspace notifications between applications that are connected to different servers.</summary>
-public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
+public sealed class PublishSubscribeTests(LibraryFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     // A Redisson-style lock: it is reentrant, and releasing it publishes a message to the waiting clients.
     private const string Acquire = """
@@ -31,7 +31,7 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
     [Theory]
     [InlineData("resp2")]
     [InlineData("resp3")]
-    public Task Messages_reach_applications_at_all_servers_in_order(string protocol) => PlayAsync(async () =>
+    public Task Messages_reach_applications_at_all_servers_in_order(string protocol) => RunScenarioAsync(async () =>
     {
         var applications = await ConnectToEachAsync(protocol);
         var channel = NewName();
@@ -59,7 +59,7 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
     });
 
     [Fact]
-    public Task Lock_waiter_is_woken_by_a_release_script_at_another_server() => PlayAsync(async () =>
+    public Task Lock_waiter_is_woken_by_a_release_script_at_another_server() => RunScenarioAsync(async () =>
     {
         const int rounds = 20;
         var applications = await ConnectToEachAsync("resp3");
@@ -90,7 +90,7 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
     });
 
     [Fact]
-    public Task Keyspace_notifications_arrive_at_all_servers() => PlayAsync(async () =>
+    public Task Keyspace_notifications_arrive_at_all_servers() => RunScenarioAsync(async () =>
     {
         var applications = await ConnectToEachAsync("resp3,allowAdmin=true");
         await applications[0].GetDatabase().ExecuteAsync("CONFIG", "SET", "notify-keyspace-events", "K$g");
@@ -118,7 +118,7 @@ public sealed class PublishSubscribeTests(ClusterFixture fixture, ITestOutputHel
 
     private static async Task<ConnectionMultiplexer[]> ConnectToEachAsync(string protocol)
     {
-        await ClusterFixture.WaitForAllAsync();
+        await LibraryFixture.WaitForAllAsync();
         return await Task.WhenAll(Servers.Select(server => ConnectionMultiplexer.ConnectAsync($"{server},protocol={protocol}")));
     }
 

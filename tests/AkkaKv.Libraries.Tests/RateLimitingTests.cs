@@ -3,10 +3,10 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Libraries.Tests;
 
-public sealed class RateLimitingTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
+public sealed class RateLimitingTests(LibraryFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task RedisRateLimiting_enforces_its_permit_limit() => PlayAsync(async () =>
+    public Task RedisRateLimiting_enforces_its_permit_limit() => RunScenarioAsync(async () =>
     {
         const int permits = 20;
         await using var redis = await ConnectAsync();

@@ -4,11 +4,11 @@ using Xunit.Abstractions;
 namespace AkkaKv.Libraries.Tests;
 
 /// <summary>Tests StackExchange.Redis, on which most .NET Redis libraries are built.</summary>
-public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutputHelper output, string protocol)
+public abstract class StackExchangeRedisTests(LibraryFixture fixture, ITestOutputHelper output, string protocol)
     : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task Strings_hashes_and_sets() => PlayAsync(async () =>
+    public Task Strings_hashes_and_sets() => RunScenarioAsync(async () =>
     {
         await using var redis = await ConnectAsync(protocol);
         var database = redis.GetDatabase(3);
@@ -34,7 +34,7 @@ public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutpu
     });
 
     [Fact]
-    public Task Lists_and_sorted_sets() => PlayAsync(async () =>
+    public Task Lists_and_sorted_sets() => RunScenarioAsync(async () =>
     {
         await using var redis = await ConnectAsync(protocol);
         var database = redis.GetDatabase();
@@ -53,7 +53,7 @@ public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutpu
     });
 
     [Fact]
-    public Task Transactions_with_conditions() => PlayAsync(async () =>
+    public Task Transactions_with_conditions() => RunScenarioAsync(async () =>
     {
         await using var redis = await ConnectAsync(protocol);
         var database = redis.GetDatabase();
@@ -79,7 +79,7 @@ public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutpu
     });
 
     [Fact]
-    public Task A_lock_has_one_holder() => PlayAsync(async () =>
+    public Task A_lock_has_one_holder() => RunScenarioAsync(async () =>
     {
         await using var redis = await ConnectAsync(protocol);
         var database = redis.GetDatabase();
@@ -96,7 +96,7 @@ public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutpu
     });
 
     [Fact]
-    public Task No_increment_is_lost_or_duplicated_when_the_server_is_killed() => PlayAsync(async () =>
+    public Task No_increment_is_lost_or_duplicated_when_the_server_is_killed() => RunScenarioAsync(async () =>
     {
         await using var redis = await ConnectAsync(protocol);
         var database = redis.GetDatabase();
@@ -106,7 +106,7 @@ public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutpu
     });
 
     [Fact]
-    public Task Transactions_stay_atomic_when_the_server_is_killed() => PlayAsync(async () =>
+    public Task Transactions_stay_atomic_when_the_server_is_killed() => RunScenarioAsync(async () =>
     {
         await using var redis = await ConnectAsync(protocol);
         var database = redis.GetDatabase();
@@ -127,8 +127,8 @@ public abstract class StackExchangeRedisTests(ClusterFixture fixture, ITestOutpu
     });
 }
 
-public sealed class StackExchangeRedisOverResp2Tests(ClusterFixture fixture, ITestOutputHelper output)
+public sealed class StackExchangeRedisOverResp2Tests(LibraryFixture fixture, ITestOutputHelper output)
     : StackExchangeRedisTests(fixture, output, ",protocol=resp2");
 
-public sealed class StackExchangeRedisOverResp3Tests(ClusterFixture fixture, ITestOutputHelper output)
+public sealed class StackExchangeRedisOverResp3Tests(LibraryFixture fixture, ITestOutputHelper output)
     : StackExchangeRedisTests(fixture, output, ",protocol=resp3");

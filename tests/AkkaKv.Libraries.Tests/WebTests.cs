@@ -9,10 +9,10 @@ using Xunit.Abstractions;
 namespace AkkaKv.Libraries.Tests;
 
 /// <summary>Tests the state that several instances of an ASP.NET Core application share.</summary>
-public sealed class WebTests(ClusterFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
+public sealed class WebTests(LibraryFixture fixture, ITestOutputHelper output) : LibraryTestsBase(fixture, output)
 {
     [Fact]
-    public Task Output_caching() => PlayAsync(async () =>
+    public Task Output_caching() => RunScenarioAsync(async () =>
     {
         var rendered = 0;
         await using var application = await StartAsync(Add, Use);
@@ -50,7 +50,7 @@ public sealed class WebTests(ClusterFixture fixture, ITestOutputHelper output) :
     });
 
     [Fact]
-    public Task SignalR() => PlayAsync(async () =>
+    public Task SignalR() => RunScenarioAsync(async () =>
     {
         await using var application = await StartAsync(Add, static web => web.MapHub<ChatHub>("/chat"));
         await using var another = await StartAsync(Add, static web => web.MapHub<ChatHub>("/chat"));

@@ -77,7 +77,8 @@ internal static class FuzzCommand
         return latencies;
     }
 
-    private static Verification.ClientEndpoint TargetOf(IPEndPoint server, CertificateFolder? certificates) => new(1, "127.0.0.1", server.Port)
+    private static Verification.ClientEndpoint TargetOf(IPEndPoint server, CertificateFolder? certificates) => new(
+        1, "127.0.0.1", server.Port)
     {
         StartTls = certificates is null ? null : new Cli.Tls { CaFile = certificates.AuthorityFile }.AuthenticateAsync,
     };

@@ -10,7 +10,7 @@ namespace AkkaKv.Libraries.Tests;
 /// The cluster that all library tests share. The test classes run in parallel, and one server is killed for all of them at once, when each
 /// class either waits for the kill or has finished. The server stays down until all those tests are done.
 /// </summary>
-public sealed class ClusterFixture : IAsyncLifetime
+public sealed class LibraryFixture : IAsyncLifetime
 {
     /// <summary>The variable that names a Redis server to use instead of the cluster, to validate the tests themselves.</summary>
     private const string ExternalRedisVariable = "AKKAKV_TESTS_REDIS";
