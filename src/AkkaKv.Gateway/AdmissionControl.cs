@@ -26,7 +26,7 @@ internal sealed class AdmissionControl(GatewayContext gateway)
             return "-ERR max number of clients reached\r\n";
         var max = gateway.Settings.MaxClientsPerAddress;
         return max > 0 && NetworkOf(from) is { } network && _connected.GetValueOrDefault(network) >= max
-            ? "-ERR max number of clients of this address reached\r\n"
+            ? "-ERR max number of clients from this address reached\r\n"
             : null;
     }
 

@@ -113,8 +113,12 @@ internal sealed partial class ClientSession
             arguments = composed.Arguments;
         }
 
-        if ((Client.Transaction is not null || command == CommandTable.Multi) && Queue(command, arguments, validationError) is { } queued)
+        if ((Client.Transaction is not null || command == CommandTable.Multi)
+            && HandleTransaction(command, arguments, validationError) is { } queued)
+        {
             return queued;
+        }
+
         if (validationError is null && command is IAwaiting blocking
             && ExecuteBlocking((Operation)command, blocking, arguments) is { } blockingStep)
         {

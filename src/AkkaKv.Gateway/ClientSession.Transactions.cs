@@ -23,7 +23,7 @@ internal sealed partial class ClientSession
     /// <summary>
     /// Handles a command that opens, belongs to or ends a transaction. Returns null for a command that is executed normally.
     /// </summary>
-    private SessionStep? Queue(Declaration command, RequestArguments arguments, string? validationError)
+    private SessionStep? HandleTransaction(Declaration command, RequestArguments arguments, string? validationError)
     {
         if (_batch.IsFull(_currentBytes))
             return SessionStep.Submit;
@@ -39,7 +39,7 @@ internal sealed partial class ClientSession
         }
 
         if (validationError is null && command == CommandTable.Exec)
-            return Submit(transaction);
+            return HandleExec(transaction);
         if (validationError is null && command.Is(CommandFlags.AtOnce))
             return null;
 
@@ -60,7 +60,7 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>Handles EXEC: adds the transaction to the write batch, or returns null if it is executed as a read.</summary>
-    private SessionStep? Submit(TransactionQueue transaction)
+    private SessionStep? HandleExec(TransactionQueue transaction)
     {
         if (transaction.OnlyReads && ActiveTracker is { } tracker)
             transaction.Track(Gateway.TrackedKeys!, tracker);

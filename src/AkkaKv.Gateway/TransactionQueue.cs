@@ -89,7 +89,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         if (command is Operation operation)
             return operation.Misfit(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax);
         return LocalCommands?.Count == LocalCommandsMax
-            ? $"ERR a transaction cannot have more than {LocalCommandsMax} commands that are not about data"
+            ? $"ERR a transaction cannot have more than {LocalCommandsMax} connection or server commands"
             : null;
     }
 

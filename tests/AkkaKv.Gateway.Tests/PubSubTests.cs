@@ -155,7 +155,7 @@ public sealed class PubSubTests : IDisposable
         slow.Do(["PSUBSCRIBE", .. patterns, "one more"]);
         for (var i = 1; i < 4096; i++)
             slow.Read();
-        Assert.StartsWith("-ERR a client cannot listen to more than 4096 patterns", slow.Read().ToString(), StringComparison.Ordinal);
+        Assert.StartsWith("-ERR a client cannot subscribe to more than 4096 patterns", slow.Read().ToString(), StringComparison.Ordinal);
 
         publisher.Send($"PUBLISH {new string('a', 60_000)} x\r\n");
         for (var i = 0; i < 100; i++)

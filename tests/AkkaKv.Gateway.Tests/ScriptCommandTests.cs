@@ -31,7 +31,7 @@ public sealed class ScriptCommandTests : IDisposable
     [Theory]
     [InlineData(0, 0, "-NOTBUSY No scripts in execution right now.")]
     [InlineData(2, 1, "OK")]
-    [InlineData(0, 1, "-UNKILLABLE the script is on its way to all servers, and ends by itself in a moment")]
+    [InlineData(0, 1, "-UNKILLABLE the script is already being replicated and cannot be stopped; it will finish shortly")]
     public void Scripts_can_be_withdrawn_as_long_as_they_wait(int killed, int left, string reply)
     {
         _fixture.Replica.ScriptsToKill = (killed, left);

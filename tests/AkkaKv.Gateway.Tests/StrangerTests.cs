@@ -130,7 +130,7 @@ public sealed class StrangerTests
         using var fixture = new GatewayFixture(settings => settings with { MaxClientsPerAddress = 3 });
         for (var i = 0; i < 3; i++)
             Assert.Equal("PONG", fixture.Connect().Do("PING"));
-        Assert.Equal("-ERR max number of clients of this address reached\r\n", fixture.Connect().ReadToEnd());
+        Assert.Equal("-ERR max number of clients from this address reached\r\n", fixture.Connect().ReadToEnd());
 
         using var other = new RawClient(fixture.Endpoint, fixture.Tls(), IPAddress.Parse("127.0.0.2"));
         Assert.Equal("PONG", other.Do("PING"));

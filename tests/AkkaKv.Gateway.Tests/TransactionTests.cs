@@ -237,10 +237,10 @@ public sealed class TransactionTests : IDisposable
     public void What_is_queued_is_bounded_in_number()
     {
         Run(["MULTI => OK", .. Enumerable.Repeat("PING => QUEUED", 512)]);
-        Run("PING => -ERR a transaction cannot have more than 512 commands that are not about data", "DISCARD => OK");
+        Run("PING => -ERR a transaction cannot have more than 512 connection or server commands", "DISCARD => OK");
         string[] watch = ["WATCH", .. Enumerable.Range(0, 100_000).Select(i => $"{i}")];
         Assert.Equal("OK", _client.Do(watch));
-        Assert.Equal("-ERR too many keys are watched; say UNWATCH when they are needed no more", _client.Do(watch));
+        Assert.Equal("-ERR too many keys are watched; release them with UNWATCH", _client.Do(watch));
         Run("MULTI => OK", "INCR a => QUEUED", "EXEC => [1]");
     }
 }

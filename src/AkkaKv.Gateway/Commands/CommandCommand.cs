@@ -54,7 +54,7 @@ internal static class CommandCommand
         else if (ArgumentText.Is(subcommand, "HELP"u8))
         {
             replies.Lines(
-                "COMMAND [COUNT | DOCS [name ...] | INFO [name ...] | LIST [FILTERBY PATTERN|ACLCAT what] | GETKEYS command [arg ...]]");
+                "COMMAND [COUNT | DOCS [name ...] | INFO [name ...] | LIST [FILTERBY PATTERN|ACLCAT value] | GETKEYS command [arg ...]]");
         }
         else
         {

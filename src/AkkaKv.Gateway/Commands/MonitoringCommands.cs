@@ -106,7 +106,7 @@ internal static class MonitoringCommands
                 CultureInfo.InvariantCulture,
                 $"Recorded {samples.Length} latency spikes of {latency.Threshold} ms or longer, "
                 + $"{samples.Average(static sample => sample.Milliseconds):0} ms on average and {latency.Longest} ms at worst. "
-                + $"SLOWLOG GET shows with which commands; a write waits for the disks of a majority, see akkakv_log_slow_syncs_total."));
+                + $"SLOWLOG GET shows the commands. Writes wait for the disks of a majority; see akkakv_log_slow_syncs_total."));
     }
 
     private static void Histogram(ClientSession session, RequestArguments arguments)

@@ -72,7 +72,7 @@ internal static class PubSubCommands
             if (subscriptions.TryAdd(kind, arguments[i]))
                 Confirm(session, kind, command, arguments[i]);
             else
-                session.Replies.Error($"ERR a client cannot listen to more than {Subscriptions.PatternsMax} patterns");
+                session.Replies.Error($"ERR a client cannot subscribe to more than {Subscriptions.PatternsMax} patterns");
         }
     }
 
@@ -105,7 +105,7 @@ internal static class PubSubCommands
         if (TooLong(arguments[1], kind, Limits.KeyBytesMax) is { } error)
             session.Replies.Error(error);
         else if (!session.Gateway.Publications.TryAdd(wireKind, arguments[1], arguments[2]))
-            session.Replies.Error("TRYAGAIN too many messages wait for the other servers; this one was sent to nobody");
+            session.Replies.Error("TRYAGAIN too many messages are queued for the other servers; the message was not published");
         else
             session.Replies.Integer(session.CountReceivers(session.Gateway.Channels.Publish(kind, arguments[1], arguments[2])));
     }

@@ -12,7 +12,7 @@ namespace AkkaKv.Gateway.Commands;
 internal static class ScriptCommands
 {
     private const string NotBusy = "NOTBUSY No scripts in execution right now.";
-    private const string Unkillable = "UNKILLABLE the script is on its way to all servers, and ends by itself in a moment";
+    private const string Unkillable = "UNKILLABLE the script is already being replicated and cannot be stopped; it will finish shortly";
 
     /// <summary>How long to wait for the replica, which replies immediately if it is running.</summary>
     private const long TimeoutMilliseconds = 1000;
