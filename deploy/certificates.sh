@@ -1,14 +1,15 @@
 #!/bin/sh
-# Makes certificates by which servers know each other, and clients know them:
-#   deploy/certificates.sh FOLDER HOST...
-# HOST is the host of a server as akkakv.servers names it, an address or a name; more names for the same server stand behind it, with
-# commas between: 10.0.0.1,kv1.example.org. FOLDER gets, for each, HOST.pem and HOST.key. The first time it also gets an authority that
-# signs them: authority.pem goes to all servers and clients, authority.key to nobody: keep it for the next certificates.
+# Creates TLS certificates for servers, signed by a private CA:
+#   deploy/certificates.sh DIRECTORY HOST...
+# HOST is a server's host in akkakv.servers, an IP address or a name. Append further names with commas: 10.0.0.1,kv1.example.org.
+# DIRECTORY receives HOST.pem and HOST.key for each server, and on the first run the CA. Give authority.pem to all servers and clients.
+# Keep authority.key private: it is needed only to sign further certificates.
+# To renew a certificate, run the same command again and replace the server's files. Servers reload them automatically.
 # To renew one, say the same again, and put the new files where the old ones were: servers take them up by themselves.
 set -eu
 umask 077
 if [ $# -lt 2 ]; then
-  sed -n '2,8s/^# \{0,1\}//p' "$0" >&2
+  sed -n '2,7s/^# \{0,1\}//p' "$0" >&2
   exit 2
 fi
 

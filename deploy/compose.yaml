@@ -1,9 +1,9 @@
-# Three servers on this machine, each with a volume of its own:
+# Runs three servers on this machine, each with its own volume:
 #   dotnet publish -c Release src/AkkaKv.Server --os linux /t:PublishContainer && docker compose -f deploy/compose.yaml up
 # Clients connect to 7001, 7002 and 7003.
 x-server: &server
   image: akkakv:latest
-  user: root # Docker gives new volumes to him.
+  user: root # New Docker volumes belong to root.
   restart: on-failure
   stop_grace_period: 30s
   configs:

@@ -1,5 +1,5 @@
-# Three servers, each with a disk of its own: kubectl apply -f deploy/kubernetes.yaml. Clients in the cluster connect to akkakv:6379.
-# Pods are numbered from 1, as the servers are (Kubernetes 1.31).
+# Three servers, each with its own volume: kubectl apply -f deploy/kubernetes.yaml. Clients in the cluster connect to akkakv:6379.
+# Pods are numbered from 1, like server ids. This requires Kubernetes 1.31.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -12,13 +12,13 @@ data:
         { id = 2, host = "akkakv-2.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080 }
         { id = 3, host = "akkakv-3.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080 }
       ]
-      # The policy below sees to that, where the cluster's network enforces policies.
+      # Safe only if the network plugin enforces the NetworkPolicy below.
       insecure-cluster = on
-      # A third of the memory that a pod may take: see the limit below.
+      # A third of the pod's memory limit, which is set below.
       max-memory = 340MiB
     }
 ---
-# Nobody but the servers reaches the ports between them.
+# Only the servers may reach the cluster and stream ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -43,7 +43,7 @@ spec:
   ports:
     - { name: clients, port: 6379 }
 ---
-# Gives each server its name, also before it is ready: they find each other by these.
+# The headless service gives each server a DNS name before it is ready, so that the servers can find each other.
 apiVersion: v1
 kind: Service
 metadata:
@@ -57,7 +57,7 @@ spec:
     - { name: streams, port: 4150 }
     - { name: http, port: 8080 }
 ---
-# One at a time: with two of three away, nothing is served.
+# Evict one pod at a time: with two of three down there is no majority.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -75,7 +75,7 @@ spec:
   serviceName: akkakv-servers
   replicas: 3
   ordinals: { start: 1 }
-  # A new cluster comes to life when all servers are up.
+  # A new cluster bootstraps only when all servers are up, so the pods must start together.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: akkakv }

@@ -9,7 +9,7 @@ namespace AkkaKv.Cli;
 /// A client connection that fails over between servers. After a server is lost, the next command goes to another one. A command that got no
 /// reply is retried only if it is read-only. The login and the selected database carry over to the new server; a transaction does not.
 /// </summary>
-public sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers, string? password = null) : IDisposable
+public sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(100);
@@ -57,9 +57,6 @@ public sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers, str
 
     /// <summary>The selected database.</summary>
     public string Database { get; set; } = "0";
-
-    /// <summary>The user that the constructor's password belongs to.</summary>
-    public string User { get; init; } = "default";
 
     /// <summary>Receives a human-readable message after each failover.</summary>
     public Action<string> OnFailover { get; set; } = static _ => { };
@@ -231,7 +228,7 @@ public sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers, str
             _socket = socket;
             Server = server;
             socket.ReceiveTimeout = (int)HelloTimeout.TotalMilliseconds;
-            Handshake(_login ?? server.Credentials ?? Credentials.From(User, password));
+            Handshake(_login ?? server.Credentials);
             socket.ReceiveTimeout = (int)ReplyTimeout.TotalMilliseconds;
             return null;
         }

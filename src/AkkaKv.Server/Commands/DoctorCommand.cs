@@ -117,9 +117,10 @@ internal static class DoctorCommand
         if (file.Length == 0)
             yield break;
         using var certificate = X509Certificate2.CreateFromPem(File.ReadAllText(file));
-        var remaining = certificate.NotAfter.ToUniversalTime() - DateTime.UtcNow;
+        var expiry = certificate.NotAfter.ToUniversalTime();
+        var remaining = expiry - DateTime.UtcNow;
         var text = string.Create(
-            CultureInfo.InvariantCulture, $"{file} is valid until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}");
+            CultureInfo.InvariantCulture, $"{file} is valid until {expiry:yyyy-MM-dd}");
         const string renew = "Replace the certificate and its key. Servers reload them automatically.";
         yield return remaining < TimeSpan.Zero ? new(Severity.Problem, text, renew)
             : remaining < CertificateWarningPeriod ? new(Severity.Warning, text, renew)

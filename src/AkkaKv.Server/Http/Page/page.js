@@ -1,4 +1,4 @@
-// Shows the servers once a second, and the keys when somebody asks for them. Whatever a server or a key says is text, never markup.
+// The status page: polls the servers once a second, and browses keys on request. Server data is always inserted as text, never as markup.
 'use strict';
 
 const POINTS = 120;
@@ -12,17 +12,17 @@ function bytes(size) {
   return `${size < 10 && unit ? size.toFixed(1) : Math.round(size)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][unit]}`;
 }
 
-function span(milliseconds) {
+function duration(milliseconds) {
   const seconds = Math.max(0, Math.round(milliseconds / 1000));
   if (seconds < 120) return `${seconds} s`;
   if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
   return seconds < 172800 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86400)} days`;
 }
 
-function make(tag, text, look) {
+function make(tag, text, className) {
   const element = document.createElement(tag);
   if (text !== undefined) element.textContent = text;
-  if (look) element.className = look;
+  if (className) element.className = className;
   return element;
 }
 
@@ -38,18 +38,18 @@ function cellOf(content) {
   return cell;
 }
 
-// --- The servers ---
+// --- Servers ---
 
-const last = new Map();
-const lines = {};
+const previousSamples = new Map();
+const chartHistory = {};
 
-// What happened since the last look, in a second.
+// Returns a server's rates and latencies since the previous poll, or null if there is no comparable sample.
 function rates(server) {
-  const before = last.get(server.id);
-  last.set(server.id, server);
+  const before = previousSamples.get(server.id);
+  previousSamples.set(server.id, server);
   if (!before || before.started !== server.started || before.time >= server.time) return null;
   const seconds = (server.time - before.time) / 1000;
-  const [reads, writes] = [newTimes(before.reads, server.reads), newTimes(before.writes, server.writes)];
+  const [reads, writes] = [subtractHistograms(before.reads, server.reads), subtractHistograms(before.writes, server.writes)];
   return {
     commands: Math.max(0, server.commands - before.commands) / seconds,
     processor: (server.processor - before.processor) / seconds,
@@ -59,14 +59,14 @@ function rates(server) {
   };
 }
 
-// Both are nanoseconds and numbers in turn; what is left is what came in between.
-function newTimes(before, now) {
+// Subtracts two cumulative histograms, each a flat list of nanoseconds and counts.
+function subtractHistograms(before, now) {
   const old = new Map();
   for (let i = 0; i < before.length; i += 2) old.set(before[i], before[i + 1]);
   const times = [];
   for (let i = 0; i < now.length; i += 2) {
-    const more = now[i + 1] - (old.get(now[i]) ?? 0);
-    if (more > 0) times.push([now[i], more]);
+    const added = now[i + 1] - (old.get(now[i]) ?? 0);
+    if (added > 0) times.push([now[i], added]);
   }
   return times;
 }
@@ -82,31 +82,31 @@ function percentile(times, percent) {
 }
 
 function showServers(servers, self) {
-  const heads = [...document.querySelectorAll('#servers th')].map(head => head.textContent);
-  const furthest = Math.max(0, ...servers.map(server => server.commit ?? 0));
+  const headers = [...document.querySelectorAll('#servers th')].map(header => header.textContent);
+  const highestCommit = Math.max(0, ...servers.map(server => server.commit ?? 0));
   const body = servers.map((server, i) => {
     const name = make('td');
-    name.append(make('span', '', `mark line-${i}`), link(server, server.id === self));
-    const state = server.isThere ? ['there, with no page for this one', 'quiet'] : server.problem ? ['silent', 'bad']
+    name.append(make('span', '', `mark series-${i}`), link(server, server.id === self));
+    const state = server.isThere ? ['up, status unavailable', 'muted'] : server.problem ? ['unreachable', 'bad']
       : server.divergence && server.divergence !== 'none' ? [`${server.state}, diverged`, 'bad']
-      : server.checksumDisputed ? [`${server.state}, data disputed`, 'bad'] : !server.ready ? [`${server.state}, does not serve`, 'bad']
+      : server.checksumDisputed ? [`${server.state}, data disputed`, 'bad'] : !server.ready ? [`${server.state}, not ready`, 'bad']
       : server.refusesGrowth ? [`${server.state}, full`, 'warn'] : [server.state, 'good'];
     const cells = [name, make('td', state[0], state[1])];
     if (server.problem) {
-      const why = make('td', server.problem, 'quiet');
-      why.colSpan = 8;
-      cells.push(why);
+      const reason = make('td', server.problem, 'muted');
+      reason.colSpan = 8;
+      cells.push(reason);
     } else {
       const { rates } = server;
       cells.push(...[
-        count(furthest - server.commit), server.lease ? 'own memory' : 'ask the leader', count(server.clients),
+        count(highestCommit - server.commit), server.lease ? 'local' : 'via leader', count(server.clients),
         rates ? count(rates.commands) : '', bytes(server.data) + (server.dataMax ? ` of ${bytes(server.dataMax)}` : ''),
         bytes(server.process), rates ? `${Math.round(100 * rates.processor)} %` : '',
         `${bytes(server.disk.used)}, ${bytes(server.disk.free)} free`,
       ].map(text => make('td', text)));
       if (server.disk.isFull) cells.at(-1).className = 'bad';
     }
-    cells.forEach((cell, place) => { cell.dataset.head = heads[place]; });
+    cells.forEach((cell, column) => { cell.dataset.header = headers[column]; });
     return row(...cells);
   });
   document.querySelector('#servers tbody').replaceChildren(...body);
@@ -120,17 +120,19 @@ function link(server, isSelf) {
   return anchor;
 }
 
-function showVerdict(servers) {
+function showHealth(servers) {
   const serving = servers.filter(server => server.ready || server.isThere).length;
   const isFull = servers.some(server => server.refusesGrowth);
-  const verdict = find('verdict');
-  verdict.textContent = serving === 0 ? 'No server serves.'
-    : serving < servers.length ? `${serving} of ${servers.length} servers serve.`
-      : isFull ? 'All servers serve; there is no room for more data.' : 'All servers serve reads and writes.';
-  verdict.className = serving === 0 ? 'bad' : serving < servers.length || isFull ? 'warn' : 'good';
+  const health = find('health');
+  health.textContent = serving === 0 ? 'No server is ready.'
+    : serving < servers.length ? `${serving} of ${servers.length} servers are ready.`
+      : isFull ? 'All servers are ready, but memory or disk space is exhausted.' : 'All servers are ready.';
+  health.className = serving === 0 ? 'bad' : serving < servers.length || isFull ? 'warn' : 'good';
   const leader = servers.find(server => server.state === 'leader');
   find('leader').textContent = leader
-    ? `Server ${leader.id} leads since ${clock(leader.epochSince)} (${span(leader.time - leader.epochSince)}).` : 'Nobody leads.';
+    ? `Server ${leader.id} is the leader (epoch ${leader.epoch}, for ${duration(leader.time - leader.epochSince)}, `
+      + `since ${clock(leader.epochSince)}).`
+    : 'There is no leader.';
   document.title = `AkkaKv: ${serving} of ${servers.length}`;
 }
 
@@ -138,34 +140,34 @@ function showEvents(servers) {
   const all = servers.flatMap(server => (server.events ?? []).map(event => [...event, server.id]));
   all.sort((a, b) => b[0] - a[0]);
   find('events').tBodies[0].replaceChildren(...all.slice(0, 80).map(([time, level, text, id]) => row(
-    make('span', clock(time), 'quiet'), make('span', `server ${id}`, 'quiet'),
+    make('span', clock(time), 'muted'), make('span', `server ${id}`, 'muted'),
     make('span', text, level === 'information' ? '' : level === 'warning' ? 'warn' : 'bad'))));
 }
 
-// --- The charts ---
+// --- Charts ---
 
-// A line for each of the series, and in words what is the case now and at most.
+// Draws one line for each series, captioned with the current value and the maximum.
 function chart(title, unit, series, now, names = []) {
-  const history = lines[title] ??= [];
+  const history = chartHistory[title] ??= [];
   history.push(series);
   if (history.length > POINTS) history.shift();
   const top = Math.max(...history.flat().map(value => value ?? 0));
   const caption = make('figcaption', title);
   const legend = make('span');
-  names.forEach((name, i) => legend.append(make('span', '', `mark line-${i}`), `${name} `));
+  names.forEach((name, i) => legend.append(make('span', '', `mark series-${i}`), `${name} `));
   caption.append(legend, make('b', now === null ? '' : unit(now)));
-  const picture = document.createElementNS('http://www.w3.org/2000/svg', 'svg');
-  picture.setAttribute('viewBox', `0 0 ${POINTS - 1} 40`);
-  picture.setAttribute('preserveAspectRatio', 'none');
+  const svg = document.createElementNS('http://www.w3.org/2000/svg', 'svg');
+  svg.setAttribute('viewBox', `0 0 ${POINTS - 1} 40`);
+  svg.setAttribute('preserveAspectRatio', 'none');
   series.forEach((_, i) => {
     const points = history.map((values, x) => [x + POINTS - history.length, values[i]]).filter(([, y]) => y !== null);
     const line = document.createElementNS('http://www.w3.org/2000/svg', 'polyline');
     line.setAttribute('points', points.map(([x, y]) => `${x},${(39 - 37 * y / (top || 1)).toFixed(2)}`).join(' '));
-    line.setAttribute('class', `line-${i}`);
-    picture.append(line);
+    line.setAttribute('class', `series-${i}`);
+    svg.append(line);
   });
   const figure = make('figure');
-  figure.append(caption, picture, make('small', top > 0 ? `${unit(top)} at most` : ' '));
+  figure.append(caption, svg, make('small', top > 0 ? `max ${unit(top)}` : ' '));
   return figure;
 }
 
@@ -174,46 +176,47 @@ function showCharts(servers) {
   const time = value => `${value < 10 ? value.toFixed(2) : Math.round(value)} ms`;
   const times = kind => [50, 99].map(percent => percentile(known.map(rate => rate[kind]), percent));
   const [reads, writes] = [times('reads'), times('writes')];
-  const each = figure => servers.map(server => server.rates?.[figure] ?? null);
+  const each = metric => servers.map(server => server.rates?.[metric] ?? null);
   const [commands, syncs] = [each('commands'), each('sync')];
   find('charts').replaceChildren(
-    chart('Commands a second', count, commands, commands.reduce((sum, value) => sum + value, 0)),
-    chart('Reads', time, reads, reads[1], ['half', '99 %']),
-    chart('Writes', time, writes, writes[1], ['half', '99 %']),
-    chart('Disk', time, syncs, syncs.some(Boolean) ? Math.max(...syncs) : null));
+    chart('Commands/s', count, commands, commands.reduce((sum, value) => sum + value, 0)),
+    chart('Read latency', time, reads, reads[1], ['p50', 'p99']),
+    chart('Write latency', time, writes, writes[1], ['p50', 'p99']),
+    chart('Fsync latency', time, syncs, syncs.some(Boolean) ? Math.max(...syncs) : null));
 }
 
-let known = [];
+// The other servers' pages, which are offered as links if this server stops responding.
+let otherServers = [];
 
-async function look() {
+async function poll() {
   try {
     const response = await fetch('cluster', { signal: AbortSignal.timeout(2000) });
     if (!response.ok) throw new Error(`status ${response.status}`);
     const { self, servers } = await response.json();
     for (const server of servers) server.rates = server.problem ? null : rates(server);
-    known = servers.filter(server => server.id !== self && server.page);
-    showVerdict(servers);
+    otherServers = servers.filter(server => server.id !== self && server.page);
+    showHealth(servers);
     showServers(servers, self);
     showCharts(servers);
     showEvents(servers);
   } catch {
-    find('verdict').className = 'bad';
-    find('verdict').textContent = 'The server of this page does not answer.';
-    find('leader').replaceChildren('Go on at ', ...known.flatMap((server, i) => [i ? ' or ' : '', link(server)]));
-    document.title = 'AkkaKv: no answer';
+    find('health').className = 'bad';
+    find('health').textContent = 'This server is not responding.';
+    find('leader').replaceChildren('Try server ', ...otherServers.flatMap((server, i) => [i ? ' or ' : '', link(server)]));
+    document.title = 'AkkaKv: not responding';
   }
-  setTimeout(look, 1000);
+  setTimeout(poll, 1000);
 }
 
-// --- The keys. Strings come and go as bytes, each as the character of its number. ---
+// --- Key browser. Strings travel as Latin-1: each character stands for one byte. ---
 
 const strict = new TextDecoder('utf-8', { fatal: true });
 const toBytes = text => String.fromCharCode(...new TextEncoder().encode(text));
 
-function shown(raw) {
-  const octets = Uint8Array.from(raw, character => character.charCodeAt(0));
+function toDisplayText(raw) {
+  const data = Uint8Array.from(raw, character => character.charCodeAt(0));
   try {
-    return strict.decode(octets).replace(/[\x00-\x08\x0b-\x1f\x7f]/g, hex);
+    return strict.decode(data).replace(/[\x00-\x08\x0b-\x1f\x7f]/g, hex);
   } catch {
     return raw.replace(/[^\x20-\x7e]/g, hex);
   }
@@ -221,84 +224,84 @@ function shown(raw) {
 
 const hex = character => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
 
-async function ask(...commands) {
+async function send(...commands) {
   const response = await fetch('keys', {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
     body: JSON.stringify({ database, commands }),
   });
-  const answer = await response.json();
-  if (!response.ok) throw new Error(answer.problem);
-  const refused = answer.find(reply => reply?.error);
+  const body = await response.json();
+  if (!response.ok) throw new Error(body.problem);
+  const refused = body.find(reply => reply?.error);
   if (refused) throw new Error(refused.error);
-  return answer;
+  return body;
 }
 
 let database = 0;
 let pattern = '*';
 let cursor = '0';
 
-async function told(work) {
+async function reportErrors(work) {
   try {
-    find('told').textContent = '';
+    find('message').textContent = '';
     await work();
-  } catch (problem) {
-    find('told').textContent = problem.message;
+  } catch (error) {
+    find('message').textContent = error.message;
   }
 }
 
 async function showKeys() {
   const names = [];
   do {
-    const [[next, some]] = await ask(['SCAN', cursor, 'MATCH', pattern, 'COUNT', '1000']);
+    const [[next, batch]] = await send(['SCAN', cursor, 'MATCH', pattern, 'COUNT', '1000']);
     cursor = next;
-    names.push(...some);
+    names.push(...batch);
   } while (cursor !== '0' && names.length < 50);
   for (let i = 0; i < names.length; i += 100) {
-    const some = names.slice(i, i + 100);
-    const facts = await ask(...some.flatMap(name => [['TYPE', name], ['PTTL', name]]));
-    find('keys').tBodies[0].append(...some.map((name, place) => {
-      const [type, left] = [facts[2 * place], facts[2 * place + 1]];
-      const button = make('button', shown(name) || '(empty)');
+    const batch = names.slice(i, i + 100);
+    const details = await send(...batch.flatMap(name => [['TYPE', name], ['PTTL', name]]));
+    find('keys').tBodies[0].append(...batch.map((name, index) => {
+      const [type, ttl] = [details[2 * index], details[2 * index + 1]];
+      const button = make('button', toDisplayText(name) || '(empty)');
       button.addEventListener('click', () => {
         document.querySelector('#keys [aria-current]')?.removeAttribute('aria-current');
         button.setAttribute('aria-current', 'true');
-        told(() => showValue(name, type));
+        reportErrors(() => showValue(name, type));
       });
-      return row(button, make('span', type, 'quiet'), make('span', left > 0 ? `${span(left)} left` : '', 'quiet'));
+      return row(button, make('span', type, 'muted'), make('span', ttl > 0 ? `TTL ${duration(ttl)}` : '', 'muted'));
     }));
   }
   find('more').hidden = cursor === '0';
-  if (!find('keys').tBodies[0].rows.length) find('told').textContent = 'No key is like that.';
+  if (!find('keys').tBodies[0].rows.length) find('message').textContent = 'No keys match.';
 }
 
 const pairs = list => Array.from({ length: list.length / 2 }, (_, i) => [list[2 * i], list[2 * i + 1]]);
 
-// How long a value of each type is, and the first hundred or so of it as rows.
+// For each type: the command for its length, the command for its first elements, a conversion to table rows, and the unit.
 const readers = {
   string: key => [['STRLEN', key], ['GETRANGE', key, '0', '16383'], text => [[text]], 'bytes'],
   list: key => [['LLEN', key], ['LRANGE', key, '0', '99'], items => items.map((item, i) => [`${i}`, item]), 'elements'],
   set: key => [['SCARD', key], ['SSCAN', key, '0', 'COUNT', '100'], ([, items]) => items.map(item => [item]), 'members'],
   zset: key => [['ZCARD', key], ['ZRANGE', key, '0', '99', 'WITHSCORES'],
-    items => items.map(item => [`${item[1]}`, item[0]]), 'members, by their scores'],
+    items => items.map(item => [`${item[1]}`, item[0]]), 'members, by score'],
   hash: key => [['HLEN', key], ['HSCAN', key, '0', 'COUNT', '100'], ([, items]) => pairs(items), 'fields'],
   stream: key => [['XLEN', key], ['XREVRANGE', key, '+', '-', 'COUNT', '100'],
-    items => items.map(([id, fields]) => [id, pairs(fields).map(pair => pair.join(' ')).join('\n')]), 'entries, the latest first'],
+    items => items.map(([id, fields]) => [id, pairs(fields).map(pair => pair.join(' ')).join('\n')]), 'entries, newest first'],
 };
 
 async function showValue(key, type) {
-  const place = find('value');
+  const panel = find('value');
   if (!readers[type]) {
-    place.replaceChildren(make('p', 'It is gone.', 'quiet'));
+    panel.replaceChildren(make('p', 'The key no longer exists.', 'muted'));
     return;
   }
   const [length, read, toRows, unit] = readers[type](key);
-  const [size, content] = await ask(length, read);
+  const [size, content] = await send(length, read);
   const table = make('table');
   const body = make('tbody');
-  body.append(...toRows(content).map(cells => row(...cells.map(cell => shown(cell)))));
+  body.append(...toRows(content).map(cells => row(...cells.map(cell => toDisplayText(cell)))));
   table.append(body);
-  place.replaceChildren(make('p', `${shown(key)}: ${count(size)} ${unit}`, 'quiet'), table);
+  panel.replaceChildren(make('p', `${toDisplayText(key)}: ${count(size)} ${unit}`, 'muted'), table);
 }
 
 find('search').addEventListener('submit', event => {
@@ -307,8 +310,8 @@ find('search').addEventListener('submit', event => {
   [database, pattern, cursor] = [Number(form.get('database')), toBytes(form.get('pattern') || '*'), '0'];
   find('keys').tBodies[0].replaceChildren();
   find('value').replaceChildren();
-  told(showKeys);
+  reportErrors(showKeys);
 });
-find('more').addEventListener('click', () => told(showKeys));
+find('more').addEventListener('click', () => reportErrors(showKeys));
 
-look();
+poll();
