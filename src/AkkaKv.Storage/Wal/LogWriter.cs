@@ -79,11 +79,11 @@ public sealed class LogWriter : IDisposable
 
     /// <summary>
     /// Makes a completed local snapshot current once the entries it covers are written. Older snapshots and covered segments are then
-    /// deleted. A later call replaces a checkpoint that is still pending.
+    /// deleted. If several checkpoints are pending, only the newest is written.
     /// </summary>
     public void Checkpoint(LogPosition position)
     {
-        lock (_lock) KeepNewest(position);
+        lock (_lock) SetPendingCheckpoint(position);
         _work.Set();
     }
 
@@ -201,7 +201,7 @@ public sealed class LogWriter : IDisposable
     }
 
     /// <summary>A snapshot of a diverged state may be completed after the newer one that repairs it, and must not displace it.</summary>
-    private void KeepNewest(LogPosition checkpoint)
+    private void SetPendingCheckpoint(LogPosition checkpoint)
     {
         if (_checkpoint is not { } waiting || waiting.Index < checkpoint.Index) _checkpoint = checkpoint;
     }
@@ -222,7 +222,7 @@ public sealed class LogWriter : IDisposable
         if (_isCheckpointStuck)
         {
             // The disk is too full even for the checkpoint record. Retry later.
-            lock (_lock) KeepNewest(position);
+            lock (_lock) SetPendingCheckpoint(position);
             return;
         }
 
