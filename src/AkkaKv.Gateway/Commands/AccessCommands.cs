@@ -29,7 +29,8 @@ internal static class AccessCommands
         new("server", "ACL|SETUSER username [rule ...]", "Creates or modifies a user.", AdminFlags,
             static (session, arguments) => session.Replies.Error(UnknownCommand(arguments) ?? Errors.Syntax))
         { Compose = SetUser },
-        new("server", "ACL|DELUSER username [username ...]", "Deletes users and disconnects their clients.", AdminFlags, static (_, _) => { })
+        new("server", "ACL|DELUSER username [username ...]", "Deletes users and disconnects their clients.", AdminFlags,
+            static (_, _) => { })
         { Compose = static (session, arguments) => new("acl|deluser", [session.Gateway.Settings.Users.ToString(), .. From(arguments, 2)]) },
         new("server", "ACL|LOAD", "Replaces all users with those in this server's ACL file.", AdminFlags,
             ReportLoadError) { Compose = Load },

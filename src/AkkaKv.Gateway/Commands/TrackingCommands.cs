@@ -200,17 +200,20 @@ internal static class TrackingCommands
                 return $"ERR prefix is longer than the {Limits.KeyBytesMax} bytes allowed";
             if (Array.Find(before, other => Overlaps(prefixes[i], other)) is { } existing)
             {
-                return $"ERR Prefix '{ArgumentText.Decode(prefixes[i])}' overlaps with an existing prefix '{ArgumentText.Decode(existing)}'. {Rule}";
+                return OverlapError(prefixes[i], "an existing", existing);
             }
 
             if (prefixes.Find(other => other != prefixes[i] && Overlaps(prefixes[i], other)) is { } given)
             {
-                return $"ERR Prefix '{ArgumentText.Decode(prefixes[i])}' overlaps with another provided prefix '{ArgumentText.Decode(given)}'. {Rule}";
+                return OverlapError(prefixes[i], "another provided", given);
             }
         }
 
         return null;
     }
+
+    private static string OverlapError(byte[] prefix, string kind, byte[] other) =>
+        $"ERR Prefix '{ArgumentText.Decode(prefix)}' overlaps with {kind} prefix '{ArgumentText.Decode(other)}'. {Rule}";
 
     private static bool Overlaps(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => one.StartsWith(other) || other.StartsWith(one);
 }
