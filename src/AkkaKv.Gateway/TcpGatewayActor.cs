@@ -5,8 +5,10 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
-using AkkaKv.Gateway.Figures;
+using AkkaKv.Gateway.Connections;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Polling;
 

@@ -7,7 +7,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway;
-using AkkaKv.Gateway.Figures;
+using AkkaKv.Gateway.Statistics;
 using AkkaKv.Polling;
 using AkkaKv.Storage;
 

@@ -1,5 +1,5 @@
 using AkkaKv.Core;
-using AkkaKv.Gateway;
+using AkkaKv.Gateway.Replies;
 
 namespace AkkaKv.Hosting;
 

@@ -5,7 +5,7 @@ using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
-using AkkaKv.Gateway.Figures;
+using AkkaKv.Gateway.Statistics;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting;

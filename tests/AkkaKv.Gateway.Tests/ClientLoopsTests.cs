@@ -1,3 +1,5 @@
+using AkkaKv.Gateway.Connections;
+
 namespace AkkaKv.Gateway.Tests;
 
 public sealed class ClientLoopsTests

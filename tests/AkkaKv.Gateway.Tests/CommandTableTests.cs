@@ -1,6 +1,7 @@
 using System.Text.Json;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
 
 namespace AkkaKv.Gateway.Tests;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tests;

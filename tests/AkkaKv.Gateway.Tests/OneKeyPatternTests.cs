@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;
 using AkkaKv.TestSupport;
 

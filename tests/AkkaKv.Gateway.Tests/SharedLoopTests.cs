@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using AkkaKv.Gateway.Pipelining;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tests;

@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Access;
+using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Access;
 

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;

@@ -3,6 +3,8 @@ using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Access;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
-using AkkaKv.Gateway.Figures;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
 

@@ -2,6 +2,9 @@ using System.Globalization;
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;

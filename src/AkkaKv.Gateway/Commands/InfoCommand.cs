@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;

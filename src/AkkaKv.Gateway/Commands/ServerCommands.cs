@@ -1,6 +1,7 @@
 using System.Globalization;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;

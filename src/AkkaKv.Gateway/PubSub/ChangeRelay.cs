@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using AkkaKv.Core;
+using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
 

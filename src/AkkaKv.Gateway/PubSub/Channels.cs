@@ -1,4 +1,5 @@
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
 

@@ -1,3 +1,4 @@
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.PubSub;

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
 

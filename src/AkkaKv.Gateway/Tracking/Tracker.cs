@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tracking;

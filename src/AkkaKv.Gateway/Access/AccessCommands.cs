@@ -1,0 +1,285 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Access;
+
+/// <summary>The ACL subcommands. Changes go through the log and apply to all servers.</summary>
+internal static class AccessCommands
+{
+    private const CommandFlags BaseFlags = CommandFlags.Loading | CommandFlags.Stale;
+    private const CommandFlags AdminFlags = BaseFlags | CommandFlags.Admin | CommandFlags.NoScript;
+    private const int GeneratedBitsMax = 4096;
+
+    private const string NoFile = "ERR This server is not configured to use an ACL file; set users-file";
+
+    /// <summary>The ACL categories by name, in Redis's order.</summary>
+    public static readonly OrderedDictionary<string, Categories> CategoryNames = new(
+        Enum.GetValues<Categories>().Where(static category => category is not (Categories.None or Categories.All)).OrderBy(
+            static category => (int)category)
+            .Select(static category => KeyValuePair.Create(category.ToString().ToLowerInvariant(), category)),
+        StringComparer.OrdinalIgnoreCase);
+
+    public static readonly LocalCommand[] Commands =
+    [
+        new("server", "ACL|SETUSER username [rule ...]", "Creates or modifies a user.", AdminFlags,
+            static (session, arguments) => session.Replies.Error(UnknownCommand(arguments) ?? Errors.Syntax))
+        { Compose = SetUser },
+        new("server", "ACL|DELUSER username [username ...]", "Deletes users and disconnects their clients.", AdminFlags,
+            static (_, _) => { })
+        { Compose = static (session, arguments) => new("acl|deluser", [session.Gateway.Settings.Users.ToString(), .. From(arguments, 2)]) },
+        new("server", "ACL|LOAD", "Replaces all users with those in this server's ACL file.", AdminFlags,
+            ReportLoadError) { Compose = Load },
+        new("server", "ACL|SAVE", "Writes all users to this server's ACL file.", AdminFlags, Save, static (_, _) => true),
+        new("server", "ACL|GETUSER username", "Returns the rules of a user.", AdminFlags, GetUser),
+        new("server", "ACL|LIST", "Returns the rules of all users.", AdminFlags,
+            static (session, _) => WriteLines(session, session.Gateway.Users.Users.Select(static user => user.ToString()))),
+        new("server", "ACL|USERS", "Returns the names of all users.", AdminFlags,
+            static (session, _) => WriteLines(session, session.Gateway.Users.Users.Select(static user => user.Name))),
+        new("server", "ACL|LOG [count|RESET]", "Returns this server's recent access denials.", AdminFlags, Log),
+        new("server", "ACL|DRYRUN username command [arg ...]", "Checks whether a user may run a command.", AdminFlags, DryRun),
+        new("server", "ACL|WHOAMI", "Returns the user name of this connection.", BaseFlags | CommandFlags.NoScript,
+            static (session, _) => session.Replies.Bulk(Encoding.Latin1.GetBytes(session.Client.User!.Name))),
+        new("server", "ACL|CAT [category]", "Lists the ACL categories, or the commands in one.", BaseFlags | CommandFlags.NoScript,
+            ListCategories),
+        new("server", "ACL|GENPASS [bits]", "Generates a random password.", BaseFlags | CommandFlags.NoScript, GeneratePassword),
+    ];
+
+    /// <summary>Translates CONFIG SET requirepass into ACL SETUSER for the default user.</summary>
+    public static ComposedRequest SetPassword(ClientSession session, ReadOnlySpan<byte> password) => new(
+        "acl|setuser", session.Gateway.Settings.Users.ToString(), User.DefaultName, "resetpass",
+        password.IsEmpty ? "nopass" : "#" + User.HashOf(password));
+
+    private static string[] From(RequestArguments arguments, int index)
+    {
+        var texts = new string[arguments.Count - index];
+        for (var i = 0; i < texts.Length; i++)
+            texts[i] = Encoding.Latin1.GetString(arguments[index + i]);
+        return texts;
+    }
+
+    private static ComposedRequest? SetUser(ClientSession session, RequestArguments arguments) => UnknownCommand(arguments) is not null
+        ? null
+        : new("acl|setuser", [session.Gateway.Settings.Users.ToString(), .. From(arguments, 2).Select(User.WithoutPassword)]);
+
+    /// <summary>Returns an error if a rule names an unknown command. A misspelled rule could leave a command allowed by accident.</summary>
+    private static string? UnknownCommand(RequestArguments arguments)
+    {
+        foreach (var rule in From(arguments, 3))
+        {
+            foreach (var token in rule.Trim('(', ')').Split(' '))
+            {
+                if (token is not (['+' or '-', not '@', ..] or ['+' or '-']))
+                    continue;
+                if (CommandRule.Read(token) is not { } known || !CommandTable.IsKnown(known))
+                    return $"ERR Error in ACL SETUSER modifier '{token}': Unknown command or category name in ACL";
+            }
+        }
+
+        return null;
+    }
+
+    private static ComposedRequest? Load(ClientSession session, RequestArguments arguments) =>
+        ReadFile(session, out var users) is null ? new("acl|load", users.ToString()) : null;
+
+    private static void ReportLoadError(ClientSession session, RequestArguments arguments) =>
+        session.Replies.Error(ReadFile(session, out _) ?? Errors.Syntax);
+
+    private static string? ReadFile(ClientSession session, out UserList users)
+    {
+        users = UserList.Open;
+        if (session.Gateway.Settings.UsersFile is not { } file)
+            return NoFile;
+        try
+        {
+            var text = new FileInfo(file).Length > UserList.TextBytesMax ? "?" : File.ReadAllText(file, Encoding.Latin1);
+            return UserList.Read(text, out users) is { } problem ? $"ERR {file}: {problem}" : null;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return $"ERR {failure.Message}";
+        }
+    }
+
+    private static void Save(ClientSession session, RequestArguments arguments)
+    {
+        if (session.Gateway.Settings.UsersFile is not { } file)
+        {
+            session.Replies.Error(NoFile);
+            return;
+        }
+
+        try
+        {
+            var next = file + ".new";
+            File.WriteAllText(next, session.Gateway.Users.ToString(), Encoding.Latin1);
+            File.Move(next, file, overwrite: true);
+            session.Replies.Ok();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            session.Replies.Error($"ERR {failure.Message}");
+        }
+    }
+
+    private static void GetUser(ClientSession session, RequestArguments arguments)
+    {
+        var replies = session.Replies;
+        if (session.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
+        {
+            replies.Null();
+            return;
+        }
+
+        replies.Map(6);
+        replies.Bulk("flags"u8);
+        replies.Set(user.NeedsNoPassword ? 2 : 1);
+        replies.Bulk(user.IsOn ? "on"u8 : "off"u8);
+        if (user.NeedsNoPassword)
+            replies.Bulk("nopass"u8);
+        replies.Bulk("passwords"u8);
+        WriteLines(session, user.Passwords);
+        Describe(replies, user.Selectors[0]);
+        replies.Bulk("selectors"u8);
+        replies.Array(user.Selectors.Length - 1);
+        foreach (var selector in user.Selectors.AsSpan()[1..])
+        {
+            replies.Map(3);
+            Describe(replies, selector);
+        }
+    }
+
+    private static void Describe(ReplyWriter replies, Selector selector)
+    {
+        replies.Bulk("commands"u8);
+        replies.Bulk(Encoding.Latin1.GetBytes(selector.CommandsText));
+        replies.Bulk("keys"u8);
+        replies.Bulk(Encoding.Latin1.GetBytes(selector.KeysText));
+        replies.Bulk("channels"u8);
+        replies.Bulk(Encoding.Latin1.GetBytes(selector.ChannelsText));
+    }
+
+    private static void WriteLines(ClientSession session, IEnumerable<string> lines)
+    {
+        var all = lines.ToArray();
+        session.Replies.Array(all.Length);
+        foreach (var line in all)
+            session.Replies.Bulk(Encoding.Latin1.GetBytes(line));
+    }
+
+    private static void Log(ClientSession session, RequestArguments arguments)
+    {
+        var count = 10L;
+        if (arguments.Count > 3)
+        {
+            session.Replies.Error(Errors.WrongNumberOfArguments("acl|log"));
+            return;
+        }
+
+        if (arguments.Count == 3 && arguments.Is(2, "RESET"u8))
+        {
+            session.Gateway.Denials.Clear();
+            session.Replies.Ok();
+            return;
+        }
+
+        if (arguments.Count == 3 && (!RespNumber.TryParse(arguments[2], out count) || count < 0))
+        {
+            session.Replies.Error(Errors.NotAnInteger);
+            return;
+        }
+
+        var entries = session.Gateway.Denials.Take(count);
+        session.Replies.Array(entries.Length);
+        foreach (var entry in entries)
+            Describe(session.Replies, entry, session.Gateway.View.UnixMicroseconds / 1000);
+    }
+
+    private static void Describe(ReplyWriter replies, DenialLog.DenialEntry entry, long now)
+    {
+        replies.Map(10);
+        replies.Bulk("count"u8);
+        replies.Integer(entry.Count);
+        Text("reason", entry.Reason);
+        Text("context", entry.Context);
+        Text("object", entry.Name);
+        Text("username", entry.User);
+        replies.Bulk("age-seconds"u8);
+        replies.Double((now - entry.Updated) / 1000.0);
+        Text("client-info", entry.Client);
+        replies.Bulk("entry-id"u8);
+        replies.Integer(entry.Id);
+        replies.Bulk("timestamp-created"u8);
+        replies.Integer(entry.Created);
+        replies.Bulk("timestamp-last-updated"u8);
+        replies.Integer(entry.Updated);
+
+        void Text(string name, string text)
+        {
+            replies.Bulk(name);
+            replies.Bulk(text);
+        }
+    }
+
+    private static void DryRun(ClientSession session, RequestArguments arguments)
+    {
+        var request = arguments.From(3);
+        if (session.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
+            session.Replies.Error($"ERR User '{Errors.Shown(arguments[2])}' not found");
+        else if (CommandTable.Find(request) is not { } command)
+            session.Replies.Error($"ERR Command '{Errors.Shown(request[0])}' not found");
+        else if (!command.Accepts(request.Count))
+            session.Replies.Error(Errors.WrongNumberOfArguments(command.Name));
+        else if (user.Refusal(command, request) is { } denial)
+            session.Replies.Bulk(denial.ToText(user.Name));
+        else
+            session.Replies.Ok();
+    }
+
+    private static void ListCategories(ClientSession session, RequestArguments arguments)
+    {
+        if (arguments.Count > 3)
+        {
+            session.Replies.Error(Errors.WrongNumberOfArguments("acl|cat"));
+        }
+        else if (arguments.Count == 2)
+        {
+            WriteLines(session, CategoryNames.Keys);
+        }
+        else if (!CategoryNames.TryGetValue(ArgumentText.Decode(arguments[2]), out var category))
+        {
+            session.Replies.Error($"ERR Unknown category '{Errors.Shown(arguments[2])}'");
+        }
+        else
+        {
+            WriteLines(session, CommandTable.AllWithSubcommands.Where(command => (command.Categories & category) != 0).Select(
+                static command => command.Name));
+        }
+    }
+
+    private static void GeneratePassword(ClientSession session, RequestArguments arguments)
+    {
+        var bits = 256L;
+        if (arguments.Count > 3)
+        {
+            session.Replies.Error(Errors.WrongNumberOfArguments("acl|genpass"));
+            return;
+        }
+
+        if (arguments.Count == 3 && (!RespNumber.TryParse(arguments[2], out bits) || bits is <= 0 or > GeneratedBitsMax))
+        {
+            session.Replies.Error(string.Create(
+                CultureInfo.InvariantCulture,
+                $"ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to "
+                + $"{GeneratedBitsMax}"));
+            return;
+        }
+
+        session.Replies.Bulk(RandomNumberGenerator.GetHexString((int)((bits + 3) / 4), lowercase: true));
+    }
+}

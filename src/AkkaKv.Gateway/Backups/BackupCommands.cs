@@ -1,0 +1,37 @@
+using System.Globalization;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Backups;
+
+/// <summary>The BACKUP subcommands, with which a client downloads a point-in-time copy of the data in chunks.</summary>
+internal static class BackupCommands
+{
+    private const CommandFlags Flags = CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.NoMulti;
+
+    public static readonly LocalCommand[] Commands =
+    [
+        new("server", "BACKUP|BEGIN", "Starts a point-in-time backup and returns its number. Cancels any earlier backup.", Flags, Begin),
+        new("server", "BACKUP|NEXT number", "Returns the next chunk of a backup: empty if none is ready yet, nil after the last.",
+            Flags, Next, isSlow: static (_, _) => true),
+    ];
+
+    private static void Begin(ClientSession session, RequestArguments arguments) =>
+        session.Replies.Integer(session.Gateway.BeginBackup().Number);
+
+    private static void Next(ClientSession session, RequestArguments arguments)
+    {
+        var isNumber = RespNumber.TryParse(arguments[2], out var number);
+        if (isNumber && session.Gateway.Backup is { } backup && backup.Number == number)
+        {
+            backup.WriteNext(session.Replies);
+        }
+        else
+        {
+            session.Replies.Error(
+                string.Create(CultureInfo.InvariantCulture, $"ERR there is no such backup: {BackupDownload.ExpiredReason}"));
+        }
+    }
+}

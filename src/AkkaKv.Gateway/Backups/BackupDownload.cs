@@ -1,0 +1,91 @@
+using System.Buffers;
+using AkkaKv.Core;
+using AkkaKv.Core.State;
+using AkkaKv.Gateway.Replies;
+using AkkaKv.Polling;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Backups;
+
+/// <summary>
+/// A snapshot of the data that a client downloads in chunks. The server retains the old version of everything that changes during the
+/// download, so a backup expires when the client stops requesting chunks.
+/// </summary>
+/// <param name="number">Distinguishes this backup from earlier ones.</param>
+internal sealed class BackupDownload(long number) : IClientReadSink, IDisposable
+{
+    public const string ExpiredReason = "it was replaced by a newer one, or was not read for 30 seconds";
+
+    /// <summary>The target size of a chunk, which takes a few milliseconds to encode. A chunk may be slightly larger.</summary>
+    private const int ChunkBytes = 1024 * 1024;
+    private const long TimeoutMilliseconds = 30_000;
+
+    private readonly Lock _lock = new();
+    private readonly ArrayBufferWriter<byte> _chunk = new();
+    private long _lastRequestedAt = EventLoop.Clock;
+    private Capture? _view;
+    private SnapshotWriter? _writer;
+    private ReplyStatus? _rejection;
+    private bool _isDisposed;
+
+    public long Number => number;
+
+    public bool IsExpired(long now) => now - Volatile.Read(ref _lastRequestedAt) > TimeoutMilliseconds;
+
+    /// <summary>Opens the view. The state contains every write that was acknowledged before the client requested the backup.</summary>
+    public void OnReadable(KeyValueState state)
+    {
+        lock (_lock)
+        {
+            if (_isDisposed)
+                return;
+            _view = state.BeginCapture();
+            _writer = new SnapshotWriter(_view);
+        }
+    }
+
+    public void OnRefused(ReplyStatus status)
+    {
+        lock (_lock)
+            _rejection = status;
+    }
+
+    /// <summary>Replies with the next chunk: an empty one until the view is open, and nil after the last.</summary>
+    public void WriteNext(ReplyWriter reply)
+    {
+        lock (_lock)
+        {
+            Volatile.Write(ref _lastRequestedAt, EventLoop.Clock);
+            if (_rejection is { } rejection)
+            {
+                reply.Error(StatusErrors.For(rejection));
+                return;
+            }
+
+            if (_isDisposed)
+            {
+                reply.Error($"ERR there is no such backup: {ExpiredReason}");
+                return;
+            }
+
+            _chunk.ResetWrittenCount();
+            while (_writer is not null && _chunk.WrittenCount < ChunkBytes && _writer.WriteNext(_chunk))
+            {
+            }
+
+            if (_writer is not null && _chunk.WrittenCount == 0)
+                reply.Null();
+            else
+                reply.Bulk(_chunk.WrittenSpan);
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isDisposed = true;
+            _view?.Dispose();
+        }
+    }
+}

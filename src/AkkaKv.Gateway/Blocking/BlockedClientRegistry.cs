@@ -1,0 +1,223 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.State;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Blocking;
+
+/// <summary>
+/// The clients that are blocked on keys, with wait queues per key. A change wakes the first client of a queue, which submits its command to
+/// the log as an ordinary attempt. Once the attempt is in flight, the next client is woken, for as long as the key holds more than the
+/// clients ahead will take. Attempts therefore enter the log in blocking order, without waiting for each other's replies. A client that
+/// finds nothing, because a client of another server was faster, keeps its position. Commands that consume nothing (XREAD) are all woken.
+/// </summary>
+/// <remarks>Callable from any thread. The lock is held for one key at a time, so the replica's thread never waits long.</remarks>
+internal sealed class BlockedClientRegistry : IChangeListener
+{
+    /// <summary>The maximum number of concurrent attempts from one queue.</summary>
+    private const int AttemptsMax = 64;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<byte[], WaitQueue>?[] _queues = new Dictionary<byte[], WaitQueue>?[Limits.DatabasesMax];
+    private int _count;
+
+    /// <summary>The number of clients blocked on the change stream, which any change wakes.</summary>
+    private int _changeStreamReaders;
+
+    /// <summary>The number of blocked clients.</summary>
+    public int Count => Volatile.Read(ref _count);
+
+    /// <summary>The number of keys with blocked clients, in all databases.</summary>
+    public int Keys
+    {
+        get
+        {
+            lock (_lock)
+                return _queues.Sum(static queues => queues?.Count ?? 0);
+        }
+    }
+
+    public bool IsListening => Count > 0;
+
+    /// <summary>Adds a client to a queue of each of its keys. If the caller reads the keys afterwards, it misses no change.</summary>
+    /// <param name="client">The client, which is notified through <see cref="ClientSession.Wake"/>.</param>
+    /// <param name="arguments">The blocked command.</param>
+    public void Enter(BlockedClient client, RequestArguments arguments)
+    {
+        Interlocked.Increment(ref _count);
+        if (ReadsChangeStream(client))
+            Interlocked.Increment(ref _changeStreamReaders);
+        for (var i = 0; i < client.Keys.Length; i++)
+        {
+            lock (_lock)
+                client.Entries[i] = GetOrAddQueue(client, i, arguments).AddLast(new WaitQueueEntry(client, i));
+        }
+    }
+
+    /// <summary>Removes a client from all its queues, and wakes the new first client of each.</summary>
+    public void Leave(BlockedClient client)
+    {
+        for (var i = 0; i < client.Keys.Length; i++)
+        {
+            lock (_lock)
+            {
+                var queue = (WaitQueue)client.Entries[i].List!;
+                queue.Remove(client.Entries[i]);
+                if (queue.Count == 0)
+                    Remove(queue, _queues[client.Database]!, client.Keys[i]);
+                else if (!queue.WakesAll)
+                    queue.First!.Value.Wake();
+            }
+        }
+
+        Interlocked.Decrement(ref _count);
+        if (ReadsChangeStream(client))
+            Interlocked.Decrement(ref _changeStreamReaders);
+    }
+
+    /// <summary>
+    /// Returns true if the client should make an attempt: a key holds more than the clients ahead will take, or has the wrong type, which
+    /// the command itself then reports.
+    /// </summary>
+    public bool ShouldAttempt(BlockedClient client, RequestArguments arguments, KeyValueState state)
+    {
+        var (start, end) = client.TakeHint();
+        for (var i = start; i < end; i++)
+        {
+            // Writes that were in flight when the client blocked raise no notification, but an attempt through the log is ordered after
+            // them. Only the first client may make one, or a new client could overtake those that blocked earlier.
+            client.AttemptKeyIndex = i;
+            var written = state.LastWriteTo(client.Keys[i]);
+            if (client.IsNew)
+                client.UnnotifiedUpTo = LogIndex.Max(client.UnnotifiedUpTo, written);
+            if (LogIndex.Min(client.UnnotifiedUpTo, written) > state.AppliedIndex && IsAmongFirst(client.Entries[i], 1))
+                return true;
+            var item = state.Find(client.Keys[i], client.Database);
+            if (item is null && state.Peek(client.Keys[i], client.Database) is not null && IsAmongFirst(client.Entries[i], 1))
+                return true; // The key is being written, so only the log knows the outcome.
+            if (client.IsNew && item is not null && item.Type != client.Command.Awaited)
+                return true;
+            if (client.Command.OfferIn(arguments, i, item, state.AppliedIndex) is > 0 and var available
+                && IsAmongFirst(client.Entries[i], available))
+            {
+                return true;
+            }
+        }
+
+        client.IsNew = false;
+        return false;
+    }
+
+    /// <summary>Wakes the next client in the queue, once this client's attempt is in flight.</summary>
+    public void WakeNext(BlockedClient client)
+    {
+        lock (_lock)
+            client.Entries[client.AttemptKeyIndex].Next?.Value.Wake();
+    }
+
+    public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what)
+    {
+        if (Volatile.Read(ref _changeStreamReaders) > 0)
+            return true;
+        lock (_lock)
+            return Find(database, key) is not null;
+    }
+
+    public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes)
+    {
+        foreach (ref readonly var change in changes)
+        {
+            if (change.Key is null)
+            {
+                WakeAll(change.Database); // The whole database was replaced.
+                continue;
+            }
+
+            lock (_lock)
+            {
+                for (var queue = Find(change.Database, change.Key); queue is not null; queue = queue.NextQueue)
+                    queue.Wake(change.Holds);
+            }
+        }
+
+        if (Volatile.Read(ref _changeStreamReaders) == 0)
+            return;
+        lock (_lock)
+            Find(0, ChangeLog.Name)?.WakeAll();
+    }
+
+    public void OnReplaced()
+    {
+        for (var database = 0; database < _queues.Length; database++)
+            WakeAll(database);
+    }
+
+    private void WakeAll(int database)
+    {
+        lock (_lock)
+        {
+            foreach (var first in _queues[database]?.Values ?? Enumerable.Empty<WaitQueue>())
+            {
+                for (var queue = first; queue is not null; queue = queue.NextQueue)
+                    queue.WakeAll();
+            }
+        }
+    }
+
+    private static bool ReadsChangeStream(BlockedClient client) => client.Keys is [var key] && key.AsSpan().SequenceEqual(ChangeLog.Name);
+
+    private WaitQueue? Find(int database, ReadOnlySpan<byte> key) =>
+        _queues[database] is { } queues && queues.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var queue) ? queue : null;
+
+    private WaitQueue GetOrAddQueue(BlockedClient client, int key, RequestArguments arguments)
+    {
+        var first = Find(client.Database, client.Keys[key]);
+        for (var queue = first; queue is not null; queue = queue.NextQueue)
+        {
+            if (queue.IsFor(client.Command, arguments))
+                return queue;
+        }
+
+        var queues = _queues[client.Database] ??= new Dictionary<byte[], WaitQueue>(ByteArrayComparer.Instance);
+        var added = new WaitQueue(client.Command, client.Command.RivalsIn(arguments).ToArray()) { NextQueue = first };
+        return queues[client.Keys[key]] = added;
+    }
+
+    private static void Remove(WaitQueue queue, Dictionary<byte[], WaitQueue> queues, byte[] key)
+    {
+        var before = queues[key];
+        if (before == queue && queue.NextQueue is null)
+        {
+            queues.Remove(key);
+            return;
+        }
+
+        if (before == queue)
+        {
+            queues[key] = queue.NextQueue!;
+            return;
+        }
+
+        while (before.NextQueue != queue)
+            before = before.NextQueue!;
+        before.NextQueue = queue.NextQueue;
+    }
+
+    private bool IsAmongFirst(LinkedListNode<WaitQueueEntry> entry, long available)
+    {
+        lock (_lock)
+        {
+            if (entry.List is WaitQueue { WakesAll: true })
+                return true;
+            for (var left = Math.Min(available, AttemptsMax); left > 0; left--)
+            {
+                if (entry.Previous is not { } before)
+                    return true;
+                entry = before;
+            }
+        }
+
+        return false;
+    }
+}

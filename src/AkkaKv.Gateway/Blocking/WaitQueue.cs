@@ -1,0 +1,42 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Blocking;
+
+/// <summary>The clients that compete for the same data of one key, in the order in which they blocked.</summary>
+/// <param name="command">The command of the client that created the queue.</param>
+/// <param name="rivals">See <see cref="IAwaiting.RivalsIn"/>.</param>
+internal sealed class WaitQueue(IAwaiting command, byte[] rivals) : LinkedList<WaitQueueEntry>
+{
+    public bool WakesAll => command.IsForAll;
+
+    /// <summary>The next queue of the same key. Most keys have only one.</summary>
+    public WaitQueue? NextQueue { get; set; }
+
+    public bool IsFor(IAwaiting other, RequestArguments arguments) =>
+        command.Awaited == other.Awaited && WakesAll == other.IsForAll && other.RivalsIn(arguments).SequenceEqual(rivals);
+
+    /// <summary>Wakes the first client after a write to the key, or all clients if they do not consume the data.</summary>
+    /// <param name="type">The key's type after the write; null if it was deleted.</param>
+    public void Wake(ItemType? type)
+    {
+        if (type != command.Awaited && !command.EndsWithKey)
+            return;
+        for (var entry = First; entry is not null; entry = WakesAll ? entry.Next : null)
+            entry.Value.Wake();
+    }
+
+    public void WakeAll()
+    {
+        foreach (var entry in this)
+            entry.Wake();
+    }
+}
+
+/// <summary>A blocked client's entry in one wait queue.</summary>
+/// <param name="KeyIndex">The index of the queue's key among the client's keys.</param>
+internal readonly record struct WaitQueueEntry(BlockedClient Client, int KeyIndex)
+{
+    public void Wake() => Client.Wake(KeyIndex);
+}

@@ -1,0 +1,93 @@
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Access;
+using AkkaKv.Gateway.Backups;
+using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Scripting;
+using AkkaKv.Gateway.Statistics;
+using AkkaKv.Gateway.Tracking;
+using AkkaKv.Gateway.Transactions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Commands;
+
+/// <summary>
+/// All commands that clients can send: the data commands and the gateway's own. Dispatch, arity errors, COMMAND and the console's hints all
+/// use this table.
+/// </summary>
+internal static class CommandTable
+{
+    private const int NameBytesMax = 32;
+
+    private static readonly ImmutableArray<Declaration> Known = Subcommands.Group(
+    [
+        .. OperationTable.All.Where(operation => !operation.Is(CommandFlags.Internal | CommandFlags.Composed)),
+        .. ConnectionCommands.Commands, .. AccessCommands.Commands, .. ClientCommands.Commands, .. TrackingCommands.Commands,
+        .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
+        .. PubSubCommands.Commands,
+        .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
+    ]);
+
+    private static readonly FrozenDictionary<string, Declaration> ByName =
+        Known.ToFrozenDictionary(command => command.Name, StringComparer.Ordinal);
+
+    private static readonly FrozenDictionary<string, Declaration>.AlternateLookup<ReadOnlySpan<char>> BySpan =
+        ByName.GetAlternateLookup<ReadOnlySpan<char>>();
+
+    /// <summary>The supported commands, as COMMAND lists them. The remaining table entries only return an explanatory error.</summary>
+    public static readonly ImmutableArray<Declaration> All = [.. Known.Where(command => !command.Flags.HasFlag(CommandFlags.NotOffered))];
+
+    /// <summary>The supported commands and their subcommands.</summary>
+    public static IEnumerable<Declaration> AllWithSubcommands =>
+        All.SelectMany(static entry => (entry as LocalCommand)?.Subcommands.Prepend(entry) ?? [entry]);
+
+    /// <summary>The placeholder for any name that is not in the table, so that dispatch needs no null check.</summary>
+    public static readonly Declaration Unknown =
+        new LocalCommand("", "unknown [argument ...]", "", CommandFlags.NoAuth, static (_, _) => { });
+
+    public static readonly Declaration Get = Find("get"u8)!;
+
+    public static readonly Declaration Put = Find("put"u8)!;
+
+    public static readonly Declaration Multi = Find("multi"u8)!;
+
+    public static readonly Declaration Exec = Find("exec"u8)!;
+
+    public static readonly Declaration Select = Find("select"u8)!;
+
+    public static readonly Declaration Watch = Find("watch"u8)!;
+
+    public static readonly Declaration Tracking = AllWithSubcommands.Single(static entry => entry.Name == "client|tracking");
+
+    /// <summary>Returns true if an ACL rule names an existing command or subcommand.</summary>
+    public static bool IsKnown(CommandRule rule) => ByName.TryGetValue(rule.Command, out var command)
+        && (rule.Command == rule.Name || command is not LocalCommand { Subcommands.IsEmpty: false } parent
+            || parent.Subcommands.Any(entry => entry.Name == rule.Name));
+
+    /// <summary>Returns the command or subcommand of a request; null if the command is unknown.</summary>
+    public static Declaration? Find(RequestArguments arguments)
+    {
+        var command = Find(arguments[0]);
+        return command is LocalCommand { Subcommands.IsEmpty: false } parent && arguments.Count > 1
+            ? Subcommands.Find(parent, arguments[1]) ?? parent
+            : command;
+    }
+
+    /// <summary>Looks up a name case-insensitively, without allocating. Returns null if the command is unknown.</summary>
+    public static Declaration? Find(ReadOnlySpan<byte> name)
+    {
+        if (name.Length > NameBytesMax)
+            return null;
+
+        Span<char> lower = stackalloc char[NameBytesMax];
+        for (var i = 0; i < name.Length; i++)
+        {
+            var character = (char)name[i];
+            lower[i] = char.IsAsciiLetterUpper(character) ? (char)(character | 0x20) : character;
+        }
+
+        return BySpan.TryGetValue(lower[..name.Length], out var command) ? command : null;
+    }
+}

@@ -1,0 +1,67 @@
+using System.Collections.Immutable;
+using AkkaKv.Core;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Access;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Commands;
+
+/// <summary>Executes a command from the state of the session and the gateway, without the log.</summary>
+internal delegate void LocalHandler(ClientSession session, RequestArguments arguments);
+
+/// <summary>Returns true if a request may be too slow for the event loop's thread.</summary>
+internal delegate bool RequestPredicate(ClientSession session, RequestArguments arguments);
+
+/// <summary>Returns true if a command can reply now, and false if it must keep waiting.</summary>
+/// <param name="since">The applied index of this server when the command arrived.</param>
+internal delegate bool WaitPredicate(ClientSession session, RequestArguments arguments, LogIndex since);
+
+/// <summary>Translates a request into a replicated command; returns null if the request has no translation.</summary>
+internal delegate ComposedRequest? Composer(ClientSession session, RequestArguments arguments);
+
+/// <summary>
+/// A command that the gateway executes itself: connection, server and pub/sub commands. Every other command is an <see cref="Operation"/>.
+/// </summary>
+internal sealed class LocalCommand(
+    string group, string syntax, string summary, CommandFlags flags, LocalHandler run, RequestPredicate? isSlow = null,
+    KeyPlaces keys = default, WaitPredicate? isDone = null)
+    : Declaration(group, syntax, summary, flags, keys)
+{
+    public LocalHandler Run { get; } = run;
+
+    /// <summary>Identifies slow requests, in addition to those with very many arguments; null if the command has none.</summary>
+    public RequestPredicate? IsSlow { get; } = isSlow;
+
+    /// <summary>
+    /// The condition that a waiting command waits for, up to <see cref="GetTimeout"/>. Null for commands that never wait.
+    /// </summary>
+    public WaitPredicate? IsDone { get; } = isDone;
+
+    /// <summary>
+    /// Translates requests that affect all servers into log commands. <see cref="Run"/> is called only if this returns null.
+    /// </summary>
+    public Composer? Compose { get; init; }
+
+    /// <summary>Returns the timeout of a request in milliseconds: 0 for no timeout, null if it is missing or invalid.</summary>
+    public Func<RequestArguments, long?> GetTimeout { get; init; } =
+        static arguments => RespNumber.TryParse(arguments[arguments.Count - 1], out var timeout) && timeout >= 0 ? timeout : null;
+
+    /// <summary>The subcommands, if this command is only their container.</summary>
+    public ImmutableArray<Declaration> Subcommands { get; init; } = [];
+
+    /// <inheritdoc cref="Declaration.Categories"/>
+    public new Categories Categories
+    {
+        get => base.Categories;
+        init => base.Categories = value | (base.Categories & (Categories.Fast | Categories.Slow));
+    }
+
+    /// <inheritdoc cref="Declaration.Channels"/>
+    public new ChannelUse Channels
+    {
+        get => base.Channels;
+        init => base.Channels = value;
+    }
+}

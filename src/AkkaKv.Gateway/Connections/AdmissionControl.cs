@@ -1,0 +1,94 @@
+using System.Net;
+using System.Net.Sockets;
+using AkkaKv.Gateway.Sessions;
+
+namespace AkkaKv.Gateway.Connections;
+
+/// <summary>Enforces the connection limits, in total and per address. Used only on the gateway actor's thread.</summary>
+internal sealed class AdmissionControl(GatewayContext gateway)
+{
+    private const int IPv6PrefixBytes = 8;
+
+    private readonly Dictionary<IPAddress, int> _connected = [];
+
+    /// <summary>The sessions that were unauthenticated when they connected, oldest first.</summary>
+    private readonly LinkedList<ClientSession> _unauthenticated = new();
+
+    /// <summary>Each session's node in <see cref="_unauthenticated"/>, so that it can be removed in constant time when it ends.</summary>
+    private readonly Dictionary<ClientSession, LinkedListNode<ClientSession>> _nodes = [];
+
+    /// <summary>
+    /// Returns the error for a connection that exceeds a limit, or null to admit it. May disconnect the oldest unauthenticated client to
+    /// free a connection.
+    /// </summary>
+    public string? CheckLimits(EndPoint? from)
+    {
+        if (gateway.Sessions.Count >= gateway.MaxClients && !TryEvictUnauthenticated())
+            return "-ERR max number of clients reached\r\n";
+        var max = gateway.Settings.MaxClientsPerAddress;
+        return max > 0 && NetworkOf(from) is { } network && _connected.GetValueOrDefault(network) >= max
+            ? "-ERR max number of clients from this address reached\r\n"
+            : null;
+    }
+
+    /// <summary>Registers an admitted session.</summary>
+    public void Add(ClientSession session)
+    {
+        if (gateway.Settings.MaxClientsPerAddress > 0 && NetworkOf(session.Client.Remote) is { } network)
+            _connected[network] = _connected.GetValueOrDefault(network) + 1;
+        if (IsUnauthenticated(session))
+            _nodes[session] = _unauthenticated.AddLast(session);
+    }
+
+    /// <summary>Unregisters a session that has ended.</summary>
+    public void Remove(ClientSession session)
+    {
+        RemoveUnauthenticated(session);
+        if (NetworkOf(session.Client.Remote) is not { } network || !_connected.TryGetValue(network, out var count))
+            return;
+        if (count > 1)
+            _connected[network] = count - 1;
+        else
+            _connected.Remove(network);
+    }
+
+    private void RemoveUnauthenticated(ClientSession session)
+    {
+        if (_nodes.Remove(session, out var node))
+            _unauthenticated.Remove(node);
+    }
+
+    private static bool IsUnauthenticated(ClientSession session) => session.Client.User is null && !session.IsDisconnected;
+
+    /// <summary>
+    /// Disconnects the oldest unauthenticated client, so that a flood of idle connections cannot lock out clients that have a password.
+    /// </summary>
+    private bool TryEvictUnauthenticated()
+    {
+        while (_unauthenticated.First?.Value is { } oldest)
+        {
+            RemoveUnauthenticated(oldest);
+            if (!IsUnauthenticated(oldest))
+                continue;
+            oldest.Abort();
+            return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// Returns the address that the per-address limit counts. For IPv6 that is the /64 network, because one host usually owns all of it.
+    /// </summary>
+    private static IPAddress? NetworkOf(EndPoint? client)
+    {
+        var address = (client as IPEndPoint)?.Address;
+        if (address is { IsIPv4MappedToIPv6: true })
+            return address.MapToIPv4();
+        if (address is not { AddressFamily: AddressFamily.InterNetworkV6 })
+            return address;
+        var network = address.GetAddressBytes();
+        network.AsSpan(IPv6PrefixBytes).Clear();
+        return new IPAddress(network);
+    }
+}

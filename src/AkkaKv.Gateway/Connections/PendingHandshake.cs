@@ -1,0 +1,114 @@
+using System.Net.Sockets;
+using System.Text;
+using AkkaKv.Polling;
+
+namespace AkkaKv.Gateway.Connections;
+
+/// <summary>
+/// A connection whose TLS handshake is in progress. It has no session yet, so thousands of idle connections cost very little.
+/// </summary>
+/// <param name="loop">The loop that will serve the client.</param>
+/// <param name="socket">The accepted socket; this object takes ownership.</param>
+/// <param name="gateway">Provides the certificate.</param>
+/// <param name="onCompleted">Called once: with the client if the handshake succeeded, otherwise with null.</param>
+internal sealed class PendingHandshake(
+    ClientLoop loop, Socket socket, GatewayContext gateway, Action<PendingHandshake, IncomingClient?> onCompleted) : LoopMember(loop)
+{
+    private const int BeginSignal = 1;
+    private const int EndSignal = 2;
+
+    private TlsConnection? _connection;
+    private bool _isFinished;
+    private string? _rejection;
+
+    public ClientLoop ClientLoop => loop;
+
+    /// <summary>When the connection was accepted, in milliseconds of <see cref="EventLoop.Clock"/>.</summary>
+    public long AcceptedAt { get; } = EventLoop.Clock;
+
+    /// <summary>Starts the handshake. Call once, from any thread.</summary>
+    public void Begin()
+    {
+        Loop.AddMember();
+        Post(BeginSignal);
+    }
+
+    /// <summary>Closes the connection, during the handshake or after it if no session was created. Callable from any thread.</summary>
+    /// <param name="rejection">The RESP-encoded error to send first, if the handshake has completed.</param>
+    public void End(string? rejection = null)
+    {
+        _rejection = rejection;
+        Post(EndSignal);
+    }
+
+    /// <inheritdoc/>
+    public override void OnSignals(int signals)
+    {
+        if ((signals & BeginSignal) != 0)
+        {
+            var settings = gateway.Settings;
+            _connection = TlsConnection.Accept(
+                this, socket, () => settings.Certificate!.CreateServerOptions(settings.RequiresClientCertificates), gateway.HandshakePool,
+                NativeSocket.Out);
+        }
+
+        if ((signals & EndSignal) == 0)
+            return;
+        if (_rejection is not null)
+        {
+            _connection?.Send(Encoding.ASCII.GetBytes(_rejection));
+            _connection?.ShutdownSend();
+        }
+
+        _connection?.Dispose();
+        Finish(null);
+    }
+
+    /// <inheritdoc/>
+    public override void OnReady(int ready)
+    {
+        if (_isFinished)
+            return;
+        try
+        {
+            if ((ready & (NativeSocket.Error | NativeSocket.HangUp)) == 0)
+            {
+                _connection!.SetInterest(0);
+                Finish(new IncomingClient(socket.RemoteEndPoint, socket.LocalEndPoint, Connect));
+                return;
+            }
+        }
+        catch (SocketException)
+        {
+            // The client disconnected right after the handshake.
+        }
+
+        _connection!.Dispose();
+        Finish(null);
+    }
+
+    /// <inheritdoc/>
+    public override void OnFailure(Exception failure)
+    {
+        _connection?.Dispose();
+        Finish(null);
+    }
+
+    private TlsConnection Connect(LoopMember session)
+    {
+        var connection = _connection!;
+        _connection = null;
+        connection.Member = session;
+        connection.SetInterest(NativeSocket.In);
+        return connection;
+    }
+
+    private void Finish(IncomingClient? client)
+    {
+        if (_isFinished)
+            return;
+        _isFinished = true;
+        Loop.RemoveMember();
+        onCompleted(this, client);
+    }
+}

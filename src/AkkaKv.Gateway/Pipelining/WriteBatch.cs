@@ -1,0 +1,211 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Transactions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Pipelining;
+
+/// <summary>Reports that a command of a write batch got an error reply.</summary>
+/// <param name="index">The command's index in the batch.</param>
+/// <param name="error">The RESP-encoded error.</param>
+/// <param name="isRejected">True if the command was rejected without being submitted.</param>
+internal delegate void CommandFailed(int index, ReadOnlySpan<byte> error, bool isRejected);
+
+/// <summary>
+/// Consecutive write commands of one connection, encoded into one submission. A command that is invalid or already has its reply is not
+/// submitted, but keeps its position among the replies.
+/// </summary>
+/// <param name="gateway">Provides the limits and encodes scripts.</param>
+/// <param name="onFailed">Called for every error reply.</param>
+/// <param name="onRead">Called for every read in the batch, with whether it found its key.</param>
+internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed, Action<bool> onRead)
+{
+    /// <summary>
+    /// A batch of at least this many commands ends before it would become a large request, which is throttled (rule R18).
+    /// </summary>
+    private const int SplitCommandsMin = 8;
+
+    private readonly OperationWriter _commands = new();
+
+    /// <summary>The commands whose replies are not simply copied from the results, in order. Most batches have none.</summary>
+    private readonly List<SpecialReply> _specials = [];
+    private int _length;
+
+    /// <summary>The submitted commands, or the remainder that must be resubmitted.</summary>
+    private ReadOnlyMemory<byte> _submitted;
+    private int _submittedCount;
+
+    /// <summary>The number of commands in the batch whose replies have been written.</summary>
+    private int _replied;
+    private int _deferred;
+
+    /// <summary>The bytes of input that were received while the batch was open.</summary>
+    private int _gatheredBytes;
+
+    public bool IsEmpty => _length == 0;
+
+    /// <summary>The most recent submission, for <see cref="OperationReader"/>.</summary>
+    public ReadOnlyMemory<byte> Submitted => _submitted;
+
+    /// <summary>The number of commands to submit, which excludes rejected ones.</summary>
+    public int Count => HasDeferred ? _deferred : _commands.Count;
+
+    /// <summary>
+    /// True if the replica deferred some commands because the batch exceeded its budget. They are resubmitted once the client has read the
+    /// earlier replies, and before any new command joins.
+    /// </summary>
+    public bool HasDeferred => _deferred > 0;
+
+    /// <summary>
+    /// Returns true if a request of this size must wait for the next submission. A single request always fits. A transaction with local
+    /// commands ends the batch, because they may affect what follows.
+    /// </summary>
+    public bool IsFull(int requestBytes) =>
+        _length > 0 && (_length >= Limits.CommandsPerRequestMax || _commands.Length + requestBytes > BytesMax
+            || (_specials.Count > 0 && _specials[^1].Transaction is not null));
+
+    /// <summary>The size of the encoded commands.</summary>
+    public int Bytes => _commands.Length;
+
+    /// <summary>True while the batch has writes and may take in more input before it is submitted.</summary>
+    public bool MayGather => _commands.Count > 0 && _gatheredBytes < Limits.EntryBytesTarget;
+
+    private int BytesMax => _commands.Count >= SplitCommandsMin && _commands.Length <= Limits.ShortRequestBytesMax
+        ? Limits.ShortRequestBytesMax - RequestCodec.HeaderBytes
+        : Limits.EntryBytesTarget;
+
+    /// <summary>Counts input that was received for this batch; see <see cref="MayGather"/>.</summary>
+    public void CountGathered(int bytes) => _gatheredBytes += bytes;
+
+    /// <summary>See <see cref="OperationWriter.Frame"/>. Must be read before <see cref="Take"/>.</summary>
+    public Memory<byte> Frame => _commands.Count > 0 ? _commands.Frame : default;
+
+    /// <summary>Reserves buffer space for a large request, which will be the only command of the batch.</summary>
+    public Span<byte> Reserve(int bytes) => _commands.Reserve(bytes);
+
+    /// <summary>Releases the reserved space, unless a command was written to it.</summary>
+    public void CancelReservation()
+    {
+        if (_commands.Count == 0)
+            _commands.Reset();
+    }
+
+    /// <summary>Adds a command, or its error reply if it is invalid.</summary>
+    /// <param name="level">The committed feature level. Syntax of a later level must not enter the log.</param>
+    /// <param name="rejection">The error for commands that need memory; null if they are allowed.</param>
+    /// <param name="database">The command's database.</param>
+    /// <param name="isSuppressed">True if CLIENT REPLY suppresses the reply.</param>
+    /// <param name="user">The client's user, whose permissions limit a script.</param>
+    public void Add(
+        Operation operation, RequestArguments arguments, int level, string? rejection, int database, bool isSuppressed, User user)
+    {
+        var settings = gateway.Settings;
+        var error = operation.Objection(arguments, settings.KeyBytesMax, settings.ValueBytesMax, level);
+        if (operation.Is(CommandFlags.DenyOutOfMemory))
+            error ??= rejection;
+        if (error is not null)
+        {
+            AddReply(ImmediateReply.Error(error), isSuppressed);
+            return;
+        }
+
+        var valueBytesMax = rejection is null ? settings.ValueBytesMax : 0; // A script may still delete.
+        if (operation is ScriptOperation)
+            gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
+        else
+            _commands.Write(operation, arguments, valueBytesMax, database);
+        var isRead = operation.Is(CommandFlags.ReadOnly) && operation is not ScriptOperation;
+        if (isSuppressed || isRead)
+            _specials.Add(new SpecialReply(_length, null, null, isSuppressed, isRead));
+        _length++;
+    }
+
+    /// <summary>Adds a transaction.</summary>
+    /// <param name="replies">Builds the reply if the transaction has local commands; otherwise null.</param>
+    public void Add(TransactionQueue transaction, TransactionReply? replies, bool isSuppressed)
+    {
+        transaction.WriteTo(_commands);
+        if (replies is not null || isSuppressed)
+            _specials.Add(new SpecialReply(_length, null, replies, isSuppressed));
+        _length++;
+    }
+
+    /// <summary>Adds the reply of a command that is not submitted.</summary>
+    /// <param name="reply">See <see cref="ImmediateReply"/>.</param>
+    public void AddReply(byte[] reply, bool isSuppressed) => _specials.Add(new SpecialReply(_length++, reply, null, isSuppressed));
+
+    /// <summary>Returns the encoded commands, in memory that the batch does not reuse.</summary>
+    public ReadOnlyMemory<byte> Take()
+    {
+        _submittedCount = Count;
+        _gatheredBytes = 0;
+        if (!HasDeferred)
+            _submitted = _commands.Take();
+        return _submitted;
+    }
+
+    /// <summary>
+    /// Writes the replies in command order, and empties the batch. If there are fewer replies than commands, the remaining commands stay in
+    /// the batch and <see cref="HasDeferred"/> becomes true.
+    /// </summary>
+    /// <param name="replies">The replies of the executed commands.</param>
+    public void WriteReplies(ReplyWriter writer, ReplyStatus status, ReadOnlySpan<byte> replies)
+    {
+        var (index, specials, executed) = (0, 0, 0);
+        for (; index < _length; index++)
+        {
+            var isSpecial = specials < _specials.Count && _specials[specials].Index == index;
+            var special = isSpecial ? _specials[specials] : default;
+            var isSubmitted = special.Immediate is null;
+            if (isSubmitted && status == ReplyStatus.Committed && (replies.IsEmpty || replies.SequenceEqual(ScriptOnAnyKeys.Mark)))
+                break;
+
+            var mark = writer.Length;
+            if (!isSubmitted)
+                ImmediateReply.Write(special.Immediate, writer);
+            else if (status != ReplyStatus.Committed)
+                writer.Error(StatusErrors.For(status));
+            else if (special.Transaction is { } transaction)
+                transaction.Write(ref replies, writer);
+            else
+                ReplyTranscoder.Copy(ref replies, writer);
+
+            var reply = writer.From(mark).Span;
+            if (!reply.IsEmpty && reply[0] == (byte)'-')
+                onFailed(_replied + index, reply, !isSubmitted);
+            else if (special.IsRead)
+                onRead(!reply.StartsWith("$-1"u8) && !reply.StartsWith("_"u8) && !reply.StartsWith(":0\r"u8));
+            if (isSubmitted)
+                executed++;
+            if (special.IsSuppressed)
+                writer.Truncate(mark);
+            if (isSpecial)
+                specials++;
+        }
+
+        RemoveReplied(index, specials);
+        _deferred = IsEmpty ? 0 : _submittedCount - executed;
+        _submitted = IsEmpty ? default : new OperationReader().RestOf(_submitted, executed, replies, gateway.WideScripts);
+    }
+
+    private void RemoveReplied(int commands, int specials)
+    {
+        _length -= commands;
+        _replied = IsEmpty ? 0 : _replied + commands;
+        _specials.RemoveRange(0, specials);
+        for (var i = 0; i < _specials.Count; i++)
+            _specials[i] = _specials[i] with { Index = _specials[i].Index - commands };
+    }
+
+    /// <summary>A command whose reply needs special handling.</summary>
+    /// <param name="Index">The command's index in the batch.</param>
+    /// <param name="Immediate">The reply, if the command was not submitted.</param>
+    /// <param name="Transaction">Builds the reply of a transaction with local commands.</param>
+    /// <param name="IsSuppressed">True if the reply is suppressed.</param>
+    /// <param name="IsRead">True for a read, which counts as a keyspace hit or miss.</param>
+    private readonly record struct SpecialReply(
+        int Index, byte[]? Immediate, TransactionReply? Transaction, bool IsSuppressed, bool IsRead = false);
+}

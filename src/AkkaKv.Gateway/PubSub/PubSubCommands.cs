@@ -1,0 +1,185 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.PubSub;
+
+/// <summary>
+/// The pub/sub commands. A message reaches subscribers on all servers; PUBLISH and PUBSUB count only those on this server, as in Redis
+/// Cluster.
+/// </summary>
+internal static class PubSubCommands
+{
+    private const CommandFlags BaseFlags = CommandFlags.PubSub | CommandFlags.Loading | CommandFlags.Stale;
+    private const CommandFlags SubscribeFlags = BaseFlags | CommandFlags.NoScript | CommandFlags.WhileSubscribed;
+    private const CommandFlags PublishFlags = BaseFlags | CommandFlags.Fast;
+
+    public static readonly LocalCommand[] Commands =
+    [
+        new("pubsub", "SUBSCRIBE channel [channel ...]", "Subscribes to channels.", SubscribeFlags,
+            static (session, arguments) => Subscribe(session, arguments, ChannelKind.Channel, "subscribe")) { Channels = ChannelUse.All },
+        new("pubsub", "PSUBSCRIBE pattern [pattern ...]", "Subscribes to channels that match patterns.", SubscribeFlags,
+            static (session, arguments) => Subscribe(session, arguments, ChannelKind.Pattern, "psubscribe"))
+        { Channels = ChannelUse.Patterns },
+        new("pubsub", "SSUBSCRIBE shardchannel [shardchannel ...]", "Subscribes to shard channels.", SubscribeFlags,
+            static (session, arguments) => Subscribe(session, arguments, ChannelKind.Shard, "ssubscribe")) { Channels = ChannelUse.All },
+        new("pubsub", "UNSUBSCRIBE [channel ...]", "Unsubscribes from the given channels, or from all.", SubscribeFlags,
+            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Channel, "unsubscribe"), HasManySubscriptions),
+        new("pubsub", "PUNSUBSCRIBE [pattern ...]", "Unsubscribes from the given patterns, or from all.", SubscribeFlags,
+            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Pattern, "punsubscribe"), HasManySubscriptions),
+        new("pubsub", "SUNSUBSCRIBE [shardchannel ...]", "Unsubscribes from the given shard channels, or from all.", SubscribeFlags,
+            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Shard, "sunsubscribe"), HasManySubscriptions),
+        new("pubsub", "PUBLISH channel message", "Sends a message to a channel's subscribers on all servers.", PublishFlags,
+            static (session, arguments) => Publish(session, arguments, ChannelKind.Channel),
+            IsExpensivePublish) { Channels = ChannelUse.First },
+        new("pubsub", "SPUBLISH shardchannel message", "Sends a message to a shard channel's subscribers on all servers.",
+            PublishFlags, static (session, arguments) => Publish(session, arguments, ChannelKind.Shard), IsExpensivePublish)
+        { Channels = ChannelUse.First },
+        new("pubsub", "PUBSUB CHANNELS|NUMPAT|NUMSUB|SHARDCHANNELS|SHARDNUMSUB|HELP [argument ...]",
+            "Describes the subscriptions on this server.", BaseFlags, PubSub, IsExpensiveQuery),
+    ];
+
+    /// <summary>Returns true if the client has so many subscriptions that removing them all is slow.</summary>
+    public static bool HasManySubscriptions(ClientSession session, RequestArguments arguments) =>
+        session.Client.Subscriptions?.Total > Findings.QuickKeysMax;
+
+    /// <summary>
+    /// Returns true if publishing is slow. A message is copied for the other servers, for the subscribers, and once per matching pattern.
+    /// </summary>
+    private static bool IsExpensivePublish(ClientSession session, RequestArguments arguments) =>
+        arguments[2].Length > Findings.QuickBytesMax || session.Gateway.Channels.IsMatchingExpensive(arguments[1].Length);
+
+    private static bool IsExpensiveQuery(ClientSession session, RequestArguments arguments) =>
+        (ArgumentText.Is(arguments[1], "CHANNELS"u8) && session.Gateway.Channels[ChannelKind.Channel].Names > Findings.QuickKeysMax)
+        || (ArgumentText.Is(arguments[1], "SHARDCHANNELS"u8) && session.Gateway.Channels[ChannelKind.Shard].Names > Findings.QuickKeysMax);
+
+    private static void Subscribe(ClientSession session, RequestArguments arguments, ChannelKind kind, string command)
+    {
+        var bytesMax = kind == ChannelKind.Pattern ? Glob.PatternBytesMax : Limits.KeyBytesMax;
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            if (TooLong(arguments[i], kind, bytesMax) is not { } error)
+                continue;
+            session.Replies.Error(error);
+            return;
+        }
+
+        var subscriptions = session.ExpectMessages();
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            if (subscriptions.TryAdd(kind, arguments[i]))
+                Confirm(session, kind, command, arguments[i]);
+            else
+                session.Replies.Error($"ERR a client cannot subscribe to more than {Subscriptions.PatternsMax} patterns");
+        }
+    }
+
+    private static void Unsubscribe(ClientSession session, RequestArguments arguments, ChannelKind kind, string command)
+    {
+        var subscriptions = session.Client.Subscriptions;
+        if (arguments.Count == 1)
+        {
+            var names = subscriptions?.Names(kind) ?? [];
+            foreach (var name in names)
+            {
+                subscriptions!.Remove(kind, name);
+                Confirm(session, kind, command, name);
+            }
+
+            if (names.Length == 0)
+                Confirm(session, kind, command, null);
+        }
+
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            subscriptions?.Remove(kind, arguments[i]);
+            Confirm(session, kind, command, arguments[i]);
+        }
+    }
+
+    private static void Publish(ClientSession session, RequestArguments arguments, ChannelKind kind)
+    {
+        var wireKind = kind == ChannelKind.Shard ? PublicationKind.ShardMessage : PublicationKind.Message;
+        if (TooLong(arguments[1], kind, Limits.KeyBytesMax) is { } error)
+            session.Replies.Error(error);
+        else if (!session.Gateway.Publications.TryAdd(wireKind, arguments[1], arguments[2]))
+            session.Replies.Error("TRYAGAIN too many messages are queued for the other servers; the message was not published");
+        else
+            session.Replies.Integer(session.CountReceivers(session.Gateway.Channels.Publish(kind, arguments[1], arguments[2])));
+    }
+
+    private static void PubSub(ClientSession session, RequestArguments arguments)
+    {
+        var subcommand = arguments[1];
+        var count = arguments.Count;
+        var isShard = ArgumentText.Is(subcommand, "SHARDCHANNELS"u8) || ArgumentText.Is(subcommand, "SHARDNUMSUB"u8);
+        var table = session.Gateway.Channels[isShard ? ChannelKind.Shard : ChannelKind.Channel];
+        if ((ArgumentText.Is(subcommand, "CHANNELS"u8) || ArgumentText.Is(subcommand, "SHARDCHANNELS"u8)) && count <= 3)
+        {
+            ListChannels(session, arguments, table);
+        }
+        else if (ArgumentText.Is(subcommand, "NUMSUB"u8) || ArgumentText.Is(subcommand, "SHARDNUMSUB"u8))
+        {
+            CountSubscribers(session, arguments, table);
+        }
+        else if (ArgumentText.Is(subcommand, "NUMPAT"u8) && count == 2)
+        {
+            session.Replies.Integer(session.Gateway.Channels[ChannelKind.Pattern].Names);
+        }
+        else if (ArgumentText.Is(subcommand, "HELP"u8) && count == 2)
+        {
+            session.Replies.Lines("PUBSUB <subcommand> [<arg> ...]. Subcommands are:",
+                "CHANNELS [<pattern>], NUMPAT, NUMSUB [<channel> ...], SHARDCHANNELS [<pattern>], SHARDNUMSUB [<shardchannel> ...]");
+        }
+        else
+        {
+            session.Replies.Error(
+                Errors.UnknownSubcommand(arguments, "pubsub", "CHANNELS", "NUMPAT", "NUMSUB", "SHARDCHANNELS", "SHARDNUMSUB"));
+        }
+    }
+
+    private static void ListChannels(ClientSession session, RequestArguments arguments, SubscriberTable<ClientSession> table)
+    {
+        var found = new List<byte[]>();
+        foreach (var subscribers in table.All)
+        {
+            if (arguments.Count == 2 || Glob.IsMatch(arguments[2], subscribers.Name))
+                found.Add(subscribers.Name);
+        }
+
+        session.Replies.Array(found.Count);
+        for (var i = 0; i < found.Count && !session.IsReplyTooLarge; i++)
+            session.Replies.Bulk(found[i]);
+    }
+
+    private static void CountSubscribers(ClientSession session, RequestArguments arguments, SubscriberTable<ClientSession> table)
+    {
+        session.Replies.Array(2 * (arguments.Count - 2));
+        for (var i = 2; i < arguments.Count; i++)
+        {
+            session.Replies.Bulk(arguments[i]);
+            session.Replies.Integer(table.Find(arguments[i])?.Count ?? 0);
+        }
+    }
+
+    private static string? TooLong(ReadOnlySpan<byte> name, ChannelKind kind, int bytesMax) => name.Length <= bytesMax ? null
+        : Errors.TooLong(kind == ChannelKind.Pattern ? "pattern" : "channel", bytesMax);
+
+    /// <summary>Confirms a subscription or unsubscription. The name is null if there was nothing to unsubscribe from.</summary>
+    private static void Confirm(ClientSession session, ChannelKind kind, string command, byte[]? name) =>
+        Confirm(session, kind, command, name, name is not null);
+
+    private static void Confirm(ClientSession session, ChannelKind kind, string command, ReadOnlySpan<byte> name, bool hasName = true)
+    {
+        session.Replies.Push(3);
+        session.Replies.Bulk(command);
+        if (hasName)
+            session.Replies.Bulk(name);
+        else
+            session.Replies.Null();
+        session.Replies.Integer(session.Client.Subscriptions?.ConfirmationCount(kind) ?? 0);
+    }
+}

@@ -1,0 +1,38 @@
+using System.Diagnostics;
+using AkkaKv.Core;
+
+namespace AkkaKv.Gateway.Replies;
+
+/// <summary>
+/// The errors for commands that did not complete. Both the prefix and the text state whether the command may have been executed.
+/// </summary>
+public static class StatusErrors
+{
+    public const string ReplyTooLarge = "ERR the reply would be larger than this server allows; request less data at once";
+
+    /// <summary>
+    /// Returns the error for a submission or read that failed or has an unknown outcome. A full queue uses TRYAGAIN, which several clients
+    /// retry automatically; Redis's BUSY refers to scripts, and no client retries it. A full disk uses MISCONF, as Redis does when it
+    /// cannot save, because retrying does not help.
+    /// </summary>
+    public static string For(ReplyStatus status) => status switch
+    {
+        ReplyStatus.Loading => "LOADING this server is still recovering or catching up; the command was not executed",
+        ReplyStatus.Diverged => "LOADING this server's data differs from the other servers' and must be repaired; "
+            + "the command was not executed. Retry, or use another server",
+        ReplyStatus.TryAgain => "TRYAGAIN no leader was found in time; the command was not executed",
+        ReplyStatus.NoReplicas => "NOREPLICAS fewer than a majority of servers can be reached; the command was not executed",
+        ReplyStatus.Uncertain => "UNCERTAIN the outcome could not be learned in time; the command may or may not take effect",
+        ReplyStatus.Busy => "TRYAGAIN too many requests are waiting on this server; the command was not executed",
+        ReplyStatus.DiskFull => "MISCONF the disks of the servers are full; the command was not executed. "
+            + "Reads and deletions still work: delete keys or add disk space",
+        ReplyStatus.OutOfMemory => "OOM command not allowed when used memory > 'maxmemory'.",
+        ReplyStatus.Killed => "ERR Script killed by user with SCRIPT KILL.",
+        ReplyStatus.Committed => throw new UnreachableException("A committed request has results."),
+        _ => throw new UnreachableException($"Unknown reply status {status}."),
+    };
+
+    /// <summary>Returns the error for commands that need memory while disk or memory is full; otherwise null.</summary>
+    public static string? ForGrowth(ReplicaStatus status) =>
+        status.RefusesGrowth ? For(ReplyStatus.DiskFull) : status.IsOutOfMemory ? For(ReplyStatus.OutOfMemory) : null;
+}

@@ -1,0 +1,73 @@
+using System.Buffers;
+using AkkaKv.Core;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Gateway.PubSub;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Scripting;
+
+/// <summary>Encodes script commands for the log, each in the smallest envelope that it needs. Callable from any thread.</summary>
+internal sealed class ScriptEncoder(GatewayContext gateway)
+{
+    /// <summary>Pattern matching for one script stops at this cost (<see cref="Channels.MatchCost"/>): the event loop waits.</summary>
+    private const int MatchCostMax = 16 * Subscriptions.PatternsMax;
+
+    private readonly Dictionary<string, byte[]> _configuredPermissions = gateway.Settings.Users.Users
+        .Where(static user => !user.MayDoAll)
+        .ToDictionary(static user => user.Name, ScriptInContext.PermissionsOf, StringComparer.Ordinal);
+
+    /// <summary>Returns true if the user's scripts currently need neither permissions nor subscriber counts.</summary>
+    public bool NeedsNoContext(User user) => user.MayDoAll && gateway.Channels.IsEmpty;
+
+    /// <summary>Encodes one script command.</summary>
+    /// <param name="writer">Receives the command.</param>
+    /// <param name="script">The command as the client sent it.</param>
+    /// <param name="user">The client's user.</param>
+    public void Write(OperationWriter writer, in OperationFrame script, User user)
+    {
+        var state = gateway.View.State;
+        var name = user.MayDoAll ? null : user.Name;
+        if (state.Level >= FeatureLevel.V3)
+        {
+            var permissions = name is not null && state.Users is null ? _configuredPermissions.GetValueOrDefault(name) : null;
+            var subscribers = script.Operation.Is(CommandFlags.ReadOnly) ? default : CountSubscribers(script.Arguments);
+            if (permissions is not null || !subscribers.IsEmpty)
+            {
+                ScriptInContext.Write(writer, script, name, permissions, subscribers);
+                return;
+            }
+        }
+
+        if (name is not null || gateway.WideScripts.Contains(script.Arguments[1]))
+            ScriptOnAnyKeys.Write(writer, script.Operation, script.Arguments, script.ValueBytesMax, script.Database, name);
+        else
+            writer.Write(script.Operation, script.Arguments, script.ValueBytesMax, script.Database);
+    }
+
+    /// <summary>Encodes the counts of the channels in KEYS and ARGV that have subscribers.</summary>
+    private ReadOnlySpan<byte> CountSubscribers(RequestArguments arguments)
+    {
+        var channels = gateway.Channels;
+        if (channels.IsEmpty)
+            return default;
+
+        ArrayBufferWriter<byte>? counts = null;
+        var cost = 0L;
+        for (var i = ScriptOperation.FirstKey; i < arguments.Count; i++)
+        {
+            var channel = arguments[i];
+            if (channel.Length > Limits.KeyBytesMax)
+                continue;
+            cost += channels.MatchCost(channel.Length);
+            var plain = channels.CountSubscribers(ChannelKind.Channel, channel)
+                + (cost <= MatchCostMax ? channels.CountPatternSubscribers(channel) : 0);
+            var sharded = channels.CountSubscribers(ChannelKind.Shard, channel);
+            if (plain > 0 || sharded > 0)
+                SubscriberCounts.Write(counts ??= new ArrayBufferWriter<byte>(), i, plain, sharded);
+        }
+
+        return counts is null ? default : counts.WrittenSpan;
+    }
+}

@@ -1,0 +1,17 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>The state of CLIENT PAUSE, which affects only the clients of this server.</summary>
+/// <param name="Until">The end of the pause, in milliseconds of the loops' clock.</param>
+/// <param name="IncludesReads">True if reads are paused too.</param>
+internal sealed record ClientPause(long Until, bool IncludesReads)
+{
+    /// <summary>
+    /// Returns true if CLIENT PAUSE WRITE delays a command: one that may write, or one of the few others that Redis replicates.
+    /// </summary>
+    public static bool IsWrite(Declaration command, RequestArguments arguments) =>
+        command.Name is "publish" or "spublish" or "pfcount"
+        || (command is Operation operation && !operation.Is(CommandFlags.ReadOnly) && !operation.OnlyReads(arguments));
+}

@@ -1,0 +1,220 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Tracking;
+
+/// <summary>The client-side caching commands: CLIENT TRACKING, CACHING, TRACKINGINFO and GETREDIR.</summary>
+internal static class TrackingCommands
+{
+    private const CommandFlags Flags = CommandFlags.NoScript | CommandFlags.Loading | CommandFlags.Stale;
+
+    /// <summary>The maximum number of prefixes per client. Each is compared with every changed key.</summary>
+    private const int PrefixesMax = 256;
+    private const string Rule = "Prefixes for a single client must not overlap.";
+
+    public static readonly LocalCommand[] Commands =
+    [
+        new("connection", "CLIENT|TRACKING ON|OFF [REDIRECT client-id] [PREFIX prefix] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
+            "Turns invalidation messages for client-side caching on or off.", Flags,
+            static (session, arguments) => session.ReplyOkOrError(Set(session, arguments))),
+        new("connection", "CLIENT|CACHING YES|NO", "Sets whether the keys of the next command are tracked.", Flags,
+            static (session, arguments) => session.ReplyOkOrError(SetCaching(session.Client.Tracker, arguments[2]))),
+        new("connection", "CLIENT|TRACKINGINFO", "Returns the tracking settings of this connection.", Flags, Describe),
+        new("connection", "CLIENT|GETREDIR", "Returns the ID of the client that receives this client's invalidations.", Flags,
+            static (session, _) => session.Replies.Integer(session.Client.Tracker?.Redirect ?? -1)),
+    ];
+
+    /// <summary>Executes CLIENT TRACKING ON or OFF. Returns an error, or null on success.</summary>
+    private static string? Set(ClientSession session, RequestArguments arguments)
+    {
+        var (isOn, before) = (ArgumentText.Is(arguments[2], "ON"u8), session.Client.Tracker);
+        if (!isOn && !ArgumentText.Is(arguments[2], "OFF"u8))
+            return Errors.Syntax;
+        if (Read(session, arguments, before, out var tracker) is { } error)
+            return error;
+        Stop(session);
+        if (isOn)
+            Begin(session, tracker);
+        return null;
+    }
+
+    /// <summary>Executes CLIENT CACHING YES or NO. Returns an error, or null on success.</summary>
+    private static string? SetCaching(Tracker? tracker, ReadOnlySpan<byte> argument)
+    {
+        if (tracker is not ({ IsOptIn: true } or { IsOptOut: true }))
+            return "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled";
+        var isYes = ArgumentText.Is(argument, "YES"u8);
+        if (!isYes && !ArgumentText.Is(argument, "NO"u8))
+            return Errors.Syntax;
+        if (isYes && !tracker.IsOptIn)
+            return "ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.";
+        if (!isYes && !tracker.IsOptOut)
+            return "ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.";
+        tracker.Caching = isYes;
+        return null;
+    }
+
+    private static void Describe(ClientSession session, RequestArguments arguments)
+    {
+        var (replies, tracker) = (session.Replies, session.Client.Tracker);
+        var flags = new List<string> { tracker is null ? "off" : "on" };
+        if (tracker is not null)
+        {
+            AddIf(tracker.IsBroadcast, "bcast");
+            AddIf(tracker.IsOptIn, "optin");
+            AddIf(tracker is { IsOptIn: true, Caching: true }, "caching-yes");
+            AddIf(tracker.IsOptOut, "optout");
+            AddIf(tracker is { IsOptOut: true, Caching: false }, "caching-no");
+            AddIf(tracker.SkipsOwn, "noloop");
+            AddIf(tracker.IsRedirectBroken, "broken_redirect");
+        }
+
+        replies.Map(3);
+        replies.Bulk("flags"u8);
+        replies.Set(flags.Count);
+        foreach (var flag in flags)
+            replies.Bulk(flag);
+        replies.Bulk("redirect"u8);
+        replies.Integer(tracker?.Redirect ?? -1);
+        replies.Bulk("prefixes"u8);
+        replies.Array(tracker?.Prefixes.Length ?? 0);
+        foreach (var prefix in tracker?.Prefixes ?? [])
+            replies.Bulk(prefix.AsSpan());
+
+        void AddIf(bool isSet, string flag)
+        {
+            if (isSet)
+                flags.Add(flag);
+        }
+    }
+
+    /// <summary>Turns tracking off for the client.</summary>
+    public static void Stop(ClientSession session)
+    {
+        if (session.Client.Tracker is { } tracker)
+            session.Gateway.TrackedKeys!.End(tracker);
+        session.Client.Tracker = null;
+    }
+
+    private static void Begin(ClientSession session, Tracker tracker)
+    {
+        session.Client.ExpectMessages(session.Gateway.Channels);
+        if (session.Gateway.Find(tracker.Redirect) is { } other)
+            other.Client.ExpectMessages(session.Gateway.Channels);
+        session.Client.Tracker = tracker;
+        session.Gateway.TrackedKeys!.Begin(tracker);
+    }
+
+    private static string? Read(ClientSession session, RequestArguments arguments, Tracker? before, out Tracker tracker)
+    {
+        var (isBroadcast, isOptIn, isOptOut, skipsOwn, redirect) = (false, false, false, false, 0L);
+        var prefixes = new List<byte[]>();
+        tracker = null!;
+        for (var i = 3; i < arguments.Count; i++)
+        {
+            var hasMore = i + 1 < arguments.Count;
+            if (ArgumentText.Is(arguments[i], "REDIRECT"u8) && hasMore)
+            {
+                if (redirect != 0)
+                    return "ERR A client can only redirect to a single other client";
+                if (!RespNumber.TryParse(arguments[++i], out redirect))
+                    return "ERR Invalid client ID";
+                if (redirect != 0 && session.Gateway.Find(redirect) is null)
+                    return "ERR The client ID you want redirect to does not exist";
+            }
+            else if (ArgumentText.Is(arguments[i], "PREFIX"u8) && hasMore)
+            {
+                prefixes.Add(arguments[++i].ToArray());
+            }
+            else if (ArgumentText.Is(arguments[i], "BCAST"u8))
+            {
+                isBroadcast = true;
+            }
+            else if (ArgumentText.Is(arguments[i], "OPTIN"u8))
+            {
+                isOptIn = true;
+            }
+            else if (ArgumentText.Is(arguments[i], "OPTOUT"u8))
+            {
+                isOptOut = true;
+            }
+            else if (ArgumentText.Is(arguments[i], "NOLOOP"u8))
+            {
+                skipsOwn = true;
+            }
+            else
+            {
+                return Errors.Syntax;
+            }
+        }
+
+        if (ArgumentText.Is(arguments[2], "OFF"u8))
+            return null;
+        var modes = (isBroadcast, isOptIn, isOptOut);
+        var error = Conflict(modes, prefixes.Count > 0, before) ?? Overlap(prefixes, before?.Prefixes ?? []);
+        if (error is not null)
+            return error;
+
+        // Prefixes accumulate across calls. Without any, all keys are tracked.
+        if (isBroadcast && prefixes.Count == 0 && before is null)
+            prefixes.Add([]);
+        if (!prefixes.TrueForAll(prefix => session.Client.User!.MayReadAll(prefix)))
+            return "NOPERM No permissions to access a key"; // Invalidations would reveal forbidden key names.
+        tracker = new Tracker(session)
+        {
+            IsBroadcast = isBroadcast,
+            IsOptIn = isOptIn,
+            IsOptOut = isOptOut,
+            SkipsOwn = skipsOwn,
+            Redirect = redirect,
+            Prefixes = [.. before?.Prefixes ?? [], .. prefixes],
+        };
+        return null;
+    }
+
+    private static string? Conflict((bool IsBroadcast, bool IsOptIn, bool IsOptOut) modes, bool hasPrefixes, Tracker? before)
+    {
+        const string Otherwise = "before disabling tracking for this client, and then re-enabling it with a different mode.";
+        if (hasPrefixes && !modes.IsBroadcast)
+            return "ERR PREFIX option requires BCAST mode to be enabled";
+        if (before is not null && before.IsBroadcast != modes.IsBroadcast)
+            return "ERR You can't switch BCAST mode on/off " + Otherwise;
+        if (modes.IsBroadcast && (modes.IsOptIn || modes.IsOptOut))
+            return "ERR OPTIN and OPTOUT are not compatible with BCAST";
+        if (modes.IsOptIn && modes.IsOptOut)
+            return "ERR You can't specify both OPTIN mode and OPTOUT mode";
+        return (modes.IsOptIn && before?.IsOptOut == true) || (modes.IsOptOut && before?.IsOptIn == true)
+            ? "ERR You can't switch OPTIN/OPTOUT mode " + Otherwise
+            : null;
+    }
+
+    private static string? Overlap(List<byte[]> prefixes, byte[][] before)
+    {
+        if (before.Length + prefixes.Count > PrefixesMax)
+            return $"ERR a client cannot have more than {PrefixesMax} prefixes";
+        for (var i = 0; i < prefixes.Count; i++)
+        {
+            if (prefixes[i].Length > Limits.KeyBytesMax)
+                return $"ERR prefix is longer than the {Limits.KeyBytesMax} bytes allowed";
+            if (Array.Find(before, other => Overlaps(prefixes[i], other)) is { } existing)
+            {
+                return OverlapError(prefixes[i], "an existing", existing);
+            }
+
+            if (prefixes.Find(other => other != prefixes[i] && Overlaps(prefixes[i], other)) is { } given)
+            {
+                return OverlapError(prefixes[i], "another provided", given);
+            }
+        }
+
+        return null;
+    }
+
+    private static string OverlapError(byte[] prefix, string kind, byte[] other) =>
+        $"ERR Prefix '{ArgumentText.Decode(prefix)}' overlaps with {kind} prefix '{ArgumentText.Decode(other)}'. {Rule}";
+
+    private static bool Overlaps(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => one.StartsWith(other) || other.StartsWith(one);
+}

@@ -1,0 +1,228 @@
+using System.Globalization;
+using AkkaKv.Core;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.State;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Tracking;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Transactions;
+
+/// <summary>
+/// The state of one client's transaction: the watched keys, and the commands queued since MULTI. Other sessions read its counts for CLIENT
+/// LIST.
+/// </summary>
+internal sealed class TransactionQueue(GatewayContext gateway)
+{
+    /// <summary>
+    /// The maximum number of local commands in one transaction. They run without yielding while the reply is written, which delays other
+    /// sessions.
+    /// </summary>
+    private const int LocalCommandsMax = 512;
+
+    /// <summary>The size to which envelopes may grow a transaction: above the limit for queued bytes, below that of a log entry.</summary>
+    public const int PreparedBytesMax = Limits.TransactionWorkBytesMax + (Limits.TransactionWorkBytesMax / 2);
+
+    private readonly OperationWriter _commands = new();
+    private long _localBytes;
+    private bool _hasScripts;
+
+    /// <summary>The commands with their scripts in envelopes, see <see cref="TryPrepare"/>; null if no script needs one.</summary>
+    private OperationWriter? _prepared;
+
+    /// <summary>The database for the next queued command, which reflects any queued SELECT.</summary>
+    private int _database;
+
+    /// <summary>True after MULTI.</summary>
+    public bool IsOpen { get; private set; }
+
+    /// <summary>True if a command was rejected, which makes EXEC abort.</summary>
+    public bool IsAborted { get; private set; }
+
+    /// <summary>True if no write and no local command is queued, so EXEC can be served by one consistent read.</summary>
+    public bool OnlyReads { get; private set; } = true;
+
+    /// <summary>True if CLIENT PAUSE WRITE delays EXEC; see <see cref="ClientPause.IsWrite"/>.</summary>
+    public bool Writes { get; private set; }
+
+    /// <summary>True if a queued command can be rejected when memory or disk is full.</summary>
+    public bool NeedsMemory { get; private set; }
+
+    /// <summary>The queued connection and server commands; null if there are none.</summary>
+    public List<QueuedCommand>? LocalCommands { get; private set; }
+
+    public int Count => _commands.Count + (LocalCommands?.Count ?? 0);
+
+    public WatchList Watched { get; } = new(gateway.View, gateway.AbsentKeys);
+
+    /// <summary>The bytes that the transaction holds.</summary>
+    public long Bytes => (_prepared ?? _commands).Length + _localBytes + Watched.Bytes;
+
+    /// <summary>Handles MULTI.</summary>
+    /// <param name="database">The currently selected database.</param>
+    public void Open(int database)
+    {
+        IsOpen = true;
+        _database = database;
+    }
+
+    public void Abort() => IsAborted = true;
+
+    /// <summary>Returns the existing bytes that must be copied to grow the buffer by <paramref name="bytes"/>.</summary>
+    public int BytesMovedToFit(int bytes) => _commands.Free < bytes ? _commands.Length : 0;
+
+    /// <summary>Reserves buffer space for the next command.</summary>
+    public Span<byte> Reserve(int bytes) => _commands.Reserve(bytes);
+
+    /// <summary>
+    /// Returns the error that prevents a command from being queued, or null. Later commands can still be queued after an error.
+    /// </summary>
+    public string? Validate(Declaration command, RequestArguments arguments, int requestBytes)
+    {
+        if (Bytes + requestBytes > BytesMax)
+            return $"ERR a transaction cannot have more than {BytesMax} bytes";
+        if (Count == Limits.CommandsPerRequestMax)
+            return $"ERR a transaction cannot have more than {Limits.CommandsPerRequestMax} commands";
+        if (command is Operation operation)
+            return operation.Misfit(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax);
+        return LocalCommands?.Count == LocalCommandsMax
+            ? $"ERR a transaction cannot have more than {LocalCommandsMax} connection or server commands"
+            : null;
+    }
+
+    /// <summary>Queues a command that has passed <see cref="Validate"/>.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="arguments">The request's arguments, which are copied.</param>
+    /// <param name="requestBytes">The size of the request.</param>
+    public void Add(Declaration command, RequestArguments arguments, int requestBytes)
+    {
+        if (command is Operation operation)
+        {
+            _commands.Write(operation, arguments, gateway.Settings.ValueBytesMax, _database);
+            _hasScripts |= operation is ScriptOperation;
+            OnlyReads &= operation.OnlyReads(arguments);
+            Writes |= ClientPause.IsWrite(operation, arguments);
+            NeedsMemory |= operation.Is(CommandFlags.DenyOutOfMemory | CommandFlags.Grows);
+            return;
+        }
+
+        LocalCommands ??= [];
+        if (command == CommandTable.Select && DatabaseIndex.Check(arguments, 1) is null)
+            _database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
+        LocalCommands.Add(new QueuedCommand(Count, (LocalCommand)command, arguments));
+        _localBytes += requestBytes;
+        OnlyReads = false;
+        Writes |= ClientPause.IsWrite(command, arguments);
+    }
+
+    /// <summary>Returns true if watching a key of this length stays within the limit of a transaction.</summary>
+    public bool MayWatch(int keyBytes) => Bytes + keyBytes + WatchList.OverheadBytes <= BytesMax;
+
+    /// <summary>Gives the queued scripts the permissions and subscriber counts that hold at EXEC.</summary>
+    /// <returns>False if they make the transaction too large for the log.</returns>
+    public bool TryPrepare(User user)
+    {
+        _prepared = null;
+        if (!_hasScripts || gateway.Scripts.NeedsNoContext(user))
+            return true;
+
+        var (reader, prepared) = (new OperationReader(), new OperationWriter());
+        var commands = _commands.Written;
+        while (reader.TryRead(ref commands, out var command))
+        {
+            if (command.Operation is ScriptOperation)
+                gateway.Scripts.Write(prepared, command, user);
+            else
+                prepared.Write(command.Operation, command.Arguments, command.ValueBytesMax, command.Database);
+            if (prepared.Length + Watched.Bytes > PreparedBytesMax)
+                return false;
+        }
+
+        _prepared = prepared;
+        return true;
+    }
+
+    /// <summary>Checks the queued commands against the user's current permissions. Returns the first denial, or null.</summary>
+    public Denial? CheckPermissions(User user)
+    {
+        var reader = new OperationReader();
+        var commands = _commands.Written;
+        while (!user.MayDoAll && reader.TryRead(ref commands, out var command))
+        {
+            if (user.Refusal(command.Operation, command.Arguments) is { } denial)
+                return denial;
+        }
+
+        return LocalCommands?.Select(local => user.Refusal(local.Command, local.Arguments))
+            .FirstOrDefault(static denial => denial is not null);
+    }
+
+    /// <summary>Registers the keys that the transaction reads for client-side caching.</summary>
+    public void Track(TrackedKeys keys, Tracker tracker)
+    {
+        var reader = new OperationReader();
+        var commands = _commands.Written;
+        while (reader.TryRead(ref commands, out var command))
+            keys.Track(tracker, command.Operation, command.Arguments);
+    }
+
+    /// <summary>Encodes the transaction as one command.</summary>
+    public void WriteTo(OperationWriter writer)
+    {
+        Transaction.Begin(writer, _prepared ?? _commands, Watched.Count);
+        Watched.WriteTo(writer);
+    }
+
+    /// <summary>Executes a read-only transaction against the state; see <see cref="OnlyReads"/>.</summary>
+    /// <returns>The work done, in the units that reads report.</returns>
+    public long Read(KeyValueState state, ReplyWriter replies, in Circumstances environment)
+    {
+        var writer = new OperationWriter();
+        WriteTo(writer);
+        var written = writer.Written;
+        Invariant.Holds(new OperationReader().TryRead(ref written, out var transaction));
+        using var readSet = Findings.Of(transaction.Operation, transaction.Arguments, state);
+        return transaction.Operation.Read(transaction.Arguments, readSet, replies, environment);
+    }
+
+    /// <summary>The maximum size of a transaction, which is at most that of one request.</summary>
+    private long BytesMax => Math.Min(gateway.Settings.RespLimits.RequestBytesMax, Limits.TransactionWorkBytesMax);
+}
+
+/// <summary>A connection or server command that is queued in a transaction.</summary>
+internal sealed class QueuedCommand
+{
+    private readonly byte[] _data;
+    private readonly ArgumentRange[] _ranges;
+
+    /// <summary>Copies a request for later execution.</summary>
+    /// <param name="index">The command's index in the transaction.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="arguments">The request's arguments.</param>
+    public QueuedCommand(int index, LocalCommand command, RequestArguments arguments)
+    {
+        Index = index;
+        Command = command;
+        _ranges = new ArgumentRange[arguments.Count];
+        var length = 0;
+        for (var i = 0; i < arguments.Count; i++)
+        {
+            _ranges[i] = new ArgumentRange(length, arguments[i].Length);
+            length += arguments[i].Length;
+        }
+
+        _data = new byte[length];
+        for (var i = 0; i < arguments.Count; i++)
+            arguments[i].CopyTo(_data.AsSpan(_ranges[i].Start));
+    }
+
+    public int Index { get; }
+
+    public LocalCommand Command { get; }
+
+    public RequestArguments Arguments => new(_data, _ranges);
+}
