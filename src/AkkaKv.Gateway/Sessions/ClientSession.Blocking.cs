@@ -257,9 +257,9 @@ internal sealed partial class ClientSession
         {
             if (!Gateway.View.Reads.TryGet(blocked.Keys[i], PinItem, blocked.Database))
                 return false;
-            var offer = blocked.Command.OfferIn(CurrentArguments, i, _found, Gateway.View.State.AppliedIndex);
+            var available = blocked.Command.OfferIn(CurrentArguments, i, _found, Gateway.View.State.AppliedIndex);
             _found = null;
-            if (offer > 0)
+            if (available > 0)
                 return false;
         }
 

@@ -7,7 +7,7 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.Sessions;
 
-/// <summary>What CLIENT LIST and INFO show of a session. The session keeps running, so the values are not a consistent snapshot.</summary>
+/// <summary>The session's fields in CLIENT LIST and INFO. The session keeps running, so the values are not a consistent snapshot.</summary>
 internal sealed partial class ClientSession
 {
     /// <summary>True if the client subscribes to channels or runs MONITOR.</summary>

@@ -63,7 +63,7 @@ internal sealed partial class ClientSession : LoopMember, IDisposable
         _giveUpMilliseconds = (long)deadline.TotalMilliseconds;
     }
 
-    /// <summary>What a session is waiting for.</summary>
+    /// <summary>The phases of a session. Most name the event that the session waits for.</summary>
     private enum SessionPhase : byte
     {
         /// <summary>Waits for <see cref="Begin"/>.</summary>

@@ -101,10 +101,15 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
                 return;
             }
 
-            if (change.Origin is not null && _keys.Find(change.Key)?.Members is { } all && Array.Exists(all, one => one.IsOwn(change)))
+            if (change.Origin is not null && _keys.Find(change.Key)?.Members is { } all
+                && Array.Exists(all, tracker => tracker.IsOwn(change)))
+            {
                 InvalidateOthers(change, all);
+            }
             else if (Untrack(change.Key) is { } members)
-                Tell(members, [change.Key], change.Origin);
+            {
+                SendInvalidation(members, [change.Key], change.Origin);
+            }
         }
 
         if (_prefixes.Names > 0)
@@ -124,7 +129,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
     }
 
     /// <summary>Invalidates all keys of one client. Callable from any thread.</summary>
-    public void InvalidateAll(Tracker tracker) => Tell([tracker], AllKeys, null);
+    public void InvalidateAll(Tracker tracker) => SendInvalidation([tracker], AllKeys, null);
 
     /// <summary>Sends the BCAST invalidations. Consecutive changes by one client form one message.</summary>
     private void InvalidatePrefixes(KeyChange[] changes)
@@ -143,7 +148,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
                 }
 
                 if (keys.Count > 0)
-                    Tell(prefix.Members, [.. keys], origin);
+                    SendInvalidation(prefix.Members, [.. keys], origin);
             }
         }
     }
@@ -157,10 +162,10 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
                 _keys.Leave(subscribers, tracker);
         }
 
-        Tell(members, [change.Key!], change.Origin);
+        SendInvalidation(members, [change.Key!], change.Origin);
     }
 
-    private void Tell(Tracker[] trackers, byte[][] keys, IClientReplySink? origin)
+    private void SendInvalidation(Tracker[] trackers, byte[][] keys, IClientReplySink? origin)
     {
         ClientMessage? push = null;
         ClientMessage? message = null;
@@ -232,6 +237,6 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         }
 
         if (Untrack(key) is { } members)
-            Tell(members, [key], null);
+            SendInvalidation(members, [key], null);
     }
 }
