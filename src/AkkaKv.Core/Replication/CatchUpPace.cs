@@ -1,17 +1,12 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// How one that lacks much gets it while clients write: piece by piece, and after each it rests as long as the piece took, so that those
-/// who answer clients get their turn. Pieces begin small, before anything is known of the clients, and become as large as they are quick.
-/// It does not rest where nobody writes, nor where so much is written that the gap would grow: then pieces double, until nothing is held
-/// back any more.
+/// Throttles a replica that is catching up while clients write, so that it does not starve the threads that serve them. Entries go in
+/// batches, and each batch is followed by a pause as long as the batch took.
 /// </summary>
 /// <remarks>
-/// Measured with three servers on two cores at half their highest throughput: one that came back after 20 s took in what it lacked as fast
-/// as it could, and the threads of the others, ten of which handle a write one after the other, each waited for a core: requests took up to
-/// 200 ms, for three seconds. With pieces of a quarter of a message from the first on they still took 60 to 120 ms once: the first piece
-/// waits for a process that has only just started, so it seemed that the gap would grow, and the leader read and encoded eight whole
-/// messages in one go.
+/// Batches start small, because a process that has just started is slow, and grow while they complete quickly. There is no pause when the
+/// log is idle, or when it grows so fast that the gap would widen: the batch size then doubles until nothing is throttled.
 /// </remarks>
 internal sealed class CatchUpPace
 {
@@ -24,34 +19,34 @@ internal sealed class CatchUpPace
 
     private Instant _began;
 
-    /// <summary>How far it was, and where the log ended, when the last piece was done or the first one began.</summary>
+    /// <summary>The replica's position and the end of the log when the last batch ended, or when the first one began.</summary>
     private (LogIndex UpTo, LogIndex End)? _last;
 
-    /// <summary>When the next piece may begin; null for at once.</summary>
+    /// <summary>The earliest start of the next batch; null if it may start at once.</summary>
     public Instant? RestsUntil { get; private set; }
 
-    /// <summary>A piece is a message divided by this. 1: message after message, without waiting for answers.</summary>
+    /// <summary>A batch is the message size divided by this number. At 1, messages are pipelined without waiting for replies.</summary>
     public int Share { get; private set; } = SmallestShare;
 
-    /// <summary>There is something to catch up with.</summary>
+    /// <summary>Whether a catch-up is in progress.</summary>
     public bool IsUnderWay => _last is not null;
 
     public bool Rests(Instant now) => now < RestsUntil;
 
-    /// <summary>A piece begins.</summary>
-    /// <param name="now">Now.</param>
-    /// <param name="from">The piece comes after this.</param>
-    /// <param name="end">Where the log ends that is caught up with.</param>
+    /// <summary>Records the start of a batch.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="from">The last entry before the batch.</param>
+    /// <param name="end">The end of the log that is being caught up with.</param>
     public void Begin(Instant now, LogIndex from, LogIndex end)
     {
         _began = now;
         _last ??= (from, end);
     }
 
-    /// <summary>A piece is done.</summary>
-    /// <param name="now">Now.</param>
-    /// <param name="upTo">It ended with this.</param>
-    /// <param name="end">Where the log ends by now.</param>
+    /// <summary>Records the end of a batch, and chooses the pause and the size of the next one.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="upTo">The last entry of the batch.</param>
+    /// <param name="end">The current end of the log.</param>
     public void Done(Instant now, LogIndex upTo, LogIndex end)
     {
         Invariant.Holds(IsUnderWay);
@@ -70,7 +65,7 @@ internal sealed class CatchUpPace
         else if (took < Quick) Share = Math.Max(Share / 2, LargestGentleShare);
     }
 
-    /// <summary>There is nothing to catch up with.</summary>
+    /// <summary>Ends the catch-up.</summary>
     public void Reset()
     {
         (_last, RestsUntil) = (null, null);

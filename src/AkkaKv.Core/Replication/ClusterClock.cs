@@ -1,27 +1,29 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// The cluster's own time (rule R14), as one replica or one leader has it: this machine's CLOCK_BOOTTIME and a distance to it, so that it
-/// goes on by itself whatever wall clocks do. In Unix microseconds. One writer; readable from any thread.
+/// Cluster time (rule R14) at one replica or leader, in Unix microseconds. It is stored as an offset from this machine's CLOCK_BOOTTIME, so
+/// it advances whatever wall clocks do. One thread writes; any thread may read.
 /// </summary>
 internal sealed class ClusterClock(IClock clock)
 {
     /// <summary>
-    /// If a majority of clocks is ahead by more, and for a while, that is made up in one step, as after a pause in which no clock of the
-    /// machine ran; and clocks that differ by more do not agree.
+    /// Clocks that differ by more than this disagree. If a majority stays further ahead than this, as after a pause in which the machine's
+    /// clocks stood still, cluster time steps forward.
     /// </summary>
     public const long Tolerance = 500_000;
 
-    /// <summary>Anything less, or behind, is made up by so small a share of the time that passes.</summary>
+    /// <summary>
+    /// Smaller differences, and all corrections backwards, are slewed by at most the elapsed time divided by this number.
+    /// </summary>
     private const int SlewShare = 100;
 
-    /// <summary>Two clocks may drift apart by this share of the time.</summary>
+    /// <summary>Two clocks may drift apart by the elapsed time divided by this number.</summary>
     private const int DriftShare = 5;
 
-    /// <summary>A heartbeat sets the time back by no more: it may merely have been under way for long.</summary>
+    /// <summary>The most that one heartbeat sets the time back. The heartbeat may only have been delayed.</summary>
     private const long FallMax = 100_000;
 
-    /// <summary>Who tells of so much less than was told before means another time.</summary>
+    /// <summary>The longest plausible delay. A time that is earlier than expected by more than this comes from a different clock.</summary>
     private const long DelayMax = 60_000_000;
 
     private const long Unknown = long.MinValue;
@@ -33,27 +35,27 @@ internal sealed class ClusterClock(IClock clock)
     private Instant _setAt;
     private Instant _notAheadAt;
 
-    /// <summary>The cluster's time; that of this server's wall clock before it has heard of any.</summary>
+    /// <summary>Cluster time, or this server's wall clock until cluster time is known.</summary>
     public long Now => Volatile.Read(ref _ahead) is var ahead && ahead != Unknown ? ahead + Local(clock.Now) : Wall;
 
-    /// <summary>The same in the unit of stamps.</summary>
+    /// <summary>Cluster time in milliseconds, the unit of entry timestamps.</summary>
     public long NowMilliseconds => Now / 1000;
 
-    /// <summary>What this server's wall clock says.</summary>
+    /// <summary>This server's wall clock.</summary>
     public long Wall => clock.UnixMilliseconds * 1000;
 
-    /// <summary>What it tells a new leader.</summary>
+    /// <summary>The reading that a promise carries to a new leader.</summary>
     public ClockReading Reading => new(_ahead == Unknown ? 0 : Now, Wall);
 
     /// <summary>
-    /// What the time is when a leader begins. It goes on where anybody knows it; a reading is never ahead, it may only have been under way.
-    /// After a rest of all servers their wall clocks have to tell: one that is behind the log is wrong, and of the others the median is
-    /// right, or the earlier of two, because what expires too late does less harm.
+    /// Returns the time at which a new leader starts. If any replica knows cluster time, the latest reading wins: a reading may be late,
+    /// but is never ahead. After all servers were down, wall clocks decide. Those behind the log are discarded, and the median of the rest
+    /// is used. Of two medians the earlier is used, because expiring late does less harm than expiring early.
     /// </summary>
-    /// <param name="readings">Of a majority.</param>
-    /// <param name="replicas">How many servers there are.</param>
-    /// <param name="lastStamp">Of the log, in milliseconds: the time never goes back.</param>
-    /// <param name="isCertain">False if more readings might give another answer.</param>
+    /// <param name="readings">The readings of a majority.</param>
+    /// <param name="replicas">The number of configured servers.</param>
+    /// <param name="lastStamp">The last timestamp in the log, in milliseconds. The result is never earlier.</param>
+    /// <param name="isCertain">False if more readings might change the result.</param>
     public static long Begin(ReadOnlySpan<ClockReading> readings, int replicas, long lastStamp, out bool isCertain)
     {
         var (known, earliest) = (0L, lastStamp * 1000);
@@ -66,7 +68,7 @@ internal sealed class ClusterClock(IClock clock)
 
         if (known > 0)
         {
-            // Whoever knows it may have heard of it too late, or have stood still.
+            // The replicas that know cluster time may have received it late, or may have been paused.
             Span<long> votes = stackalloc long[replicas];
             for (var i = 0; i < readings.Length; i++) votes[i] = readings[i].Wall - known;
             known += Median(votes) is var off && off > Tolerance ? off : 0;
@@ -78,29 +80,32 @@ internal sealed class ClusterClock(IClock clock)
         return Math.Max(earliest, known > 0 ? known : told);
     }
 
-    /// <summary>A leader begins.</summary>
+    /// <summary>Sets the time when a leader term begins.</summary>
     public void Set(long time)
     {
         _setAt = _notAheadAt = clock.Now;
         Volatile.Write(ref _ahead, time - Local(_setAt));
     }
 
-    /// <summary>A heartbeat says what the time was when it left.</summary>
+    /// <summary>Adopts the time at which a heartbeat was sent.</summary>
     public void Follow(long time)
     {
         var now = clock.Now;
         var ahead = time - Local(now);
 
-        // What waited while this server stood still is as late as that was long, but tells of more than what came before it.
+        // A heartbeat that was queued while this server was paused is late by the length of the pause, so it must not set the time back by
+        // that much.
         if (_ahead != Unknown && _told - time < DelayMax)
             ahead = Math.Max(ahead, _ahead - Math.Min(Microseconds(now - _setAt) / DriftShare, FallMax));
         (_setAt, _told) = (now, time);
         Volatile.Write(ref _ahead, ahead);
     }
 
-    /// <summary>The leader's time follows the median of all servers' clocks.</summary>
-    /// <param name="votes">How far each of them is ahead of this time, in microseconds; 0 for who is not heard. Sorted afterwards.</param>
-    /// <returns>By how much it changed.</returns>
+    /// <summary>Moves the leader's time towards the median of all servers' wall clocks.</summary>
+    /// <param name="votes">
+    /// How far each clock is ahead, in microseconds; 0 for a server that is not responding. The span is sorted in place.
+    /// </param>
+    /// <returns>The adjustment that was made.</returns>
     public long Steer(Span<long> votes)
     {
         var (off, now) = (Median(votes), clock.Now);
@@ -123,12 +128,12 @@ internal sealed class ClusterClock(IClock clock)
     private static long Local(Instant now) => now.Nanoseconds / 1000;
 }
 
-/// <summary>What the clocks of a server said, in Unix microseconds (rule R14).</summary>
-/// <param name="Cluster">The cluster's time as it knows it; 0 if it has not heard of any since its start.</param>
-/// <param name="Wall">Its wall clock.</param>
+/// <summary>A reading of a server's clocks, in Unix microseconds (rule R14).</summary>
+/// <param name="Cluster">Cluster time; 0 if the server has not learned it since it started.</param>
+/// <param name="Wall">The wall clock.</param>
 public readonly record struct ClockReading(long Cluster, long Wall)
 {
-    /// <summary>What they say so much later.</summary>
+    /// <summary>Returns the reading after <paramref name="time"/> has passed.</summary>
     internal ClockReading After(TimeSpan time)
     {
         var microseconds = time.Ticks / TimeSpan.TicksPerMicrosecond;

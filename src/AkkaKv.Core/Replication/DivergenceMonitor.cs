@@ -32,7 +32,7 @@ internal sealed class DivergenceMonitor(ReplicationSettings settings, Ready read
     /// <summary>Records the checksum of the entry that was just applied.</summary>
     public void OnApplied(KeyValueState state) => _detector.OnApplied(state.AppliedIndex, state.Checksum);
 
-    /// <summary>Takes the checksum round of a heartbeat.</summary>
+    /// <summary>Processes the checksum round of a heartbeat.</summary>
     public void OnRound(ChecksumRound round)
     {
         if (round.Agreed is { } agreed) _detector.OnAgreed(agreed);

@@ -1,53 +1,50 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>What a <see cref="DurableRecord"/> says.</summary>
+/// <summary>The kind of a <see cref="DurableRecord"/>.</summary>
 public enum DurableRecordKind : byte
 {
-    /// <summary>The log is one entry longer.</summary>
+    /// <summary>Appends one entry to the log.</summary>
     Append = 1,
 
-    /// <summary>The log ends before <see cref="DurableRecord.From"/>; what stood there and later never happened.</summary>
+    /// <summary>Removes the entry at <see cref="DurableRecord.From"/> and all later ones.</summary>
     Truncate,
 
-    /// <summary>No leader older than <see cref="DurableRecord.Promised"/> may write here any more.</summary>
+    /// <summary>Promises to reject leaders older than <see cref="DurableRecord.Promised"/>.</summary>
     Promise,
 
-    /// <summary>
-    /// The store now belongs to a cluster: nominated for it while blank (the first half of genesis), or as a voter.
-    /// </summary>
+    /// <summary>Assigns the store to a cluster: as an uninitialized nominee (the first phase of bootstrap), or as a voter.</summary>
     Identity,
 
-    /// <summary>The log is empty and stands at <see cref="DurableRecord.Base"/>, where an installed snapshot ends.</summary>
+    /// <summary>Empties the log, which continues after the installed snapshot at <see cref="DurableRecord.Base"/>.</summary>
     Restart,
 }
 
 /// <summary>
-/// One thing for the disk to remember. Storage writes records in the order given, all into one log, and reports a ticket when
-/// it and everything before it is durable. Recovery gives back what the records say up to the last one that is whole:
-/// a prefix, never a selection.
+/// One change to a replica's durable state. Storage writes records in order into one log, and reports a ticket when that record and all
+/// earlier ones are durable. Recovery returns a prefix of the records, never a subset with gaps.
 /// </summary>
 public readonly record struct DurableRecord
 {
     public required DurableRecordKind Kind { get; init; }
 
-    /// <summary>Grows from record to record, by one, from 1, within one run of the replica.</summary>
+    /// <summary>The record's sequence number. Tickets are consecutive and start at 1 in each incarnation.</summary>
     public required long Ticket { get; init; }
 
-    /// <summary>Append: the entry; its index is one more than the last one's.</summary>
+    /// <summary>For Append: the entry, whose index follows the last one.</summary>
     public Entry? Entry { get; init; }
 
-    /// <summary>Truncate: the first index that goes.</summary>
+    /// <summary>For Truncate: the first index to remove.</summary>
     public LogIndex From { get; init; }
 
-    /// <summary>Promise: the epoch, later than all before it.</summary>
+    /// <summary>For Promise: the epoch, which is later than all earlier promises.</summary>
     public Epoch Promised { get; init; }
 
-    /// <summary>Identity: whether the store votes from now on.</summary>
+    /// <summary>For Identity: whether the store votes from now on.</summary>
     public StoreMode Mode { get; init; }
 
-    /// <summary>Identity: the cluster it belongs to.</summary>
+    /// <summary>For Identity: the store's cluster.</summary>
     public ClusterId ClusterId { get; init; }
 
-    /// <summary>Restart: the last position that the snapshot covers; the next entry has the index after it.</summary>
+    /// <summary>For Restart: the last position that the snapshot covers.</summary>
     public LogPosition Base { get; init; }
 }

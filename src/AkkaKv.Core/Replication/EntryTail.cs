@@ -3,27 +3,27 @@ using System.Buffers;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Committed entries that are kept for others, as bytes in blocks that are used again and again. As objects each would live for
-/// seconds: long enough that the garbage collector copies all of them, more than once, while the server stands still.
+/// Committed entries that are retained for lagging replicas, encoded into pooled blocks. As objects they would live for seconds, and the
+/// garbage collector would copy each of them more than once while the server is paused.
 /// </summary>
 internal sealed class EntryTail
 {
     private const int BlockBytes = 32 * 1024;
 
-    /// <summary>Blocks that wait for their next use: those of an entry of a megabyte.</summary>
+    /// <summary>The most free blocks that are pooled: enough for a 1 MiB entry.</summary>
     private const int SparesMax = 32;
 
-    /// <summary>Payloads above are kept as they are: the garbage collector does not move arrays of this size either.</summary>
+    /// <summary>Larger payloads are retained without copying, because the garbage collector does not move arrays of that size.</summary>
     private const int CopiedBytesMax = 80_000;
 
     private readonly NumberedRing<Place> _places = new();
     private readonly NumberedRing<byte[]> _blocks = new();
     private readonly Stack<byte[]> _spares = new();
 
-    /// <summary>Where the next entry begins, counted from the beginning of block 0.</summary>
+    /// <summary>The offset of the next entry, counted from the start of block 0.</summary>
     private long _end;
 
-    /// <summary>The entry with this index, as a new object.</summary>
+    /// <summary>Returns the entry at an index. Unless it is large, it is decoded into a new object.</summary>
     public Entry this[LogIndex index]
     {
         get
@@ -60,7 +60,7 @@ internal sealed class EntryTail
         Append(entry.Payload.Span);
     }
 
-    /// <summary>Lets go of the oldest entry.</summary>
+    /// <summary>Removes the oldest entry.</summary>
     public void DropFirst()
     {
         _places.TakeFirst();
@@ -72,7 +72,7 @@ internal sealed class EntryTail
         }
     }
 
-    /// <summary>Lets go of everything; the next entry has this index.</summary>
+    /// <summary>Removes all entries. The next entry has the index <paramref name="next"/>.</summary>
     public void Restart(LogIndex next)
     {
         while (_places.Count > 0) DropFirst();
@@ -104,9 +104,9 @@ internal sealed class EntryTail
         }
     }
 
-    /// <summary>The rest of a block, from an offset on.</summary>
+    /// <summary>Returns the rest of the block that contains an offset.</summary>
     private Span<byte> BlockOf(long offset) => _blocks[offset / BlockBytes].AsSpan((int)(offset % BlockBytes));
 
-    /// <summary>Where an entry is: its bytes in the blocks, or itself.</summary>
+    /// <summary>An entry's bytes in the blocks or, if it is large, the entry itself.</summary>
     private readonly record struct Place(long Offset, int Length, Entry? Large);
 }

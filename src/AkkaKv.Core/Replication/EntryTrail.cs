@@ -1,16 +1,16 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>Notes when the newest entries were where, as long as somebody traces commands.</summary>
+/// <summary>Records when recent entries were received, became durable and were committed, while commands are being traced.</summary>
 internal sealed class EntryTrail(WriteTimes times, IClock clock)
 {
-    /// <summary>While clients wait for them, fewer are under way.</summary>
+    /// <summary>The most entries that are traced at a time. Fewer are in flight when clients are waiting for them.</summary>
     public const int EntriesMax = 64;
 
     private readonly Queue<Mark> _marks = new();
     private LogIndex _last;
     private Mark? _applied;
 
-    /// <summary>That of the entry that is being applied, as of now; null when it was not traced.</summary>
+    /// <summary>The times of the entry that is being applied, measured up to now; null if it was not traced.</summary>
     public EntryTimes? OfApplied
     {
         get
@@ -24,7 +24,7 @@ internal sealed class EntryTrail(WriteTimes times, IClock clock)
     public void OnReceived(LogIndex index)
     {
         if (!times.AreTraced()) return;
-        if (index <= _last || _marks.Count == EntriesMax) _marks.Clear(); // Others took their place, or nobody waits for so many.
+        if (index <= _last || _marks.Count == EntriesMax) _marks.Clear(); // The entries were replaced, or this is a catch-up.
         _last = index;
         _marks.Enqueue(new Mark(index, clock.Now));
     }
@@ -37,8 +37,9 @@ internal sealed class EntryTrail(WriteTimes times, IClock clock)
         }
     }
 
-    /// <param name="index">The entry that is applied next.</param>
-    /// <param name="committed">When that could begin.</param>
+    /// <summary>Selects the marks of the entry that is about to be applied.</summary>
+    /// <param name="index">The entry.</param>
+    /// <param name="committed">The time at which applying could begin.</param>
     public void OnApplying(LogIndex index, Instant committed)
     {
         _applied = null;

@@ -2,38 +2,38 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Core.Replication;
 
-/// <summary>Which keys go when the data takes more memory than it may.</summary>
+/// <summary>Which keys are evicted when the data exceeds the memory limit.</summary>
 public enum EvictionPolicy : byte
 {
-    /// <summary>None: commands that need memory are refused.</summary>
+    /// <summary>Evicts nothing. Commands that need memory are refused.</summary>
     NoEviction = 0,
 
-    /// <summary>Of all keys those that were not used for longest.</summary>
+    /// <summary>Evicts the least recently used keys.</summary>
     AllKeysLru,
 
-    /// <summary>Of all keys those that are used least often.</summary>
+    /// <summary>Evicts the least frequently used keys.</summary>
     AllKeysLfu,
 
-    /// <summary>Any.</summary>
+    /// <summary>Evicts random keys.</summary>
     AllKeysRandom,
 
-    /// <summary>Of the keys that expire those that were not used for longest.</summary>
+    /// <summary>Evicts the least recently used keys that have an expiry.</summary>
     VolatileLru,
 
-    /// <summary>Of the keys that expire those that are used least often.</summary>
+    /// <summary>Evicts the least frequently used keys that have an expiry.</summary>
     VolatileLfu,
 
-    /// <summary>Any of the keys that expire.</summary>
+    /// <summary>Evicts random keys that have an expiry.</summary>
     VolatileRandom,
 
-    /// <summary>Of the keys that expire those that do so first.</summary>
+    /// <summary>Evicts the keys that expire first.</summary>
     VolatileTtl,
 }
 
-/// <summary>The names of the policies, as Redis has them.</summary>
+/// <summary>The Redis names of the eviction policies.</summary>
 public static class EvictionPolicies
 {
-    /// <summary>In the order of their values.</summary>
+    /// <summary>The names, in the order of the enum values.</summary>
     public static ImmutableArray<string> Names { get; } =
     [
         "noeviction", "allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
@@ -41,6 +41,6 @@ public static class EvictionPolicies
 
     public static string Name(this EvictionPolicy policy) => Names[(int)policy];
 
-    /// <summary>True if only keys with an expiry may go.</summary>
+    /// <summary>Returns true if the policy evicts only keys that have an expiry.</summary>
     public static bool IsVolatile(this EvictionPolicy policy) => policy >= EvictionPolicy.VolatileLru;
 }

@@ -1,44 +1,46 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// How a new cluster comes to life (R15): when every configured server was heard from and every store is blank, twice, all of them are
-/// nominated for one cluster; when all disks say so, the leader's own store becomes the first voter, and the others follow.
+/// Bootstraps a new cluster (R15). When two inspections of all configured servers find the same uninitialized stores, all are nominated for
+/// one cluster. When every nomination is durable, the leader's own store becomes the first voter, and the others follow.
 /// <para>
-/// Twice, because the first answers come at different times: between them another leader may have founded the cluster, and a store that
-/// voted there may have been lost. Asked again when all stores are known, the others would say that they vote.
+/// The second inspection is needed because the first replies arrive at different times. Between them another leader may have bootstrapped
+/// the cluster, and a store that voted there may have been lost. The other stores then report as voters the second time.
 /// </para>
 /// <para>
-/// It may stop at any point and be taken up by another leader. A blank store that is nominated has never voted, so it may
-/// become a voter whenever it is certain for which cluster: nominations only grow, and once the first store of a cluster votes, which
-/// takes everybody's nomination for it, no other cluster can get everybody's. A store that lost its disk is not nominated.
+/// Bootstrap may stop at any point, and another leader may continue it. A nominated store has never voted, so it may become a voter as soon
+/// as the cluster is decided. Nominations only increase, and the first voter needs the nomination of every store, so no other cluster can
+/// collect them all afterwards. A store that replaces a lost disk is not nominated.
 /// </para>
 /// </summary>
-/// <param name="settings">What the servers agree on.</param>
-/// <param name="epoch">Names this look: answers to an earlier one have another.</param>
-/// <param name="proposal">The name of the cluster, if it has none yet.</param>
-/// <param name="ready">Where messages go.</param>
-/// <param name="seen">The stores at the look before this one; empty at the first.</param>
+/// <param name="settings">The replication settings.</param>
+/// <param name="epoch">Identifies this inspection. Replies to an earlier one carry another epoch.</param>
+/// <param name="proposal">The cluster id to use if no store is nominated yet.</param>
+/// <param name="ready">Receives the outgoing messages.</param>
+/// <param name="seen">The stores that the previous inspection found; empty for the first.</param>
 internal sealed class Genesis(ReplicationSettings settings, Epoch epoch, ClusterId proposal, Ready ready, StoreId[] seen)
 {
     private readonly Message.Inspected?[] _inspected = new Message.Inspected?[settings.ReplicaCount];
 
-    /// <summary>The own store is blank and cannot become a voter by genesis: somebody else must fill it.</summary>
+    /// <summary>Whether the leader's own store missed the bootstrap, so that another leader must seed it.</summary>
     public bool IsBlocked { get; private set; }
 
-    /// <summary>All stores are blank, and not all of them are those of the look before: look again. Null if there is no need.</summary>
+    /// <summary>
+    /// The stores, if all are uninitialized but differ from the previous inspection, which must then be repeated; otherwise null.
+    /// </summary>
     public StoreId[]? Unconfirmed { get; private set; }
 
-    /// <summary>The own store.</summary>
+    /// <summary>The id of the leader's own store.</summary>
     public StoreId OwnStore => _inspected[settings.Self.Slot]?.Store ?? StoreId.None;
 
-    /// <summary>What a store said that belongs to the cluster already; null while none did.</summary>
+    /// <summary>The reply of a store that is already a voter; null if there is none.</summary>
     private Message.Inspected? Voter => Array.Find(_inspected, static inspected => inspected is { Mode: StoreMode.Voter });
 
     private bool AllWereHeard => Array.TrueForAll(_inspected, static inspected => inspected is not null);
 
     /// <summary>
-    /// Asks those who were not heard from, and everybody again once that got nowhere: another leader may be at the same work, and further.
-    /// Then goes on with what is known.
+    /// Inspects the stores that have not replied, and continues with what is known. If all have replied or a voter exists, all are
+    /// inspected again, because another leader may have made progress.
     /// </summary>
     public void Tick()
     {
@@ -57,7 +59,7 @@ internal sealed class Genesis(ReplicationSettings settings, Epoch epoch, Cluster
         _inspected[from.Slot] = inspected;
         if (isFirstVoter)
         {
-            // Another leader has founded the cluster, and nominated the own store since that was looked at, if it ever will.
+            // Another leader has bootstrapped the cluster, and may have nominated the own store since it was inspected.
             _inspected[settings.Self.Slot] = null;
             Ask(settings.Self);
         }
@@ -82,7 +84,7 @@ internal sealed class Genesis(ReplicationSettings settings, Epoch epoch, Cluster
         IsBlocked = voter is not null && own.Cluster == ClusterId.None;
         if (voter is not null)
         {
-            // A voter of the new cluster exists, and this store lived through its genesis.
+            // The new cluster has a voter. The own store may join it if it was nominated during the bootstrap.
             if (!IsBlocked) ready.ToReplica(settings.Self, new Message.Found(epoch, own.Store, voter.Cluster, Proven: true));
             return;
         }

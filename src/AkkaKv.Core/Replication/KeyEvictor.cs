@@ -4,34 +4,34 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Chooses the keys that make room for others (rule R23), out of samples, as Redis does: an order of all keys would cost something with
-/// each use of any. Only the leader's server chooses; what it proposes goes by the log.
+/// Chooses keys to evict (rule R23) from samples, as Redis does, because an exact order would add a cost to every access. Only the leader's
+/// server chooses, and it proposes the removals through the log.
 /// </summary>
 internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
 {
-    /// <summary>Keys looked at for each that has to go, on average.</summary>
+    /// <summary>The average number of keys sampled for each key to evict.</summary>
     private const int LooksPerKey = 8;
 
-    /// <summary>And at least one of so many goes, whatever the average says.</summary>
+    /// <summary>At most one of this many sampled keys is evicted, plus one, however small the keys are.</summary>
     private const int LooksPerKeyMin = 4;
 
     private const int SampleMin = 32;
 
-    /// <summary>A few milliseconds.</summary>
+    /// <summary>The largest sample, which takes a few milliseconds.</summary>
     private const int SampleMax = 16 * 1024;
 
     private readonly List<Item> _sample = [];
     private ulong _random = (ulong)seed;
 
-    /// <summary>Appends keys that take so many bytes together, or fewer when that is too much at once.</summary>
-    /// <returns>The database that they are in.</returns>
+    /// <summary>Appends keys that together occupy <paramref name="bytes"/>, or fewer if one sample is not enough.</summary>
+    /// <returns>The database of the keys.</returns>
     public int Choose(KeyValueState state, long bytes, List<Item> into)
     {
         var database = ChooseDatabase(state);
         var average = state.MemoryBytes / Math.Max(1, state.Count);
         Sample(state, database, (int)Math.Clamp(LooksPerKey * bytes / average, SampleMin, SampleMax));
 
-        // Uses go on while this looks, so what each was worth is noted first.
+        // Other threads update usage concurrently, so the scores are copied before sorting.
         var clock = state.UsageClock;
         var worths = new ulong[_sample.Count];
         for (var i = 0; i < worths.Length; i++) worths[i] = WorthOf(_sample[i], clock);
@@ -47,7 +47,7 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
         return database;
     }
 
-    /// <summary>How many keys may go.</summary>
+    /// <summary>Returns the number of keys that the policy may evict.</summary>
     public long CandidatesIn(KeyValueState state)
     {
         var all = 0L;
@@ -61,7 +61,7 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
         return policy.IsVolatile() ? expiring : keys;
     }
 
-    /// <summary>Any, the sooner the more keys there may go.</summary>
+    /// <summary>Returns a random database, weighted by its number of candidates.</summary>
     private int ChooseDatabase(KeyValueState state)
     {
         var place = (long)NextRandom() % CandidatesIn(state);
@@ -70,7 +70,7 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
         return database;
     }
 
-    /// <summary>Keys lie about by their hashes, so those that are next to each other are as good as any others.</summary>
+    /// <summary>Samples consecutive keys. Keys are ordered by hash, so neighbours are as good as a random choice.</summary>
     private void Sample(KeyValueState state, int database, int count)
     {
         if (policy == EvictionPolicy.VolatileTtl)
@@ -83,13 +83,13 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
         }
         else if (state.Scan((long)(NextRandom() % KeyValueState.ScanCursors), count, _sample, database) == 0 && _sample.Count < count)
         {
-            state.Scan(0, count - _sample.Count, _sample, database); // In a small store some come twice, which harms nobody.
+            state.Scan(0, count - _sample.Count, _sample, database); // Duplicates are harmless.
         }
 
-        if (policy.IsVolatile()) _sample.RemoveAll(static item => item.ExpireAt == Item.NoExpiry); // Only fields of it expire.
+        if (policy.IsVolatile()) _sample.RemoveAll(static item => item.ExpireAt == Item.NoExpiry); // Only hash fields expire there.
     }
 
-    /// <summary>The smallest goes first. What was used at the same moment goes in the order in which it was written.</summary>
+    /// <summary>Returns an item's score; the lowest is evicted first. Items with equal recency are ordered by their last write.</summary>
     private ulong WorthOf(Item item, uint clock)
     {
         var usage = item.Usage;
@@ -103,7 +103,7 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
         };
     }
 
-    /// <summary>Knuth's linear congruential generator: as good as a sample needs.</summary>
+    /// <summary>Returns the next number of Knuth's linear congruential generator, which is good enough for sampling.</summary>
     private ulong NextRandom()
     {
         _random = (_random * 6364136223846793005) + 1442695040888963407;

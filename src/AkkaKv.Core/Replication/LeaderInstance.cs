@@ -3,10 +3,10 @@ using System.Diagnostics;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// One leader, from when the host starts it to when the host stops it: as many epochs as that takes. Pure and single-threaded like
-/// <see cref="Replica"/>, and driven in the same way: <see cref="Step"/> for what arrives, <see cref="Flush"/> when nothing more
-/// waits, <see cref="Tick"/> once at the start and then at <see cref="NextWake"/>; each time the host carries out
-/// <see cref="Ready"/> (messages and notices only) and clears it. Two of them at once, anywhere, harm nothing but each other's speed.
+/// A leader from its start to its stop, across any number of epochs. Like <see cref="Replica"/> it is pure and single-threaded. The host
+/// calls <see cref="Step"/> for each message, <see cref="Flush"/> when no more input is queued, and <see cref="Tick"/> at the start and at
+/// <see cref="NextWake"/>. After each call it processes <see cref="Ready"/> (messages and notices only) and clears it. Two concurrent
+/// instances only slow each other down.
 /// </summary>
 public sealed class LeaderInstance
 {
@@ -32,10 +32,10 @@ public sealed class LeaderInstance
     private TimeSpan _backOff;
     private ulong _random;
 
-    /// <summary>A leader beside the replica <see cref="ReplicationSettings.Self"/>.</summary>
-    /// <param name="settings">What the servers agree on.</param>
-    /// <param name="nonce">Drawn at random for every instance: makes its epochs unique.</param>
-    /// <param name="newCluster">Drawn at random: names the cluster if this leader is the one that brings it to life.</param>
+    /// <summary>Creates a leader on the server of the replica <see cref="ReplicationSettings.Self"/>.</summary>
+    /// <param name="settings">The replication settings.</param>
+    /// <param name="nonce">A random number for this instance, which makes its epochs unique.</param>
+    /// <param name="newCluster">A random id for the cluster, used if this leader bootstraps it.</param>
     /// <param name="clock">This machine's clocks.</param>
     public LeaderInstance(ReplicationSettings settings, ulong nonce, ClusterId newCluster, IClock clock)
         : this(settings, nonce, newCluster, clock, ProtocolRules.Default)
@@ -55,32 +55,33 @@ public sealed class LeaderInstance
         _deadline = Reign.LongAgo;
     }
 
-    /// <summary>What the host has to do. It clears it afterwards.</summary>
+    /// <summary>The work for the host, which clears it afterwards.</summary>
     public Ready Ready { get; } = new();
 
     public LeaderPhase Phase { get; private set; } = LeaderPhase.BackingOff;
 
-    /// <summary>The epoch that it has or wants.</summary>
+    /// <summary>The epoch that the leader holds or is trying to acquire.</summary>
     public Epoch Epoch => _epoch;
 
     /// <summary>
-    /// Its store is blank, its disk is full while others go on, or its state stays diverged: the host should let another server lead.
+    /// Whether the host should move the leader to another server: this server's store is uninitialized, its disk is full while others
+    /// continue, or its state stays diverged.
     /// </summary>
     public bool IsMisplaced => Phase == LeaderPhase.Blocked || _reign is { IsMisplaced: true };
 
-    /// <summary>What it has committed in its epoch; zero before.</summary>
+    /// <summary>The commit index of the current term; zero until its first commit.</summary>
     public LogIndex CommitIndex => _reign?.CommitIndex ?? LogIndex.Zero;
 
-    /// <summary>When <see cref="Tick"/> is due, if nothing else happens before.</summary>
+    /// <summary>The time at which <see cref="Tick"/> is due.</summary>
     public Instant NextWake { get; private set; }
 
-    /// <summary>The entry that it made last, for checkers; null before its barrier.</summary>
+    /// <summary>The entry that the leader appended last, for the simulation's checkers; null before the barrier.</summary>
     internal (LogPosition Position, long Stamp)? LastMade => _reign is { IsAdopted: true } ? (_reign.Last, _reign.LastStamp) : null;
 
-    /// <summary>A message arrived.</summary>
+    /// <summary>Processes a message.</summary>
     public void Step(ReplicaId from, Message message)
     {
-        if (from.Slot >= _settings.ReplicaCount || message.Epoch != _epoch) return; // Of an epoch that is over.
+        if (from.Slot >= _settings.ReplicaCount || message.Epoch != _epoch) return; // Unknown sender or stale epoch.
         if (Phase is LeaderPhase.Stopped or LeaderPhase.BackingOff) return;
         switch (message)
         {
@@ -107,7 +108,7 @@ public sealed class LeaderInstance
         }
     }
 
-    /// <summary>Nothing more waits to be handed in: what was gathered goes out.</summary>
+    /// <summary>Sends the accumulated work. The host calls it when no more input is queued.</summary>
     public void Flush()
     {
         if (Phase == LeaderPhase.Stopped) return;
@@ -124,7 +125,7 @@ public sealed class LeaderInstance
         }
     }
 
-    /// <summary>Time has passed. Includes <see cref="Flush"/>.</summary>
+    /// <summary>Processes timeouts, then calls <see cref="Flush"/>.</summary>
     public void Tick()
     {
         var now = _clock.Now;
@@ -152,8 +153,8 @@ public sealed class LeaderInstance
     }
 
     /// <summary>
-    /// The server stops cleanly, or the leadership moves (rule R16): nothing is committed any more, and leases are given back. Carry
-    /// out <see cref="Ready"/> once more and call nothing else.
+    /// Stops leading because the server shuts down or leadership moves (rule R16). Nothing more is committed, and replicas are told to drop
+    /// their leases. The host processes <see cref="Ready"/> once more and makes no further call.
     /// </summary>
     public void StandDown()
     {
@@ -189,7 +190,7 @@ public sealed class LeaderInstance
         AskForPromises(now);
     }
 
-    /// <summary>R2: the own replica promises, durably, before anybody else is asked.</summary>
+    /// <summary>R2: the own replica promises durably before any other replica is asked.</summary>
     private void AskForPromises(Instant now)
     {
         _repeatAt = now + _settings.RetryInterval;
@@ -225,7 +226,7 @@ public sealed class LeaderInstance
         return true;
     }
 
-    /// <summary>The store beside it does not count: its server learns that only from a leader elsewhere.</summary>
+    /// <summary>Gives up because the cluster has replaced the own store. Only a leader on another server can notify that store.</summary>
     private void Block(Instant now)
     {
         NewEpoch();
@@ -238,7 +239,7 @@ public sealed class LeaderInstance
     {
         if (blank.Nomination != ClusterId.None && _cluster != ClusterId.None && from != _settings.Self)
         {
-            // It lived through the genesis of this cluster and missed its end.
+            // The store was nominated during this cluster's bootstrap, but missed its promotion.
             Ready.ToReplica(from, new Message.Found(_epoch, blank.Store, _cluster, Proven: true));
             return;
         }
@@ -260,7 +261,7 @@ public sealed class LeaderInstance
         var now = _clock.Now;
         if (from == _settings.Self && inspected.Mode == StoreMode.Voter)
         {
-            // One that was deposed comes back only when the cluster has no leader; a new one takes over at once.
+            // A deposed instance returns only when the cluster has no leader. A new instance takes over at once.
             if (_yields && inspected.HearsLeader) BackOff(now);
             else BeginAsVoter(inspected.Cluster, now);
             return;
@@ -306,7 +307,7 @@ public sealed class LeaderInstance
         }
         else if (_takeover?.HasPromised(_settings.Self) == true)
         {
-            // It could not promise when it was asked, but a moment later: a new cluster does not wait for the repetition.
+            // The store could not promise when it was asked, but can now. Asking at once saves a new cluster the retry interval.
             Ready.ToReplica(from, new Message.Prepare(_epoch, _cluster, _settings.Configuration));
         }
     }
@@ -324,7 +325,7 @@ public sealed class LeaderInstance
         Ready.Notices.Add(new Notice.Deposed(_epoch, refused.Later));
         var now = _clock.Now;
 
-        // Its own replica has merely promised something later, once: no rival need be alive.
+        // The own replica once promised a later epoch. That does not mean that a rival is alive.
         if (Phase == LeaderPhase.Preparing && !_takeover!.HasPromised(_settings.Self)) StartRound(now);
         else BackOff(now);
     }
@@ -369,7 +370,7 @@ public sealed class LeaderInstance
         _backOff = doubled < _settings.TakeoverTimeout * 2 ? doubled : _settings.TakeoverTimeout * 2;
     }
 
-    /// <summary>SplitMix64 from the nonce: the same instance does the same again in a replay.</summary>
+    /// <summary>Returns the next SplitMix64 number in [0, 1). The nonce is the seed, so a replay makes the same choices.</summary>
     private double NextRandom()
     {
         var mixed = _random += 0x9E3779B97F4A7C15;

@@ -1,28 +1,28 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>What a leader instance is doing.</summary>
+/// <summary>The phase of a <see cref="LeaderInstance"/>.</summary>
 public enum LeaderPhase : byte
 {
-    /// <summary>It asks what its own store is, and if that is blank, what all stores are.</summary>
+    /// <summary>The leader inspects its own store and, if that is uninitialized, all stores.</summary>
     Inspecting = 1,
 
     /// <summary>
-    /// Its own store is blank and the cluster is not new: it cannot lead, and only under another leader is the store filled.
+    /// The own store is not a voter of the existing cluster. The instance cannot lead, and another leader must seed the store.
     /// </summary>
     Blocked,
 
-    /// <summary>It collects promises.</summary>
+    /// <summary>The leader collects promises.</summary>
     Preparing,
 
-    /// <summary>Its own replica fetches the best log.</summary>
+    /// <summary>The leader copies the best log to its own replica.</summary>
     Adopting,
 
-    /// <summary>It orders writes.</summary>
+    /// <summary>The leader orders writes.</summary>
     Leading,
 
-    /// <summary>Another leader was there, or nobody answered: it tries again a little later.</summary>
+    /// <summary>The leader met a rival or reached no majority, and waits before it retries.</summary>
     BackingOff,
 
-    /// <summary>It stood down.</summary>
+    /// <summary>The leader has stood down.</summary>
     Stopped,
 }

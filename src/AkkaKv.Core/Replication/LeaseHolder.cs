@@ -1,8 +1,8 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// A read lease without a break: from <paramref name="Start"/> to <paramref name="End"/> on this machine's clock. A longer one of
-/// the same tenure continues it; another tenure means that there was a time without.
+/// A read lease from <see cref="Start"/> to <see cref="End"/> on this machine's clock. Leases with the same <see cref="Tenure"/> follow
+/// each other without a gap.
 /// </summary>
 internal sealed record Lease(long Tenure, Instant Start, Instant End)
 {
@@ -10,8 +10,8 @@ internal sealed record Lease(long Tenure, Instant Start, Instant End)
 }
 
 /// <summary>
-/// The holder's side of rule R6: remembers when heartbeats were seen, and turns grants into leases counted from then. Belongs to the
-/// replica's thread; <see cref="Current"/> is read from any.
+/// The holder's side of rule R6: records when heartbeats first arrived (their anchors), and turns grants into leases that start then. Only
+/// <see cref="Current"/> may be read outside the replica's thread.
 /// </summary>
 internal sealed class LeaseHolder(ProtocolRules rules, TimeSpan length, long incarnation)
 {
@@ -24,12 +24,12 @@ internal sealed class LeaseHolder(ProtocolRules rules, TimeSpan length, long inc
     private bool _closed;
     private volatile Lease? _current;
 
-    /// <summary>The lease, valid or not; null for none.</summary>
+    /// <summary>The latest lease, which may have expired; null if there is none.</summary>
     public Lease? Current => _current;
 
     public bool IsValid(Instant now) => _current is { } lease && lease.IsValid(now);
 
-    /// <summary>A new epoch was promised (R1), or the replica starts: nothing of the older one counts any more.</summary>
+    /// <summary>Forgets the lease and the heartbeats of the previous epoch (R1).</summary>
     public void Reset()
     {
         if (rules.PromiseEndsLease) _current = null;
@@ -38,29 +38,29 @@ internal sealed class LeaseHolder(ProtocolRules rules, TimeSpan length, long inc
         _barred = false;
     }
 
-    /// <summary>The leader takes the lease back (R10).</summary>
+    /// <summary>Drops the lease and the anchors (R10).</summary>
     public void Revoke()
     {
         _current = null;
         if (rules.RevokeForgetsAnchors) Array.Clear(_anchors);
     }
 
-    /// <summary>No lease of this epoch any more: its leader stops (R16).</summary>
+    /// <summary>Drops the lease and accepts no other in this epoch, because its leader stops (R16).</summary>
     public void Bar()
     {
         Revoke();
         _barred = true;
     }
 
-    /// <summary>No lease of any epoch any more: this replica stops (R16).</summary>
+    /// <summary>Drops the lease and accepts no other in any epoch, because this replica stops (R16).</summary>
     public void Close()
     {
         Revoke();
         _closed = true;
     }
 
-    /// <summary>A heartbeat arrived.</summary>
-    /// <returns>False for one that came before, or after a later one.</returns>
+    /// <summary>Records the arrival of a heartbeat.</summary>
+    /// <returns>False for a duplicate, or for a heartbeat that a later one has overtaken.</returns>
     public bool Observe(ulong sequence, Instant now)
     {
         if (!rules.IsNewHeartbeat(sequence, _highestSeen)) return false;
@@ -69,7 +69,7 @@ internal sealed class LeaseHolder(ProtocolRules rules, TimeSpan length, long inc
         return true;
     }
 
-    /// <summary>A grant arrived with a heartbeat.</summary>
+    /// <summary>Starts or extends the lease if the grant names a known anchor of this incarnation.</summary>
     public void Accept(LeaseGrant grant, Instant now)
     {
         if (_barred || _closed || grant.Sequence == 0 || !rules.IsOwnGrant(grant, incarnation)) return;

@@ -3,9 +3,9 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Rule R7 on any thread: note the valid lease, look up, read, then verify that the same lease held without a break all the
-/// while. The answer belongs to the moment at which the lease was noted: whatever was visible anywhere by then was in this log, and
-/// therefore marked, because whoever made it visible had to wait for this holder.
+/// Implements rule R7 for any thread: note the valid lease, read, then verify that the lease has held without a gap. The read is linearized
+/// at the time at which the lease was noted. Every write that was visible anywhere by then is in this log and has marked its keys, because
+/// its commit had to wait for this holder.
 /// </summary>
 internal sealed class LocalReads(LeaseHolder leases, IClock clock, KeyValueState state) : ILocalReads
 {
@@ -13,7 +13,7 @@ internal sealed class LocalReads(LeaseHolder leases, IClock clock, KeyValueState
 
     private volatile KeyValueState _state = state;
 
-    /// <summary>The map that is read. Replaced, with no lease held, when a snapshot is installed.</summary>
+    /// <summary>The state that is read. Installing a snapshot replaces it, while no lease is held.</summary>
     public KeyValueState State
     {
         get => _state;

@@ -1,11 +1,11 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>What the data takes and may take (rule R23).</summary>
-/// <param name="Bytes">What it takes, see <see cref="State.KeyValueState.MemoryBytes"/>.</param>
-/// <param name="Max">What it may take; 0 without a limit.</param>
-/// <param name="Evicts">Keys are removed when it is too much, so nothing has to be refused.</param>
+/// <summary>Memory use and its limit (rule R23).</summary>
+/// <param name="Bytes">The size of the data, see <see cref="State.KeyValueState.MemoryBytes"/>.</param>
+/// <param name="Max">The limit in bytes; 0 for none.</param>
+/// <param name="Evicts">Whether keys are evicted at the limit, so that commands need not be refused.</param>
 public readonly record struct MemoryFigures(long Bytes, long Max, bool Evicts)
 {
-    /// <summary>The smaller of two limits, of which 0 is none.</summary>
+    /// <summary>Returns the smaller of two limits, where 0 means no limit.</summary>
     public static long SmallerMax(long one, long other) => one == 0 || (other != 0 && other < one) ? other : one;
 }

@@ -3,32 +3,32 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Rule R23 at one replica: whether the data takes as much memory as it may. All replicas hold the same data and come to the same figure,
-/// so each can judge what its own clients want, by the limit that the leader tells all.
+/// Enforces the memory limit at one replica (rule R23). All replicas compute the same size for the same data, so each can check its own
+/// clients' requests against the limit that the leader announces.
 /// </summary>
 internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
 {
-    /// <summary>How far removals may lag behind what comes, before that is refused; or an eighth of the limit, if that is more.</summary>
+    /// <summary>How far eviction may lag behind writes before they are refused. An eighth of the limit applies if that is larger.</summary>
     private const long EvictionLagBytesMax = 64 * 1024 * 1024;
 
     private readonly KeyEvictor _evictor = new(settings.EvictionPolicy, seed);
     private MemoryFigures _told;
     private Instant _toldUntil = new(long.MinValue);
 
-    /// <summary>The leader has said what counts.</summary>
+    /// <summary>Records the size and the limit that the leader announced.</summary>
     public void OnLimit(MemoryFigures memory, Instant now)
     {
         _told = memory;
         _toldUntil = now + (settings.Lease * 2);
     }
 
-    /// <summary>What the data may take: the smallest limit of this server and of those that the leader hears; 0 for none.</summary>
+    /// <summary>Returns the smallest limit of this server and of the servers that respond to the leader; 0 for none.</summary>
     public long MaxAt(Instant now) => MemoryFigures.SmallerMax(settings.MemoryBytesMax, now < _toldUntil ? _told.Max : 0);
 
-    /// <summary>The most that was measured.</summary>
+    /// <summary>The largest size measured, in bytes.</summary>
     public long Peak { get; private set; }
 
-    /// <summary>What this server has to say.</summary>
+    /// <summary>Returns this server's memory use and its configured limit.</summary>
     public MemoryFigures Measure(KeyValueState state)
     {
         var bytes = state.MemoryBytes;
@@ -36,12 +36,12 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         return new MemoryFigures(bytes, settings.MemoryBytesMax, Evicts(state));
     }
 
-    /// <summary>On the leader's server: appends the keys that must go so that the data fits again, or some of them.</summary>
+    /// <summary>Appends the keys to evict so that the data fits again, or some of them. Only the leader's server calls it.</summary>
     /// <param name="state">The data.</param>
-    /// <param name="logged">Bytes of the log that are still to be applied.</param>
-    /// <param name="now">The present.</param>
-    /// <param name="into">Receives them.</param>
-    /// <returns>The database that they are in.</returns>
+    /// <param name="logged">The bytes of entries that are not applied yet.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="into">Receives the keys.</param>
+    /// <returns>The database of the keys.</returns>
     public int ChooseEvictions(KeyValueState state, long logged, Instant now, List<Item> into)
     {
         var max = MaxAt(now);
@@ -54,21 +54,21 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         return excess > 0 ? _evictor.Choose(state, excess + (max / 1024), into) : 0;
     }
 
-    /// <summary>True if a request that needs memory must be refused.</summary>
+    /// <summary>Returns true if a request that needs memory must be refused.</summary>
     /// <param name="state">The data.</param>
-    /// <param name="logged">Bytes of the log that are still to be applied.</param>
-    /// <param name="waiting">Bytes of requests that this server's clients have under way.</param>
-    /// <param name="now">The present.</param>
+    /// <param name="logged">The bytes of entries that are not applied yet.</param>
+    /// <param name="waiting">The bytes of this server's requests in flight.</param>
+    /// <param name="now">The current time.</param>
     public bool IsUsedUp(KeyValueState state, long logged, long waiting, Instant now)
     {
         var max = MaxAt(now);
         if (max == 0) return false;
 
-        // One that lacks much of the log knows from the leader how much there is.
+        // A replica that lags learns the current size from the leader.
         var isTold = now < _toldUntil;
         var used = isTold ? Math.Max(state.MemoryBytes, _told.Bytes) : state.MemoryBytes;
 
-        // The other servers' clients may want as much at this moment. One request alone may always use what is left, and more.
+        // Other servers' clients may be writing as much concurrently. A single request may always exceed what is left.
         var left = max - used - logged;
         var evicts = isTold ? _told.Evicts : Evicts(state);
         return evicts
@@ -76,7 +76,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
             : left <= 0 || waiting > left / settings.ReplicaCount;
     }
 
-    /// <summary>Returns true if an open staging area may not grow. No eviction makes room for it, whatever the policy.</summary>
+    /// <summary>Returns true if an open staging area may not grow. Nothing is evicted for it, whatever the policy.</summary>
     public bool IsFullForStaging(KeyValueState state, Instant now) =>
         state.Staging.Area is not null && MaxAt(now) is > 0 and var max && state.MemoryBytes >= max;
 

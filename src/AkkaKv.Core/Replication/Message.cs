@@ -4,59 +4,60 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Everything that replicas and leaders say to each other. Any message may be lost, repeated, delayed and overtaken by any other:
-/// each means the same whenever it arrives, and those of an epoch that is over are ignored.
+/// The messages between replicas and leaders. Any message may be lost, duplicated, delayed or reordered. Each means the same whenever it
+/// arrives, and messages of a past epoch have no effect.
 /// </summary>
-/// <param name="Epoch">The reign it belongs to. An answer carries the epoch of what it answers.</param>
+/// <param name="Epoch">The epoch that the message belongs to. A reply carries the epoch of its request.</param>
 public abstract record Message(Epoch Epoch)
 {
-    // ---- A leader to replicas: how an epoch begins --------------------------------------------------------------------
+    // Leader to replica: starting an epoch.
 
-    /// <summary>Are you blank? Asked by a leader whose own store is blank; it changes nothing (rule R15).</summary>
+    /// <summary>Asks whether the store is initialized (rule R15). It changes nothing.</summary>
     public sealed record Inspect(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch);
 
     /// <summary>
-    /// Write down that you, still blank, belong to this new cluster: the first half of genesis (rule R15). It names the store it is for:
-    /// a repeated one must not touch a store that took its place.
+    /// Nominates an uninitialized store for a new cluster: the first phase of bootstrap (rule R15). It names the store, so that a duplicate
+    /// does not affect a store that has replaced it.
     /// </summary>
     public sealed record Nominate(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);
 
-    /// <summary>All servers were nominated for this cluster: vote from now on (rule R15).</summary>
-    /// <param name="Epoch">The reign that founds it.</param>
-    /// <param name="Store">The store it is for.</param>
+    /// <summary>Makes a nominated store a voter: the second phase of bootstrap (rule R15).</summary>
+    /// <param name="Epoch">The sender's epoch.</param>
+    /// <param name="Store">The store to promote.</param>
     /// <param name="Cluster">The cluster.</param>
     /// <param name="Proven">
-    /// A voter of this cluster exists already, so no other cluster can come about any more; without it the store must still be
-    /// nominated for this one.
+    /// Whether the cluster already has a voter, so that no other cluster can be bootstrapped. If not, the store must still be nominated for
+    /// this cluster.
     /// </param>
     public sealed record Found(Epoch Epoch, StoreId Store, ClusterId Cluster, bool Proven) : Message(Epoch);
 
-    /// <summary>Promise to take no order from leaders older than this epoch (rule R1).</summary>
+    /// <summary>Requests a promise to reject leaders of older epochs (rule R1).</summary>
     public sealed record Prepare(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch);
 
-    /// <summary>Your store was replaced by another one: this one, put back, counts for nothing any more (rule R12, hole H33).</summary>
-    /// <param name="Epoch">The reign that knows.</param>
+    /// <summary>Notifies a store that was restored from an old copy that another store has replaced it (rule R12, hazard H33).</summary>
+    /// <param name="Epoch">The sender's epoch.</param>
     /// <param name="Store">The store that promised.</param>
-    /// <param name="Known">The store of this slot, as a committed entry says.</param>
+    /// <param name="Known">The store of this slot according to a committed barrier.</param>
     public sealed record Replaced(Epoch Epoch, StoreId Store, StoreId Known) : Message(Epoch);
 
-    // ---- A leader to replicas: replication ----------------------------------------------------------------------------
+    // Leader to replica: replication.
 
-    /// <summary>Append these after <paramref name="Previous"/>, and commit up to <paramref name="Commit"/> (rule R4).</summary>
+    /// <summary>Appends entries after <see cref="Previous"/>, and commits up to <see cref="Commit"/> (rule R4).</summary>
     public sealed record Replicate(Epoch Epoch, LogPosition Previous, ImmutableArray<Entry> Entries, LogIndex Commit) : Message(Epoch);
 
-    /// <summary>Everything up to here is committed.</summary>
+    /// <summary>Announces the commit index.</summary>
     public sealed record Advance(Epoch Epoch, LogIndex Commit) : Message(Epoch);
 
-    /// <summary>I lead; this lease is yours, if you still know the heartbeat it names (rule R6).</summary>
-    /// <param name="Sequence">Grows by one from heartbeat to heartbeat of an epoch, from 1.</param>
-    /// <param name="Commit">Everything up to here is committed.</param>
-    /// <param name="Grant">A lease, counted from when the replica saw the named heartbeat; default for none.</param>
-    /// <param name="Cluster">The cluster (rule R17).</param>
-    /// <param name="Configuration">What all servers agree on (rule R17).</param>
-    /// <param name="DiskFull">Too few disks have room for more data (rule R19).</param>
-    /// <param name="Time">The cluster's time, in Unix microseconds (rule R14).</param>
-    /// <param name="Peers">What the leader knows of the replicas, for those who look at the cluster.</param>
+    /// <summary>Asserts leadership and may grant a lease (rule R6).</summary>
+    /// <param name="Epoch">The sender's epoch.</param>
+    /// <param name="Sequence">The heartbeat's number, consecutive from 1 in each epoch.</param>
+    /// <param name="Commit">The commit index.</param>
+    /// <param name="Grant">A lease that starts when the replica saw the named heartbeat; default for none.</param>
+    /// <param name="Cluster">The cluster id (rule R17).</param>
+    /// <param name="Configuration">The configuration hash (rule R17).</param>
+    /// <param name="DiskFull">Whether fewer than a majority of disks have free space (rule R19).</param>
+    /// <param name="Time">Cluster time, in Unix microseconds (rule R14).</param>
+    /// <param name="Peers">The leader's view of all replicas.</param>
     public sealed record Heartbeat(
         Epoch Epoch, ulong Sequence, LogIndex Commit, LeaseGrant Grant, ClusterId Cluster, ulong Configuration, bool DiskFull,
         long Time, ImmutableArray<PeerStatus> Peers) : Message(Epoch)
@@ -65,92 +66,97 @@ public abstract record Message(Epoch Epoch)
         public ChecksumRound? Checksums { get; init; }
     }
 
-    /// <summary>The data may take so much memory (rule R23). Comes with every heartbeat while there is a limit.</summary>
-    /// <param name="Epoch">The reign.</param>
-    /// <param name="Memory">What it takes at the leader's server, and the smallest limit of all servers.</param>
+    /// <summary>Announces the memory limit (rule R23). It follows every heartbeat while there is a limit.</summary>
+    /// <param name="Epoch">The sender's epoch.</param>
+    /// <param name="Memory">The size of the data at the leader's server, and the smallest limit of all servers.</param>
     public sealed record LimitMemory(Epoch Epoch, MemoryFigures Memory) : Message(Epoch);
 
-    /// <summary>Give up your lease and forget the heartbeats you saw, then say so (rule R10).</summary>
+    /// <summary>Orders the replica to drop its lease and its anchors, and to reply with <see cref="Revoked"/> (rule R10).</summary>
     public sealed record Revoke(Epoch Epoch, long Revocation) : Message(Epoch);
 
-    /// <summary>I lead no more: give up your lease and take no other from me (rule R16).</summary>
+    /// <summary>Announces that the leader stops. The replica drops its lease and accepts no other in this epoch (rule R16).</summary>
     public sealed record StandDown(Epoch Epoch) : Message(Epoch);
 
-    /// <summary>Give me entries, for a replica that lacks them.</summary>
-    /// <param name="Epoch">The reign.</param>
-    /// <param name="For">The replica.</param>
+    /// <summary>Requests entries on behalf of a replica that lacks them.</summary>
+    /// <param name="Epoch">The sender's epoch.</param>
+    /// <param name="For">The replica that needs the entries.</param>
     /// <param name="After">The last entry that it has.</param>
-    /// <param name="UpTo">The last one that is known to be the same in my log: what comes after it in yours may be of the past.</param>
-    /// <param name="BytesMax">How many bytes of entries at most, unless a single one is larger.</param>
+    /// <param name="UpTo">The last entry at which the receiver's log is known to match the leader's. Later entries may be stale.</param>
+    /// <param name="BytesMax">The most bytes of entries to return, unless a single entry is larger.</param>
     public sealed record Fetch(Epoch Epoch, ReplicaId For, LogIndex After, LogIndex UpTo, int BytesMax) : Message(Epoch);
 
-    /// <summary>Send a snapshot to a replica whose log ends before yours begins, or that is blank.</summary>
-    /// <param name="Epoch">The reign.</param>
-    /// <param name="To">The replica that needs it.</param>
-    /// <param name="Transfer">Names the transfer within the epoch.</param>
-    /// <param name="Seed">The blank store that becomes a voter by it (rule R12); none when the receiver is a voter.</param>
+    /// <summary>Orders a snapshot for a replica that is uninitialized, or whose log ends before the receiver's begins.</summary>
+    /// <param name="Epoch">The sender's epoch.</param>
+    /// <param name="To">The replica that needs the snapshot.</param>
+    /// <param name="Transfer">The number of the transfer within the epoch.</param>
+    /// <param name="Seed">The uninitialized store that the snapshot makes a voter (rule R12); none if the target is a voter.</param>
     public sealed record SendSnapshot(Epoch Epoch, ReplicaId To, long Transfer, StoreId Seed) : Message(Epoch);
 
-    /// <summary>When <paramref name="Id"/> arrived, nothing after this index was visible anywhere (rule R8).</summary>
+    /// <summary>
+    /// Replies to <see cref="ReadIndex"/>: when request <see cref="Id"/> arrived, no entry after <see cref="Index"/> was visible anywhere
+    /// (rule R8).
+    /// </summary>
     public sealed record ReadIndexed(Epoch Epoch, long Id, LogIndex Index) : Message(Epoch);
 
-    // ---- A replica to a leader ----------------------------------------------------------------------------------------
+    // Replica to leader.
 
-    /// <summary>What my store is.</summary>
-    /// <param name="Epoch">The reign that asked.</param>
-    /// <param name="Mode">Whether it votes.</param>
-    /// <param name="Store">The store.</param>
-    /// <param name="Cluster">Its cluster; while blank, its nomination.</param>
-    /// <param name="HearsLeader">A leader of another epoch sent heartbeats within the length of a lease.</param>
+    /// <summary>Replies to <see cref="Inspect"/>.</summary>
+    /// <param name="Epoch">The epoch of the request.</param>
+    /// <param name="Mode">Whether the store votes.</param>
+    /// <param name="Store">The store's id.</param>
+    /// <param name="Cluster">The store's cluster or, while it is uninitialized, its nomination.</param>
+    /// <param name="HearsLeader">Whether the replica has heard from another leader instance within the lease duration.</param>
     public sealed record Inspected(Epoch Epoch, StoreMode Mode, StoreId Store, ClusterId Cluster, bool HearsLeader) : Message(Epoch);
 
-    /// <summary>My disk says that I am nominated for the cluster.</summary>
+    /// <summary>Confirms that the store's nomination for the cluster is durable.</summary>
     public sealed record Nominated(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);
 
-    /// <summary>My disk says that I vote in the cluster.</summary>
+    /// <summary>Confirms that the store is durably a voter of the cluster.</summary>
     public sealed record Founded(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);
 
-    /// <summary>My disk says that I take no order from older leaders, and this is where my log ends (rule R1).</summary>
-    /// <param name="Epoch">The epoch promised.</param>
+    /// <summary>Confirms a durable promise, and reports the end of the log (rule R1).</summary>
+    /// <param name="Epoch">The promised epoch.</param>
     /// <param name="Store">The store that promises.</param>
-    /// <param name="Last">The end of its log: epoch of the last entry, index.</param>
-    /// <param name="LastStamp">The stamp of that entry: the next one has no smaller one.</param>
-    /// <param name="SinceAck">Time since it last acknowledged any heartbeat, or since it started.</param>
-    /// <param name="Stores">The stores of all slots, as the newest barrier in its log says.</param>
-    /// <param name="Clocks">What its clocks say now (rule R14).</param>
-    /// <param name="Levels">What its software knows (rule R22).</param>
+    /// <param name="Last">The epoch and index of the last entry.</param>
+    /// <param name="LastStamp">The timestamp of the last entry, which is a lower bound for the next one.</param>
+    /// <param name="SinceAck">The time since the replica last acknowledged any heartbeat, or since it started.</param>
+    /// <param name="Stores">The store of each slot according to the newest barrier in the log.</param>
+    /// <param name="Clocks">The replica's current clocks (rule R14).</param>
+    /// <param name="Levels">The replica's feature levels (rule R22).</param>
     public sealed record Promised(
         Epoch Epoch, StoreId Store, LogPosition Last, long LastStamp, TimeSpan SinceAck, StoreRegistry Stores, ClockReading Clocks,
         FeatureLevels Levels) : Message(Epoch);
 
-    /// <summary>I promised a later epoch.</summary>
+    /// <summary>Rejects a message because the replica has promised a later epoch.</summary>
     public sealed record Refused(Epoch Epoch, Epoch Later) : Message(Epoch);
 
-    /// <summary>My store is blank: I promise and acknowledge nothing (rule R12).</summary>
+    /// <summary>Reports that the store is uninitialized, so it promises and acknowledges nothing (rule R12).</summary>
     public sealed record Blank(Epoch Epoch, StoreId Store, ClusterId Nomination) : Message(Epoch);
 
-    /// <summary>We do not agree who the servers are, or which cluster this is (rule R17).</summary>
+    /// <summary>Rejects a leader with a different configuration or cluster id (rule R17).</summary>
     public sealed record Misconfigured(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch);
 
-    /// <summary>My log agrees with yours this far.</summary>
-    /// <param name="Epoch">The reign.</param>
-    /// <param name="Match">Durably.</param>
-    /// <param name="Received">In memory; not less than <paramref name="Match"/>.</param>
-    /// <param name="Incarnation">The run of the replica that has it in memory.</param>
+    /// <summary>Reports how far the replica's log matches the leader's.</summary>
+    /// <param name="Epoch">The leader's epoch.</param>
+    /// <param name="Match">The last matching entry that is durable.</param>
+    /// <param name="Received">The last matching entry in memory; at least <see cref="Match"/>.</param>
+    /// <param name="Incarnation">The incarnation that <see cref="Received"/> refers to.</param>
     public sealed record Acknowledged(Epoch Epoch, LogIndex Match, LogIndex Received, long Incarnation) : Message(Epoch);
 
-    /// <summary>My log has no such entry at <paramref name="Previous"/>; try after <paramref name="Hint"/>, which is before it.</summary>
+    /// <summary>
+    /// Reports that the log does not match at <see cref="Previous"/>. The leader retries after the earlier index <see cref="Hint"/>.
+    /// </summary>
     public sealed record Diverged(Epoch Epoch, LogIndex Previous, LogIndex Hint) : Message(Epoch);
 
-    /// <summary>I saw the heartbeat (rule R6).</summary>
-    /// <param name="Epoch">The reign.</param>
-    /// <param name="Sequence">Of the heartbeat.</param>
+    /// <summary>Acknowledges a heartbeat (rule R6).</summary>
+    /// <param name="Epoch">The leader's epoch.</param>
+    /// <param name="Sequence">The heartbeat's number.</param>
     /// <param name="Match">As in <see cref="Acknowledged"/>.</param>
     /// <param name="Received">As in <see cref="Acknowledged"/>.</param>
-    /// <param name="Incarnation">The run of the replica that saw it.</param>
-    /// <param name="DiskFull">My disk has no room for more data (rule R19).</param>
-    /// <param name="Clock">My wall clock, in Unix microseconds (rule R14).</param>
-    /// <param name="Levels">What my software knows (rule R22).</param>
+    /// <param name="Incarnation">The incarnation that saw the heartbeat.</param>
+    /// <param name="DiskFull">Whether the replica is short of disk space (rule R19).</param>
+    /// <param name="Clock">The replica's wall clock, in Unix microseconds (rule R14).</param>
+    /// <param name="Levels">The replica's feature levels (rule R22).</param>
     public sealed record HeartbeatAcknowledged(
         Epoch Epoch, ulong Sequence, LogIndex Match, LogIndex Received, long Incarnation, bool DiskFull, long Clock, FeatureLevels Levels)
         : Message(Epoch)
@@ -159,69 +165,74 @@ public abstract record Message(Epoch Epoch)
         public ChecksumReport? Checksum { get; init; }
     }
 
-    /// <summary>My map is far behind my log: a lease would serve no read, and have all writes wait for me (rule R6).</summary>
+    /// <summary>
+    /// Declines a lease because the state is diverged or far behind the log. The lease would serve no read, and would make every write wait
+    /// for this replica (rule R6).
+    /// </summary>
     public sealed record DeclineLease(Epoch Epoch) : Message(Epoch);
 
-    /// <summary>The data takes so much memory here, and may take no more than that (rule R23).</summary>
+    /// <summary>Reports the replica's memory use and limit (rule R23).</summary>
     public sealed record MemoryMeasured(Epoch Epoch, MemoryFigures Memory) : Message(Epoch);
 
-    /// <summary>I hold no lease of yours (rule R10).</summary>
+    /// <summary>Confirms that the replica holds no lease (rule R10).</summary>
     public sealed record Revoked(Epoch Epoch, long Revocation) : Message(Epoch);
 
-    /// <summary>I stop, and gave up my lease (rule R16).</summary>
+    /// <summary>Announces that the replica stops and has dropped its lease (rule R16).</summary>
     public sealed record Leave(Epoch Epoch, long Incarnation) : Message(Epoch);
 
-    /// <summary>The entries after <paramref name="Previous"/>, for a replica that lacks them.</summary>
+    /// <summary>Replies to <see cref="Fetch"/> with the entries after <see cref="Previous"/>.</summary>
     public sealed record Fetched(Epoch Epoch, ReplicaId For, LogPosition Previous, ImmutableArray<Entry> Entries) : Message(Epoch);
 
-    /// <summary>My log begins later than that: a snapshot is needed.</summary>
+    /// <summary>Replies to <see cref="Fetch"/> that the log no longer has the entries, so a snapshot is needed.</summary>
     public sealed record FetchMissed(Epoch Epoch, ReplicaId For, LogIndex After) : Message(Epoch);
 
-    /// <summary>Requests of clients (rule R9).</summary>
-    /// <param name="Epoch">The reign.</param>
-    /// <param name="Requests">In the layout of <c>RequestCodec</c>.</param>
-    /// <param name="Again">Put them into the log even if they are there: their origin missed the outcome and wants it told again.</param>
+    /// <summary>Forwards client requests (rule R9).</summary>
+    /// <param name="Epoch">The leader's epoch.</param>
+    /// <param name="Requests">The requests, encoded by <c>RequestCodec</c>.</param>
+    /// <param name="Again">Whether to log even requests that the leader has already seen, because their origin missed the results.</param>
     public sealed record Forward(Epoch Epoch, ReadOnlyMemory<byte> Requests, bool Again) : Message(Epoch);
 
-    /// <summary>Which index covers everything that is visible now? (rule R8)</summary>
-    /// <param name="Epoch">The reign.</param>
-    /// <param name="Id">Of no other question of this server, in this run or an earlier one.</param>
+    /// <summary>Requests an index that covers every entry that is visible now (rule R8).</summary>
+    /// <param name="Epoch">The leader's epoch.</param>
+    /// <param name="Id">An id that is unique among this server's requests, across incarnations.</param>
     public sealed record ReadIndex(Epoch Epoch, long Id) : Message(Epoch);
 
-    /// <summary>A read waits: what is committed?</summary>
+    /// <summary>Requests the commit index, because a read is waiting for it.</summary>
     public sealed record AskCommit(Epoch Epoch) : Message(Epoch);
 
-    // ---- A replica to a replica ---------------------------------------------------------------------------------------
+    // Replica to replica.
 
     /// <summary>The sender's state has diverged (rule R25). It requests a snapshot that includes <paramref name="AtLeast"/>.</summary>
     public sealed record RequestSnapshot(Epoch Epoch, LogIndex AtLeast) : Message(Epoch);
 
-    /// <summary>A piece of a snapshot.</summary>
-    /// <param name="Epoch">The reign in which it is sent.</param>
-    /// <param name="Transfer">The transfer.</param>
+    /// <summary>One chunk of a snapshot.</summary>
+    /// <param name="Epoch">The epoch of the transfer.</param>
+    /// <param name="Transfer">The number of the transfer.</param>
     /// <param name="Position">The last position that the snapshot covers.</param>
-    /// <param name="Length">Bytes of the whole snapshot.</param>
-    /// <param name="Offset">Where this piece begins.</param>
-    /// <param name="Bytes">The piece.</param>
-    /// <param name="Seed">The blank store that becomes a voter by it; none when the receiver is a voter.</param>
-    /// <param name="Cluster">The cluster.</param>
+    /// <param name="Length">The size of the whole snapshot in bytes.</param>
+    /// <param name="Offset">The offset of this chunk.</param>
+    /// <param name="Bytes">The chunk.</param>
+    /// <param name="Seed">The uninitialized store that the snapshot makes a voter; none if the receiver is a voter.</param>
+    /// <param name="Cluster">The cluster id.</param>
     public sealed record SnapshotChunk(
         Epoch Epoch, long Transfer, LogPosition Position, long Length, long Offset, ReadOnlyMemory<byte> Bytes, StoreId Seed,
         ClusterId Cluster) : Message(Epoch);
 
-    /// <summary>I have the first <paramref name="Offset"/> bytes; when <paramref name="Done"/> I need no more of it.</summary>
+    /// <summary>
+    /// Acknowledges the first <see cref="Offset"/> bytes of a snapshot. <see cref="Done"/> means that the receiver needs no more of it.
+    /// </summary>
     public sealed record SnapshotAcknowledged(Epoch Epoch, long Transfer, long Offset, bool Done) : Message(Epoch);
 }
 
-/// <summary>A lease, named by what the holder itself saw (rule R6).</summary>
-/// <param name="Sequence">The heartbeat at whose arrival the lease began; 0 for no lease.</param>
+/// <summary>A lease, identified by a heartbeat that the holder saw (rule R6).</summary>
+/// <param name="Sequence">The heartbeat at whose arrival the lease starts; 0 for no lease.</param>
 /// <param name="Incarnation">
-/// The run of the replica that acknowledged that heartbeat. Without it, a repeated heartbeat after a restart, followed by the
-/// delayed grant, would give a lease that the leader has long stopped counting.
+/// The incarnation that acknowledged the heartbeat. Without it, a duplicate heartbeat after a restart, followed by the delayed grant, would
+/// start a lease that the leader considers expired.
 /// </param>
 public readonly record struct LeaseGrant(ulong Sequence, long Incarnation);
 
-/// <summary>Which commands a server can deal with (rule R22).</summary>
-/// <param name="Known">The highest level of those that its software knows.</param>
-/// <param name="Agreed">The level up to which all servers know them, as far as it has applied the log.</param>
+/// <summary>A server's feature levels (rule R22).</summary>
+/// <param name="Known">The highest level that its build supports.</param>
+/// <param name="Agreed">The cluster's level, as of the entries that the server has applied.</param>
 public readonly record struct FeatureLevels(int Known, int Agreed);

@@ -1,68 +1,68 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>What an operator may want to know. Nothing depends on it.</summary>
+/// <summary>An event for the operator's log. The protocol does not depend on notices.</summary>
 public abstract record Notice
 {
     /// <summary>Another server has another configuration, or belongs to another cluster; the two ignore each other (rule R17).</summary>
     public sealed record ConfigurationRefused(
         ReplicaId Other, ClusterId OurCluster, ClusterId TheirCluster, ulong OurConfiguration, ulong TheirConfiguration) : Notice;
 
-    /// <summary>This server's store came to life as part of a new cluster (rule R15).</summary>
+    /// <summary>This server's store has become a voter of a new cluster (rule R15).</summary>
     public sealed record ClusterFounded(ClusterId Cluster) : Notice;
 
-    /// <summary>This server's blank store was filled and votes again (rule R12).</summary>
+    /// <summary>This server's uninitialized store was seeded from a snapshot and is now a voter (rule R12).</summary>
     public sealed record StoreSeeded(LogPosition Position) : Notice;
 
-    /// <summary>This server follows another epoch.</summary>
+    /// <summary>This server has promised a new epoch.</summary>
     public sealed record EpochPromised(Epoch Epoch) : Notice;
 
-    /// <summary>This server's log lost entries that were never committed.</summary>
+    /// <summary>This server has removed uncommitted entries from its log.</summary>
     public sealed record LogTruncated(LogIndex From, LogIndex Last) : Notice;
 
     /// <summary>A snapshot from another server replaced the state.</summary>
     public sealed record SnapshotInstalled(LogPosition Position) : Notice;
 
-    /// <summary>The leader asks for promises.</summary>
+    /// <summary>The leader requests promises.</summary>
     public sealed record TakeoverStarted(Epoch Epoch) : Notice;
 
-    /// <summary>The leader has its majority and accepts writes.</summary>
+    /// <summary>The leader has adopted the best log and accepts writes.</summary>
     public sealed record Leading(Epoch Epoch, LogPosition Adopted) : Notice;
 
-    /// <summary>The leader's first entry is committed: everything older is too.</summary>
+    /// <summary>The leader's first entry is committed, and with it all earlier entries.</summary>
     public sealed record BarrierCommitted(Epoch Epoch, LogIndex Barrier) : Notice;
 
     /// <summary>Another leader has taken over, or tried to.</summary>
     public sealed record Deposed(Epoch Epoch, Epoch By) : Notice;
 
-    /// <summary>The leader cannot lead because the store beside it is blank and the cluster is not new.</summary>
+    /// <summary>The leader cannot lead, because its own store is uninitialized and the cluster already exists.</summary>
     public sealed record OwnStoreBlank(StoreId Store) : Notice;
 
-    /// <summary>The leader begins a new epoch so that a blank store can be filled (rule R12).</summary>
+    /// <summary>The leader starts a new epoch so that an uninitialized store can be seeded (rule R12).</summary>
     public sealed record RejoinStarted(ReplicaId Replica, StoreId Store) : Notice;
 
-    /// <summary>A promise came from a store that is not the one that the cluster knows for this slot (hole H33).</summary>
+    /// <summary>A promise came from a store other than the one recorded for its slot (hazard H33).</summary>
     public sealed record StoreRejected(ReplicaId Replica, StoreId Store, StoreId Known) : Notice;
 
-    /// <summary>A replica kept writes waiting and lost its lease for a while (rule R10).</summary>
+    /// <summary>A replica delayed writes, and its lease is suspended (rule R10).</summary>
     public sealed record HolderSuspended(ReplicaId Replica, TimeSpan ReadmitAfter) : Notice;
 
-    /// <summary>It may have a lease again.</summary>
+    /// <summary>A suspended replica may hold a lease again.</summary>
     public sealed record HolderReadmitted(ReplicaId Replica) : Notice;
 
     /// <summary>A replica needs a snapshot.</summary>
     public sealed record SnapshotOrdered(ReplicaId Replica, ReplicaId Source) : Notice;
 
-    /// <summary>The leader lost touch with its own replica, or with a majority, and leads no more (rule R13).</summary>
+    /// <summary>The leader has lost contact with its own replica or with a majority, and has stopped leading (rule R13).</summary>
     public sealed record LeaderLonely(Epoch Epoch) : Notice;
 
-    /// <summary>All servers have software of this feature level, and its commands work (rule R22).</summary>
+    /// <summary>All servers support this feature level, and its commands are now accepted (rule R22).</summary>
     public sealed record LevelRaised(int Level) : Notice;
 
-    /// <summary>This server's wall clock differs from the cluster's time (rule R14).</summary>
-    /// <param name="Ahead">By how much it is ahead; negative when it is behind.</param>
+    /// <summary>This server's wall clock differs from cluster time (rule R14).</summary>
+    /// <param name="Ahead">How far it is ahead; negative if it is behind.</param>
     public sealed record ClockOff(TimeSpan Ahead) : Notice;
 
-    /// <summary>It does no more.</summary>
+    /// <summary>This server's wall clock agrees with cluster time again.</summary>
     public sealed record ClockRight : Notice;
 
     /// <summary>This server's state differs from the majority's, and it has stopped serving clients (rule R25).</summary>
@@ -80,6 +80,6 @@ public abstract record Notice
     /// <summary>A majority agrees on a checksum again.</summary>
     public sealed record ChecksumsAgree : Notice;
 
-    /// <summary>Bytes that no server of this version would send; they were ignored.</summary>
+    /// <summary>Forwarded requests were malformed or above the cluster's feature level, and were ignored.</summary>
     public sealed record BadRequests(ReplicaId From, int Length) : Notice;
 }

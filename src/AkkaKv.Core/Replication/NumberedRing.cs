@@ -1,17 +1,17 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// A row of things with consecutive numbers: added at the end, taken from either end, found by number. It grows as it must and allocates
-/// nothing otherwise.
+/// A ring buffer of consecutively numbered items, which are added at the end, removed from either end and found by number. It allocates
+/// only when it grows.
 /// </summary>
 internal sealed class NumberedRing<T>
 {
     private T[] _items = new T[16];
 
-    /// <summary>The number of the first one; when there is none, of the next.</summary>
+    /// <summary>The number of the first item, or <see cref="Next"/> if the ring is empty.</summary>
     public long First { get; private set; }
 
-    /// <summary>The number that the next one gets.</summary>
+    /// <summary>The number that the next item gets.</summary>
     public long Next { get; private set; }
 
     public int Count => (int)(Next - First);
@@ -43,7 +43,7 @@ internal sealed class NumberedRing<T>
         return Take(--Next);
     }
 
-    /// <summary>Lets go of everything; the next one gets this number.</summary>
+    /// <summary>Removes all items. The next item gets the number <paramref name="next"/>.</summary>
     public void Restart(long next)
     {
         Array.Clear(_items);

@@ -3,45 +3,48 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Requests that give way to others (rule R18), because they are long or likely to take long: they wait until those before them are
-/// answered. They get their numbers then, so what is remembered of others does not wait for them.
+/// Throttles requests that are large or likely to be expensive (rule R18). Each waits until enough earlier ones have completed. It gets its
+/// sequence number only then, so that it does not keep the results of other requests in the session table.
 /// </summary>
 internal sealed class PatientRequests
 {
-    /// <summary>Who keeps others waiting for so long at a time has to rest afterwards.</summary>
+    /// <summary>A request that delays others for at least this long is followed by a pause.</summary>
     public static readonly TimeSpan LongTime = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>After one that was under way for longer, perhaps through a failover: all that wait must have their turn in time.</summary>
+    /// <summary>
+    /// The longest pause for other writers. A request may have been in flight through a failover, and the queued ones must still start
+    /// before their deadlines.
+    /// </summary>
     private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(150);
 
     private readonly Queue<PendingRequest> _waiting = new();
 
-    /// <summary>How many are under way that are likely to take long: one at a time.</summary>
+    /// <summary>The number of expensive requests in flight, which is at most one.</summary>
     private int _works;
     private Instant _restsUntil = new(long.MinValue / 2);
     private bool _hasRested;
 
-    /// <summary>When the one began that was just answered; null when its rest is settled.</summary>
+    /// <summary>The start of the request that has just completed; null once its pause is decided.</summary>
     private Instant? _answeredBegan;
     private bool _haveOthersWritten;
 
-    /// <summary>How many wait.</summary>
+    /// <summary>The number of queued requests.</summary>
     public int Count => _waiting.Count;
 
-    /// <summary>Bytes of those that are under way.</summary>
+    /// <summary>The bytes of the requests in flight.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>When the first one has waited too long.</summary>
+    /// <summary>The deadline of the first queued request.</summary>
     public Instant NextDeadline => _waiting.TryPeek(out var first) ? first.Deadline : Instant.Never;
 
-    /// <summary>When the next one may begin; never while others have to be answered first.</summary>
+    /// <summary>The earliest start of the next request; never while it must wait for others to complete.</summary>
     public Instant NextTurn => Count > 0 && MayBegin ? _restsUntil : Instant.Never;
 
     private bool MayBegin => _works == 0 && Bytes < Limits.ForwardedBytesInFlightMax;
 
     public void Add(PendingRequest request) => _waiting.Enqueue(request);
 
-    /// <summary>The next one, if it may begin.</summary>
+    /// <summary>Dequeues the next request if it may start.</summary>
     public bool TryBegin(Instant now, [NotNullWhen(true)] out PendingRequest? request)
     {
         request = null;
@@ -54,7 +57,7 @@ internal sealed class PatientRequests
         return true;
     }
 
-    /// <summary>One that has begun is answered.</summary>
+    /// <summary>Records that a started request has completed.</summary>
     public void End(PendingRequest request)
     {
         Bytes -= request.Length;
@@ -62,17 +65,19 @@ internal sealed class PatientRequests
         _answeredBegan = request.Began;
     }
 
-    /// <summary>A client's request was applied that did not come from this line.</summary>
+    /// <summary>Records that a client request from outside this queue was applied.</summary>
     public void OnOtherWrite() => _haveOthersWritten = true;
 
-    /// <summary>The next one does not begin before that. It rests once: where all takes long, it would have no turn.</summary>
+    /// <summary>
+    /// Delays the next request. Only one pause applies per request; otherwise the queue would starve when every entry is slow.
+    /// </summary>
     public void Rest(Instant until)
     {
         if (!_hasRested) _restsUntil = until;
         _hasRested = true;
     }
 
-    /// <summary>Takes those out that wait and are as described.</summary>
+    /// <summary>Removes and returns the queued requests that match.</summary>
     public List<PendingRequest> TakeOut(Predicate<PendingRequest> match)
     {
         var taken = new List<PendingRequest>();
@@ -87,8 +92,8 @@ internal sealed class PatientRequests
     }
 
     /// <summary>
-    /// Those who waited behind a long request have networks and disks to themselves for as long. Otherwise each of them would get one write
-    /// through for each long one. Who writes alone does not rest.
+    /// Pauses for as long as the last request took if other clients are writing. Otherwise each of them would complete only one write per
+    /// large request.
     /// </summary>
     private void RestForOthers(Instant now)
     {
@@ -100,7 +105,7 @@ internal sealed class PatientRequests
     }
 }
 
-/// <summary>What a client has submitted and not been told of.</summary>
+/// <summary>A client request that has no reply yet.</summary>
 internal sealed class PendingRequest(ClientRequest request, Instant deadline)
 {
     public ClientRequest Request { get; } = request;
@@ -109,22 +114,22 @@ internal sealed class PendingRequest(ClientRequest request, Instant deadline)
 
     public int Length => Request.Commands.Length;
 
-    /// <summary>It gives way to others.</summary>
+    /// <summary>Whether the request is large or expensive, and so goes through the <see cref="PatientRequests"/>.</summary>
     public bool IsPatient => Request.GivesWay || Length > Limits.ShortRequestBytesMax;
 
-    /// <summary>When it had its turn, if it gives way.</summary>
+    /// <summary>The time at which a large request left its queue.</summary>
     public Instant Began { get; set; }
 
     public bool Sent { get; set; }
 
     public Instant SentAt { get; set; }
 
-    /// <summary>How much was under way when it was first sent to this leader, itself included.</summary>
+    /// <summary>The bytes in flight, including this request, when it was first sent to the current leader.</summary>
     public long BytesUnderWay { get; set; }
 
-    /// <summary>How often it was sent to this leader again.</summary>
+    /// <summary>The number of retransmissions to the current leader.</summary>
     public int Retries { get; set; }
 
-    /// <summary>The turn of sending in which it was sent: it counts as under way in no other.</summary>
+    /// <summary>The send round in which the request was last sent. It counts as in flight only in that round.</summary>
     public int Turn { get; set; }
 }

@@ -1,30 +1,30 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// What waits for an answer, by number: a ring that grows to a bound. Numbers are given out one after another, answered in any
-/// order, and <see cref="Low"/> moves on when everything before it is answered.
+/// A bounded window of outstanding items. Numbers are assigned consecutively and completed in any order; <see cref="Low"/> advances past
+/// the completed prefix.
 /// </summary>
-/// <param name="capacityMax">Most numbers between the lowest unanswered one and the next; a power of two.</param>
+/// <param name="capacityMax">The largest distance from the lowest outstanding number to the next; a power of two.</param>
 internal sealed class PendingWindow<T>(int capacityMax)
     where T : class
 {
     private T?[] _ring = new T?[64];
 
-    /// <summary>The lowest number without an answer, or <see cref="Next"/>.</summary>
+    /// <summary>The lowest outstanding number, or <see cref="Next"/> if there is none.</summary>
     public long Low { get; private set; } = 1;
 
-    /// <summary>The number that comes next.</summary>
+    /// <summary>The number that the next item gets.</summary>
     public long Next { get; private set; } = 1;
 
-    /// <summary>How many wait.</summary>
+    /// <summary>The number of outstanding items.</summary>
     public int Count { get; private set; }
 
     public bool IsFull => Next - Low >= capacityMax;
 
-    /// <summary>What waits under a number; null for one that was answered, or never given out.</summary>
+    /// <summary>Returns the item with a number; null if it is completed or the number was never assigned.</summary>
     public T? this[long number] => Low <= number && number < Next ? _ring[number & (_ring.Length - 1)] : null;
 
-    /// <summary>Gives out the next number.</summary>
+    /// <summary>Adds an item and returns its number.</summary>
     public long Add(T item)
     {
         Invariant.Holds(!IsFull);
@@ -34,7 +34,7 @@ internal sealed class PendingWindow<T>(int capacityMax)
         return Next++;
     }
 
-    /// <summary>Takes what waits under a number; null if nothing does.</summary>
+    /// <summary>Removes and returns the item with a number; null if there is none.</summary>
     public T? Take(long number)
     {
         var item = this[number];

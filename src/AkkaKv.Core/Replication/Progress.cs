@@ -1,117 +1,119 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>How entries go to a replica.</summary>
+/// <summary>How the leader sends entries to a replica.</summary>
 internal enum ProgressMode : byte
 {
-    /// <summary>One message at a time, until it is known where its log agrees.</summary>
+    /// <summary>One message at a time, until the leader has found where the logs match.</summary>
     Probe = 1,
 
-    /// <summary>Message after message, without waiting for answers.</summary>
+    /// <summary>Pipelined, without waiting for replies.</summary>
     Stream,
 
-    /// <summary>None: a snapshot is on its way.</summary>
+    /// <summary>Not at all, while a snapshot is being transferred.</summary>
     Snapshot,
 }
 
-/// <summary>What the leader knows of one replica within its epoch, its own included.</summary>
+/// <summary>The leader's view of one replica within an epoch. The leader's own replica has one too.</summary>
 internal sealed class Progress(ReplicaId id)
 {
     private readonly Queue<(LogIndex Last, int Bytes)> _inFlight = new();
 
     public ReplicaId Id { get; } = id;
 
-    /// <summary>It promised this epoch.</summary>
+    /// <summary>Whether the replica has promised this epoch.</summary>
     public bool HasPromised { get; set; }
 
     public StoreId Store { get; set; }
 
-    /// <summary>It said that its store is blank, and has not promised since.</summary>
+    /// <summary>Whether the replica reported an uninitialized store and has not promised since.</summary>
     public bool IsBlank { get; set; }
 
-    /// <summary>Its disk agrees with the leader's log up to here. Goes back within an epoch only when that disk is lost.</summary>
+    /// <summary>
+    /// The last entry that is durable at the replica and matches the leader's log. It decreases only if the disk is lost.
+    /// </summary>
     public LogIndex Match { get; set; }
 
-    /// <summary>Its memory does (option R); of the run <see cref="Incarnation"/>.</summary>
+    /// <summary>The last matching entry in the memory of incarnation <see cref="Incarnation"/> (option R).</summary>
     public LogIndex Received { get; set; }
 
     public long Incarnation { get; set; }
 
-    /// <summary>The run that left (R16): it gets no lease any more.</summary>
+    /// <summary>The last incarnation that has left (R16). It gets no further lease.</summary>
     public long LeftIncarnation { get; set; }
 
-    /// <summary>R19: since when its disk has no room for more data.</summary>
+    /// <summary>The time since which the replica has been short of disk space (R19); null if it is not.</summary>
     public Instant? DiskFullSince { get; set; }
 
     public bool DiskFull => DiskFullSince is not null;
 
-    /// <summary>The feature level of its software; 0 before it said so (R22).</summary>
+    /// <summary>The feature level that the replica's build supports (R22); 0 until it is reported.</summary>
     public int Level { get; set; }
 
     public MemoryFigures Memory { get; set; }
 
-    // ---- Entries ------------------------------------------------------------------------------------------------------
+    // Log replication.
 
     public ProgressMode Mode { get; set; } = ProgressMode.Probe;
 
-    /// <summary>The first index that was not sent yet.</summary>
+    /// <summary>The first index that has not been sent.</summary>
     public LogIndex Next { get; set; }
 
-    /// <summary>Probe: an answer to what was sent after this index is awaited; otherwise null.</summary>
+    /// <summary>In probe mode, the index before the entries whose reply is outstanding; otherwise null.</summary>
     public LogIndex? Probing { get; set; }
 
-    /// <summary>Entries after Next - 1 were asked for.</summary>
+    /// <summary>Whether the entries from <see cref="Next"/> on are being fetched from another replica.</summary>
     public bool Fetching { get; set; }
 
-    /// <summary>How it is sent what it lacks, when that is much.</summary>
+    /// <summary>Throttles the entries while the replica is far behind.</summary>
     public CatchUpPace Pace { get; } = new();
 
-    /// <summary>The piece on its way ends with this; null when none is.</summary>
+    /// <summary>The last entry of the catch-up batch in flight; null if there is none.</summary>
     public LogIndex? PieceEnd { get; set; }
 
-    /// <summary>When it last moved, or was last sent something while nothing was under way.</summary>
+    /// <summary>The start of the retransmission timer: the last progress, or the last send while nothing was in flight.</summary>
     public Instant MovedAt { get; set; }
 
-    /// <summary>How often things were sent again since it last moved.</summary>
+    /// <summary>The number of retransmissions since the last progress.</summary>
     public int Retries { get; set; }
 
-    /// <summary>The commit index it was told last.</summary>
+    /// <summary>The highest commit index sent to the replica.</summary>
     public LogIndex SentCommit { get; set; }
 
-    /// <summary>The snapshot on its way; 0 for none.</summary>
+    /// <summary>The number of the snapshot transfer in progress; 0 for none.</summary>
     public long Transfer { get; set; }
 
-    /// <summary>Messages with entries that it has not answered.</summary>
+    /// <summary>The number of unacknowledged messages that carry entries.</summary>
     public int MessagesInFlight => _inFlight.Count;
 
-    /// <summary>Bytes of their entries.</summary>
+    /// <summary>The bytes of the unacknowledged entries.</summary>
     public long BytesInFlight { get; private set; }
 
-    // ---- Leases (R6, R10) -----------------------------------------------------------------------------------------------
+    // Heartbeats and leases (R6, R10).
 
-    /// <summary>The highest heartbeat that it acknowledged.</summary>
+    /// <summary>The highest heartbeat that the replica has acknowledged.</summary>
     public ulong AckSequence { get; set; }
 
     public Instant AckedAt { get; set; } = Reign.LongAgo;
 
-    /// <summary>By how many microseconds its wall clock is ahead of the cluster's time, as it said last (R14).</summary>
+    /// <summary>How far the replica's wall clock was last ahead of cluster time, in microseconds (R14).</summary>
     public long ClockOff { get; set; }
 
     public Candidate? Candidate { get; set; }
 
-    /// <summary>Until then it may hold a lease, on the leader's clock.</summary>
+    /// <summary>The time on the leader's clock until which the replica may hold a lease.</summary>
     public Instant Until { get; set; } = Reign.LongAgo;
 
     public bool IsSuspended { get; set; }
 
-    /// <summary>The revoke that awaits an answer; 0 for none.</summary>
+    /// <summary>The number of the unacknowledged revocation; 0 for none.</summary>
     public long Revocation { get; set; }
 
     public TimeSpan ReadmitAfter { get; set; }
 
-    /// <summary>Since when it keeps up, while suspended.</summary>
+    /// <summary>The time since which a suspended replica has kept up.</summary>
     public Instant? KeepsUpSince { get; set; }
 
-    /// <summary>Entries up to this index leave.</summary>
+    /// <summary>Records that the entries up to <paramref name="last"/> were sent.</summary>
     public void Sent(LogIndex last, int bytes)
     {
         Next = last.Next;
@@ -119,13 +121,13 @@ internal sealed class Progress(ReplicaId id)
         BytesInFlight += bytes;
     }
 
-    /// <summary>It has the entries up to this index.</summary>
+    /// <summary>Records that the replica has the entries up to <paramref name="upTo"/>.</summary>
     public void Answered(LogIndex upTo)
     {
         while (_inFlight.TryPeek(out var sent) && sent.Last <= upTo) BytesInFlight -= _inFlight.Dequeue().Bytes;
     }
 
-    /// <summary>Sends from this index on again, one message at a time.</summary>
+    /// <summary>Returns to probe mode, and sends again from <paramref name="next"/>.</summary>
     public void Rewind(LogIndex next)
     {
         Next = next;
@@ -138,9 +140,9 @@ internal sealed class Progress(ReplicaId id)
     }
 }
 
-/// <summary>A heartbeat that a replica acknowledged and that may become the beginning of a lease (R6).</summary>
-/// <param name="Sequence">Of the heartbeat.</param>
-/// <param name="Incarnation">The run that saw it.</param>
-/// <param name="SentSequence">The newest heartbeat that had been sent when its acknowledgement came.</param>
-/// <param name="Time">When it came.</param>
+/// <summary>An acknowledged heartbeat that may become the start of a lease (R6).</summary>
+/// <param name="Sequence">The heartbeat's number.</param>
+/// <param name="Incarnation">The incarnation that saw it.</param>
+/// <param name="SentSequence">The newest heartbeat that had been sent when the acknowledgement arrived.</param>
+/// <param name="Time">The time at which the acknowledgement arrived.</param>
 internal sealed record Candidate(ulong Sequence, long Incarnation, ulong SentSequence, Instant Time);

@@ -1,23 +1,23 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>Majority arithmetic. Two majorities of the same servers always share one: everything rests on that.</summary>
+/// <summary>Majority arithmetic. The protocol depends on the fact that any two majorities intersect.</summary>
 public static class Quorum
 {
-    /// <summary>The smallest majority of so many servers.</summary>
+    /// <summary>Returns the size of the smallest majority.</summary>
     public static int Size(int servers) => (servers / 2) + 1;
 
-    /// <summary>The highest index that a majority has.</summary>
+    /// <summary>Returns the highest index that a majority has.</summary>
     public static LogIndex Committed(ReadOnlySpan<LogIndex> matched)
     {
         Span<LogIndex> ascending = stackalloc LogIndex[matched.Length];
         matched.CopyTo(ascending);
         ascending.Sort();
 
-        // Everyone from this slot upward has the index, and from here up there are exactly Size of them.
+        // Exactly a majority of the sorted values is at this position or above it.
         return ascending[matched.Length - Size(matched.Length)];
     }
 
-    /// <summary>The highest sequence that a majority has acknowledged.</summary>
+    /// <summary>Returns the highest sequence number that a majority has acknowledged.</summary>
     public static ulong Acknowledged(ReadOnlySpan<ulong> acknowledged)
     {
         Span<ulong> ascending = stackalloc ulong[acknowledged.Length];

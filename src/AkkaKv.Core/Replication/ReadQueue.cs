@@ -3,9 +3,9 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Reads that could not be answered at once (rules R7 and R8). A read is first <em>waiting</em> for an index: from its own log while
-/// the replica holds a lease, else from the leader; then it is <em>parked</em> until that index is committed. One question to the
-/// leader is for all reads that had arrived when it was sent.
+/// Reads that could not be served at once (rules R7 and R8). A read first waits for its read index, which comes from the local log under a
+/// lease and from the leader otherwise. It is then parked until that index is applied. One request to the leader covers all reads that
+/// arrived before it was sent.
 /// </summary>
 internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rules, long nonce)
 {
@@ -18,10 +18,10 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     private Instant _askedAt;
     private Instant _commitAskedAt;
 
-    /// <summary>Reads without an answer.</summary>
+    /// <summary>The number of unanswered reads.</summary>
     public int Count { get; private set; }
 
-    /// <summary>When <see cref="Expire"/> or, with a leader to ask, <see cref="Ask"/> may have something to do.</summary>
+    /// <summary>Returns the time at which <see cref="Expire"/> or, if a leader is known, <see cref="Ask"/> is due.</summary>
     public Instant NextWake(bool leaderHeard)
     {
         var wake = _byDeadline.TryPeek(out var oldest) ? oldest.Deadline : Instant.Never;
@@ -31,7 +31,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         return wake;
     }
 
-    /// <summary>A read arrived.</summary>
+    /// <summary>Serves, parks or queues a read.</summary>
     public void Add(ClientRead read, KeyValueState state, bool leaseValid, Instant now)
     {
         if (Count >= Limits.PendingReadsMax)
@@ -47,7 +47,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         if (!leaseValid) _waiting.Add(pending);
     }
 
-    /// <summary>The replica holds a lease (R7): what waited for the leader need not any more.</summary>
+    /// <summary>Takes the read index of all waiting reads from the local log, because the replica holds a lease (R7).</summary>
     public void OnLease(KeyValueState state, Instant now)
     {
         if (_waiting.Count == 0) return;
@@ -56,16 +56,16 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         _covered = 0;
     }
 
-    /// <summary>The leader answered (R8).</summary>
+    /// <summary>Processes the leader's read index (R8).</summary>
     public void OnReadIndexed(long question, LogIndex index, KeyValueState state, Instant now)
     {
-        if (question != _question || _covered == 0) return; // Of a question since asked anew.
+        if (question != _question || _covered == 0) return; // The request was superseded.
         for (var i = 0; i < _covered; i++) Settle(_waiting[i], index, state, now);
         _waiting.RemoveRange(0, _covered);
         _covered = 0;
     }
 
-    /// <summary>More was applied.</summary>
+    /// <summary>Serves the parked reads whose index is applied.</summary>
     public void OnApplied(KeyValueState state)
     {
         while (_parked.TryPeek(out var read, out var index) && index <= state.AppliedIndex.Value)
@@ -75,7 +75,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         }
     }
 
-    /// <summary>Another epoch: the entries that reads were parked for may be gone, so all of them begin again.</summary>
+    /// <summary>Returns all parked reads to the waiting state, because a new epoch may replace the entries that they wait for.</summary>
     public void OnEpoch()
     {
         while (_parked.TryDequeue(out var read, out _))
@@ -86,13 +86,12 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         _covered = 0;
     }
 
-    /// <summary>Asks the leader for what reads wait for.</summary>
+    /// <summary>Requests a read index for the waiting reads, and the commit index for reads that have been parked too long.</summary>
     public void Ask(Epoch epoch, Ready ready, Instant now)
     {
         if (_waiting.Count > 0 && (_covered == 0 || _askedAt + settings.RetryInterval <= now))
         {
-            // A fresh number and a fresh round every time: an answer to an earlier one, of this run or of one before it, proves
-            // nothing about later reads.
+            // Every request has a new id, because a reply to an earlier request proves nothing about later reads.
             _question++;
             _covered = _waiting.Count;
             _askedAt = now;
@@ -106,7 +105,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         }
     }
 
-    /// <summary>Refuses the reads that waited too long.</summary>
+    /// <summary>Refuses the reads whose deadline has passed.</summary>
     public void Expire(ReplyStatus status, Instant now)
     {
         while (_byDeadline.TryPeek(out var oldest) && (oldest.Done || oldest.Deadline <= now))
@@ -122,7 +121,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         }
     }
 
-    /// <summary>Refuses everything: the replica stops.</summary>
+    /// <summary>Refuses all reads.</summary>
     public void RefuseAll(ReplyStatus status)
     {
         while (_byDeadline.TryDequeue(out var read))

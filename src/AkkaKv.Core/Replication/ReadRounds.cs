@@ -1,20 +1,20 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// The leader's side of rule R8: a question is answered with the commit index at its arrival, once a majority has acknowledged a
-/// heartbeat that was sent after it arrived. One heartbeat confirms all that had arrived before it.
+/// The leader's side of rule R8. A request gets the commit index at its arrival, once a majority has acknowledged a heartbeat that was sent
+/// after it arrived. One heartbeat confirms all earlier requests.
 /// </summary>
 internal sealed class ReadRounds(ProtocolRules rules, Ready ready)
 {
     private readonly Queue<Question> _questions = new();
     private readonly List<(ReplicaId From, long Id)> _early = [];
 
-    /// <summary>The highest heartbeat that a question waits for; 0 when none waits.</summary>
+    /// <summary>The highest heartbeat that a request waits for; 0 if none is waiting.</summary>
     public ulong Awaited { get; private set; }
 
     public void Ask(ReplicaId from, long id, LogIndex commit, LogIndex barrier, ulong lastSent)
     {
-        if (_questions.Count + _early.Count >= Limits.PendingReadsMax) return; // It asks again.
+        if (_questions.Count + _early.Count >= Limits.PendingReadsMax) return; // The replica retries.
         if (!rules.KnowsCommit(commit, barrier))
         {
             _early.Add((from, id));
@@ -25,14 +25,14 @@ internal sealed class ReadRounds(ProtocolRules rules, Ready ready)
         _questions.Enqueue(new Question(from, id, commit, Awaited));
     }
 
-    /// <summary>The barrier is committed: what came too early counts as if it came now.</summary>
+    /// <summary>Treats the requests that arrived before the barrier was committed as if they arrived now.</summary>
     public void OnBarrierCommitted(LogIndex commit, LogIndex barrier, ulong lastSent)
     {
         foreach (var (from, id) in _early) Ask(from, id, commit, barrier, lastSent);
         _early.Clear();
     }
 
-    /// <summary>A majority has acknowledged a heartbeat.</summary>
+    /// <summary>Replies to the requests that a majority has confirmed.</summary>
     public void OnAcknowledged(Epoch epoch, ulong byMajority)
     {
         while (_questions.TryPeek(out var question) && question.Sequence <= byMajority)

@@ -1,8 +1,8 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Servers that are ignored because they have another configuration or belong to another cluster (rule R17). They go on asking, many times
-/// a second; people hear of each once, again when something has changed, and otherwise every minute, so that whoever looks finds it.
+/// Rate-limits the notices about servers with another configuration or cluster id (rule R17), which retry many times a second. Each server
+/// is reported at first, when the mismatch changes, and otherwise once a minute.
 /// </summary>
 internal sealed class Refusals
 {
@@ -10,7 +10,7 @@ internal sealed class Refusals
 
     private readonly Dictionary<ReplicaId, (Notice.ConfigurationRefused Notice, Instant At)> _told = [];
 
-    /// <summary>A server was refused.</summary>
+    /// <summary>Adds the notice unless it was reported recently.</summary>
     public void Tell(List<Notice> notices, Notice.ConfigurationRefused refused, Instant now)
     {
         if (_told.TryGetValue(refused.Other, out var last) && last.Notice == refused && now < last.At + Repeat) return;

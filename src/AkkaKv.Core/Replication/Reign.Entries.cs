@@ -9,7 +9,7 @@ internal sealed partial class Reign
         if (!progress.HasPromised) return;
         Learn(progress, acknowledged.Match, acknowledged.Received, acknowledged.Incarnation);
 
-        // It answered, so its log agrees as far as was sent: go on without waiting.
+        // The replica replied, so its log matches, and pipelining can resume.
         if (progress.Mode != ProgressMode.Stream) Resume(progress, acknowledged.Received);
         Pump(progress, _clock.Now);
     }
@@ -18,7 +18,7 @@ internal sealed partial class Reign
     {
         var progress = _progress[from.Slot];
         if (!progress.HasPromised || progress.Mode == ProgressMode.Snapshot || diverged.Previous <= progress.Match) return;
-        if (progress.Mode == ProgressMode.Probe && progress.Probing != diverged.Previous) return; // Of an earlier try.
+        if (progress.Mode == ProgressMode.Probe && progress.Probing != diverged.Previous) return; // Reply to an earlier probe.
         var agree = LogIndex.Max(progress.Match, LogIndex.Min(diverged.Hint, diverged.Previous.Previous));
         progress.Rewind(LogIndex.Min(agree, _log.Last.Index).Next);
         progress.MovedAt = _clock.Now;
@@ -45,7 +45,7 @@ internal sealed partial class Reign
         OrderSnapshot(progress, StoreId.None, _clock.Now);
     }
 
-    /// <summary>Whatever was lost on the way is sent again.</summary>
+    /// <summary>Sends again what has not been acknowledged in time.</summary>
     private void Repeat(Instant now)
     {
         foreach (var progress in _progress)
@@ -72,7 +72,7 @@ internal sealed partial class Reign
         progress.Received = _rules.Received(progress.Received, progress.Incarnation, received, incarnation);
         if (incarnation > progress.Incarnation)
         {
-            // A new run has its log still to be compared with ours: it takes no commit before.
+            // A restarted replica accepts no commit index until its log has been compared with the leader's again.
             if (progress.Incarnation != 0) progress.Rewind(_log.Last.Index.Next);
             progress.Incarnation = incarnation;
         }
@@ -105,12 +105,12 @@ internal sealed partial class Reign
             return;
         }
 
-        if (progress.Probing is not { } probed || agrees < probed) return; // An answer to something older.
+        if (progress.Probing is not { } probed || agrees < probed) return; // Reply to an earlier message.
         progress.Probing = null;
         progress.Mode = ProgressMode.Stream;
     }
 
-    /// <summary>Sends what the replica lacks, as far as it may be under way.</summary>
+    /// <summary>Sends the entries that the replica lacks, as far as flow control allows.</summary>
     private void Pump(Progress progress, Instant now)
     {
         if (!progress.HasPromised || (!IsAdopted && progress != Own)) return;
@@ -126,7 +126,7 @@ internal sealed partial class Reign
         }
     }
 
-    /// <summary>Not while one that lacks much has a piece to take in, or rests.</summary>
+    /// <summary>Returns false while a replica that is far behind has a batch in flight or is pausing.</summary>
     private bool MayGoOn(Progress progress, LogIndex after, Instant now)
     {
         if (!_settings.IsFarBehind(_log, after))
@@ -142,7 +142,7 @@ internal sealed partial class Reign
         return true;
     }
 
-    /// <summary>Replicas that are equally far get the same object, which is encoded once.</summary>
+    /// <summary>Returns the next message for a replica. Replicas at the same index share one object, which is encoded once.</summary>
     private Message.Replicate MessageAfter(LogIndex after, Progress progress)
     {
         var fits = _newest is { } newest && newest.Previous.Index == after && newest.Commit == _commit
@@ -180,8 +180,8 @@ internal sealed partial class Reign
     }
 
     /// <summary>
-    /// Up to where a replica's log is this leader's. That of the best does not change before adoption, the own one follows word for word;
-    /// any other may end in entries of older epochs, even at indexes that this epoch has filled anew.
+    /// Returns how far a replica's log is known to match the leader's. The best log does not change before adoption, and the own log
+    /// follows the leader exactly. Any other may end in stale entries, even at indexes that this epoch has reused.
     /// </summary>
     private LogIndex KnownUpTo(ReplicaId source) =>
         source == _best || source == _settings.Self ? _log.Last.Index : _progress[source.Slot].Match;
@@ -209,7 +209,9 @@ internal sealed partial class Reign
         return healthy.MaxBy(static other => other.Match)?.Id ?? source;
     }
 
-    /// <summary>Who has the log: until adoption the best, then the own replica, unless it is the one that lags.</summary>
+    /// <summary>
+    /// Returns the replica to fetch from: the one with the best log until adoption, then the own replica unless that lags.
+    /// </summary>
     private ReplicaId SourceFor(Progress progress)
     {
         if (_best != progress.Id && (!IsAdopted || _log.Base.Index <= Own.Match)) return _best;

@@ -13,7 +13,9 @@ internal sealed partial class Reign
     private LogIndex _commitAtHeartbeat;
     private long _revocations;
 
-    /// <summary>Its store is known to be blank only since this epoch began, and all others are there: a new epoch may let it in.</summary>
+    /// <summary>
+    /// A store that was found uninitialized during this epoch and that a new epoch could seed, because all others respond; or null.
+    /// </summary>
     public Progress? RejoinCandidate
     {
         get
@@ -31,11 +33,11 @@ internal sealed partial class Reign
         }
     }
 
-    /// <summary>What is known of blank stores, for the epoch that may let them in.</summary>
+    /// <summary>The uninitialized stores, for the next epoch, which may seed them.</summary>
     public BlankStores BlankStores =>
         new(_epoch, [.. _progress.Select(static progress => progress.IsBlank ? progress.Store : StoreId.None)]);
 
-    /// <summary>Since when a majority, or the own replica, was not heard any more: a leader that is of no use.</summary>
+    /// <summary>The last time by which both a majority and the own replica had responded.</summary>
     public Instant UsefulUntil
     {
         get
@@ -48,12 +50,12 @@ internal sealed partial class Reign
     }
 
     /// <summary>
-    /// Another server should lead: the others continue without this server's disk (R19), or its replica stays diverged and therefore
-    /// proposes no expiry or eviction (R25).
+    /// Whether another server should lead: the others continue without this server's disk (R19), or its replica stays diverged and
+    /// therefore proposes no expiry or eviction (R25).
     /// </summary>
     public bool IsMisplaced => (HasLasted(Own.DiskFullSince) && !AreDisksFull(_clock.Now)) || HasLasted(_checksums.OwnDivergedSince);
 
-    /// <summary>When <see cref="Tick"/> is due.</summary>
+    /// <summary>Returns the time at which <see cref="Tick"/> is due.</summary>
     public Instant NextWake(Instant now)
     {
         var wake = IsAdopted ? _heartbeatAt : now + _settings.HeartbeatInterval;
@@ -103,7 +105,7 @@ internal sealed partial class Reign
         _reads.OnAcknowledged(_epoch, _byMajority);
     }
 
-    /// <summary>A grant may be on its way all the same: what is reckoned with stays.</summary>
+    /// <summary>Cancels the next grant. An earlier grant may still be in flight, so the assumed end of the lease does not change.</summary>
     public void OnDeclineLease(ReplicaId from) => _progress[from.Slot].Candidate = null;
 
     public void OnMemoryMeasured(ReplicaId from, Message.MemoryMeasured measured) => _progress[from.Slot].Memory = measured.Memory;
@@ -112,7 +114,7 @@ internal sealed partial class Reign
     {
         var progress = _progress[from.Slot];
 
-        // An answer to an earlier revoke says nothing about leases granted since.
+        // A reply to an earlier revocation proves nothing about leases granted since.
         if (!progress.IsSuspended || progress.Revocation == 0 || revoked.Revocation != progress.Revocation) return;
         progress.Revocation = 0;
         progress.Until = LongAgo;
@@ -122,7 +124,7 @@ internal sealed partial class Reign
     public void OnLeave(ReplicaId from, Message.Leave leave)
     {
         var progress = _progress[from.Slot];
-        if (leave.Incarnation < progress.Incarnation) return; // It is back already.
+        if (leave.Incarnation < progress.Incarnation) return; // The replica has already restarted.
         progress.LeftIncarnation = leave.Incarnation;
         progress.Until = LongAgo;
         progress.Candidate = null;
@@ -131,16 +133,16 @@ internal sealed partial class Reign
     public void OnBlank(ReplicaId from, Message.Blank blank)
     {
         var progress = _progress[from.Slot];
-        if (progress.HasPromised && progress.AckedAt + _settings.LeaseWait > _clock.Now) return; // Its store was there just now.
+        if (progress.HasPromised && progress.AckedAt + _settings.LeaseWait > _clock.Now) return; // The old store may hold a lease.
         progress.HasPromised = false;
         progress.IsBlank = true;
-        progress.Match = progress.Received = LogIndex.Zero; // What its lost disk had, nobody has.
+        progress.Match = progress.Received = LogIndex.Zero; // The lost disk's entries no longer count.
         if (progress.Store != blank.Store) _knownBlank[from.Slot] = false;
         progress.Store = blank.Store;
         if (progress.Mode != ProgressMode.Snapshot && MaySeed(progress)) OrderSnapshot(progress, blank.Store, _clock.Now);
     }
 
-    /// <summary>The leader stops cleanly (R16).</summary>
+    /// <summary>Notifies all replicas that the leader stops (R16).</summary>
     public void StandDown()
     {
         foreach (var progress in _progress) _ready.ToReplica(progress.Id, new Message.StandDown(_epoch));
@@ -186,7 +188,7 @@ internal sealed partial class Reign
         _commitAtHeartbeat = _commit;
     }
 
-    /// <summary>R19: a majority answers, but of those that have room for more data there is none.</summary>
+    /// <summary>R19: returns true if a majority responds, but fewer than a majority have free disk space.</summary>
     private bool AreDisksFull(Instant now)
     {
         var (alive, roomy) = (0, 0);
@@ -200,7 +202,7 @@ internal sealed partial class Reign
         return roomy < _settings.Majority && _settings.Majority <= alive;
     }
 
-    /// <summary>R22: newer commands are let in behind the entry that says so.</summary>
+    /// <summary>R22: logs a higher feature level once all servers support it. Its commands are accepted after that entry.</summary>
     private void RaiseLevel(Instant now)
     {
         var level = _progress.Min(progress => progress.HasPromised && IsAlive(progress, now) ? progress.Level : 0);
@@ -214,7 +216,7 @@ internal sealed partial class Reign
         _ready.Notices.Add(new Notice.LevelRaised(level));
     }
 
-    /// <summary>R14: a server that is not heard votes for no change.</summary>
+    /// <summary>R14: steers cluster time. A server that is not responding votes for no change.</summary>
     private void CountClocks(Instant now)
     {
         Span<long> votes = stackalloc long[_progress.Length];
@@ -223,7 +225,7 @@ internal sealed partial class Reign
         foreach (var progress in _progress) progress.ClockOff -= change;
     }
 
-    /// <summary>R23: all servers hold the same data, so the one that can hold least decides for all, as long as it is there.</summary>
+    /// <summary>R23: all servers hold the same data, so the smallest limit among the responding servers applies to all.</summary>
     private MemoryFigures MemoryOfAll(Instant now)
     {
         long max = 0;
@@ -235,7 +237,7 @@ internal sealed partial class Reign
         return Own.Memory with { Max = max };
     }
 
-    /// <summary>R6, when a heartbeat is about to leave.</summary>
+    /// <summary>R6: returns the grant for the heartbeat that is about to be sent.</summary>
     private LeaseGrant GrantFor(Progress progress, Instant now)
     {
         if (progress.Candidate is not { } candidate || _settings.Reads != ReadMode.Lease) return default;
@@ -254,13 +256,13 @@ internal sealed partial class Reign
             return new LeaseGrant(candidate.Sequence, candidate.Incarnation);
         }
 
-        // It follows, but under load always a little behind a majority that does not wait for it. Waiting for it as if it had its lease
-        // lets it catch up, and the next heartbeat grants it.
+        // Under load a replica may always be slightly behind a majority that does not wait for it. Waiting for it as if it held a lease
+        // lets it catch up, and the next heartbeat grants the lease.
         if (IsBarrierCommitted && _commitAtHeartbeat <= Held(progress)) progress.Until = until;
         return default;
     }
 
-    /// <summary>R10: a majority has the next entry for a while, and somebody who may hold a lease has not.</summary>
+    /// <summary>R10: revokes the lease of each possible holder that lacks an entry which a majority has had for too long.</summary>
     private void RevokeSlowHolders(Instant now)
     {
         if (_agreedAt is not { } agreed || now < agreed + _settings.SlowHolder || now < _notBefore) return;

@@ -3,13 +3,13 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// One epoch of a leader from the moment it has its promises: adoption (R3), entries (R4), commits (R5), heartbeats and leases (R6),
-/// slow holders (R10), blank stores (R12). It keeps no log of its own but the newest entries; its log <em>is</em> its own
-/// replica's, and it speaks with that one by messages like with all others.
+/// One epoch of a leader, from the time it has a majority of promises: adoption (R3), replication (R4), commits (R5), heartbeats (R6) and
+/// seeding (R12). It retains only the newest entries. Its log is that of its own replica, with which it exchanges messages like with any
+/// other.
 /// </summary>
 internal sealed partial class Reign
 {
-    /// <summary>Most messages with entries under way to one replica.</summary>
+    /// <summary>The most unacknowledged messages with entries per replica.</summary>
     private const int MessagesInFlightMax = 8;
 
     private readonly ReplicationSettings _settings;
@@ -27,14 +27,14 @@ internal sealed partial class Reign
     private readonly ReadRounds _reads;
     private readonly ChecksumPoll _checksums;
 
-    /// <summary>Entries that are not committed yet, and when each began.</summary>
+    /// <summary>The uncommitted entries, with the time at which each was appended.</summary>
     private readonly Queue<(LogIndex Index, Instant At)> _underWay = new();
 
-    /// <summary>When the oldest request came that is in no entry.</summary>
+    /// <summary>The arrival of the oldest request that is not in an entry yet.</summary>
     private Instant _queuedAt;
 
     private ReplicaId _best;
-    private StoreRegistry _recorded = StoreRegistry.Empty; // By this leader's barrier.
+    private StoreRegistry _recorded = StoreRegistry.Empty; // As of this term's barrier.
     private long _stamp;
     private long _transfers;
     private Instant _notBefore;
@@ -43,7 +43,9 @@ internal sealed partial class Reign
     private Instant? _agreedAt;
     private Message.Replicate? _newest;
 
-    /// <summary>While somebody is far behind: when the next entry of short requests may be made, and when the next long one.</summary>
+    /// <summary>
+    /// While a replica is far behind: the earliest time for the next entry of short requests, and (below) of a long request.
+    /// </summary>
     private Instant _sealFrom = LongAgo;
     private Instant _sealLongFrom = LongAgo;
 
@@ -79,10 +81,10 @@ internal sealed partial class Reign
         }
     }
 
-    /// <summary>Before every moment of this epoch.</summary>
+    /// <summary>A time before any that a clock reports, and far enough from the minimum for arithmetic.</summary>
     public static Instant LongAgo { get; } = new(long.MinValue / 2);
 
-    /// <summary>The own replica has the best log, and the barrier is behind it.</summary>
+    /// <summary>Whether the own replica has the best log, and the barrier has been appended to it.</summary>
     public bool IsAdopted => _barrier != LogIndex.End;
 
     public bool IsBarrierCommitted => _barrier <= _commit;
@@ -95,7 +97,7 @@ internal sealed partial class Reign
 
     private Progress Own => _progress[_settings.Self.Slot];
 
-    /// <summary>The best log is known: make it the own replica's, or begin at once if it is.</summary>
+    /// <summary>Copies the best log to the own replica, or appends the barrier at once if the own log is the best.</summary>
     public void Begin()
     {
         var now = _clock.Now;
@@ -103,7 +105,9 @@ internal sealed partial class Reign
         else Pump(Own, now);
     }
 
-    /// <summary>A promise after the majority's. It counts if it comes from the store that the cluster knows for the slot.</summary>
+    /// <summary>
+    /// Processes a promise that arrives after the majority. It counts only if it comes from the store recorded for the slot.
+    /// </summary>
     public void OnPromised(ReplicaId from, Message.Promised promised)
     {
         var progress = _progress[from.Slot];
@@ -135,7 +139,7 @@ internal sealed partial class Reign
 
     public void OnAskCommit(ReplicaId from) => _ready.ToReplica(from, new Message.Advance(_epoch, _commit));
 
-    /// <summary>What was gathered goes out.</summary>
+    /// <summary>Commits, appends and sends whatever is ready.</summary>
     public void Flush(Instant now)
     {
         AdvanceCommit(now);
@@ -153,7 +157,9 @@ internal sealed partial class Reign
         RevokeSlowHolders(now);
     }
 
-    /// <summary>Only once it is committed that the slot has another store: until then the next leader may know of none.</summary>
+    /// <summary>
+    /// Notifies a replaced store, but only once the replacement is committed. Until then the next leader may not know of it.
+    /// </summary>
     private void TellReplaced(ReplicaId replica, StoreId store)
     {
         var recorded = _recorded[replica];
@@ -177,7 +183,7 @@ internal sealed partial class Reign
         _ready.Notices.Add(new Notice.Leading(_epoch, _log.Base));
     }
 
-    /// <summary>R14: stamps never go back, whoever leads.</summary>
+    /// <summary>Appends an entry. Timestamps never decrease, even across leaders (R14).</summary>
     private void AppendEntry(EntryKind kind, ReadOnlyMemory<byte> payload)
     {
         _stamp = Math.Max(_stamp, _rules.StampOf(_time.NowMilliseconds, _clock.UnixMilliseconds));
@@ -206,9 +212,8 @@ internal sealed partial class Reign
     }
 
     /// <summary>
-    /// A replica that follows, but no longer from what is in memory here, would soon need a snapshot, and its clients would wait for
-    /// that. New entries come more slowly then, yet no more slowly than anything that is in use can follow. The time that a long value
-    /// needs, half a second for 8 MiB, is waited for by long requests alone.
+    /// Returns true if a responding replica lags by more than half of the log tail. It would soon need a snapshot, so new entries are
+    /// limited to the slowest supported transfer rate. Only long requests wait for the transfer time of a long value.
     /// </summary>
     private bool IsSomebodyFarBehind(Instant now)
     {
@@ -221,7 +226,9 @@ internal sealed partial class Reign
         return false;
     }
 
-    /// <summary>R5. The three conditions hold for every smaller index if they hold for one, so the largest is found from above.</summary>
+    /// <summary>
+    /// Advances the commit index (R5). Starting from the majority's index, it is lowered to what every possible lease holder has.
+    /// </summary>
     private void AdvanceCommit(Instant now)
     {
         if (!IsAdopted) return;
@@ -249,7 +256,7 @@ internal sealed partial class Reign
         _ready.Notices.Add(new Notice.BarrierCommitted(_epoch, _barrier));
     }
 
-    /// <summary>Since when a majority has the entry that would be committed next.</summary>
+    /// <summary>Tracks since when a majority has had the next entry to commit.</summary>
     private void NoteAgreement(LogIndex agreed, Instant now)
     {
         if (agreed < Head) _agreedAt = null;
@@ -258,7 +265,7 @@ internal sealed partial class Reign
 
     private LogIndex Head => LogIndex.Max(_commit.Next, _barrier);
 
-    /// <summary>What a lease holder must have: on its disk, or with option R in its memory.</summary>
+    /// <summary>Returns the last entry that counts for a lease holder: on its disk or, with option R, in its memory.</summary>
     private LogIndex Held(Progress progress) =>
         _settings.CountReceived ? LogIndex.Max(progress.Match, progress.Received) : progress.Match;
 

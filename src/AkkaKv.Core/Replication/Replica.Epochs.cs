@@ -8,12 +8,12 @@ public sealed partial class Replica
     private readonly Queue<HeldAnswer> _held = new();
     private readonly Refusals _refusals = new();
 
-    /// <summary>What the newest promise, or the newest change of mode, waits for.</summary>
+    /// <summary>The ticket of the newest promise or identity record.</summary>
     private long _settlesAt;
 
     private Instant _lastAck;
 
-    /// <summary>What a held answer says once the disk has it.</summary>
+    /// <summary>The reply that is sent once its records are durable.</summary>
     private enum HeldKind : byte
     {
         Promised,
@@ -24,7 +24,7 @@ public sealed partial class Replica
 
     private bool IsSettled => _rules.IsDurable(_settlesAt, _persisted);
 
-    /// <summary>Everything up to this ticket is durable: answers that waited for it leave.</summary>
+    /// <summary>Records that all records up to <paramref name="ticket"/> are durable, and sends the replies that waited for them.</summary>
     public void OnPersisted(long ticket)
     {
         if (_stopped) return;
@@ -49,8 +49,7 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// R12, hole H33: this store was lost, or set aside, and another one was filled in its place. A majority has that on disk, and no
-    /// leader will ever count this store again.
+    /// R12, hazard H33: another store has replaced this one. A majority has recorded that, so no leader will count this store again.
     /// </summary>
     private void OnReplaced(Message.Replaced replaced)
     {
@@ -68,7 +67,7 @@ public sealed partial class Replica
         Ready.Notices.Add(new Notice.EpochPromised(epoch));
     }
 
-    /// <summary>R1 but for the disk: nothing of the older epoch counts any more.</summary>
+    /// <summary>Discards all volatile state of the previous epoch (R1). The caller persists the promise.</summary>
     private void EnterEpoch(Epoch epoch)
     {
         Invariant.Holds(_promised < epoch);
@@ -93,7 +92,7 @@ public sealed partial class Replica
 
     private FeatureLevels Levels => new(_settings.Operations.Level, _state.Level);
 
-    /// <summary>The registry as the newest barrier in the log has it, committed or not.</summary>
+    /// <summary>Returns the store registry of the newest barrier in the log, committed or not.</summary>
     private StoreRegistry NewestStores()
     {
         for (var index = _log.Last.Index; Commit < index; index = index.Previous)
@@ -117,7 +116,7 @@ public sealed partial class Replica
     {
         if (nominate.Store != _store || _mode != StoreMode.Blank || nominate.Cluster == ClusterId.None) return;
 
-        // Two leaders may try to found a cluster at once: the greater nomination stays, and both learn of it.
+        // Two leaders may bootstrap concurrently. The greater nomination wins, and both learn of it.
         if (_cluster.Value.CompareTo(nominate.Cluster.Value) < 0)
         {
             _cluster = nominate.Cluster;
@@ -159,7 +158,7 @@ public sealed partial class Replica
         Changes?.TellOfReplacement();
     }
 
-    /// <summary>True, and the leader is told, if it leads other servers than ours (rule R17).</summary>
+    /// <summary>Returns true, and notifies the leader, if it has another configuration or cluster id (rule R17).</summary>
     private bool RefuseIdentity(Epoch epoch, ClusterId cluster, ulong configuration)
     {
         var otherCluster = _mode == StoreMode.Voter && cluster != ClusterId.None && cluster != _cluster;
@@ -172,7 +171,7 @@ public sealed partial class Replica
         return true;
     }
 
-    /// <summary>True, and the leader is told, if this store counts for nothing (rule R12).</summary>
+    /// <summary>Returns true, and notifies the leader, if this store may not vote (rule R12).</summary>
     private bool AnswerBlank(Epoch epoch)
     {
         if (_rules.MayVote(_mode)) return false;
@@ -187,8 +186,8 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Sends what the disk has caught up with. An answer whose epoch is over is dropped: the entry it was about may have been
-    /// replaced at the same index since (hole H22).
+    /// Sends the held replies whose records are durable. A promise or acknowledgement of a past epoch is dropped, because another entry may
+    /// have taken the same index since (hazard H22).
     /// </summary>
     private void Release()
     {

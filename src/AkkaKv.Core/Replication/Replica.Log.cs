@@ -7,24 +7,24 @@ namespace AkkaKv.Core.Replication;
 public sealed partial class Replica
 {
     /// <summary>
-    /// The leader has the tail from which followers are served. A replica is asked for entries only when that does not reach back far
-    /// enough, first of all when a leader is new and followers lack what was under way: an eighth is plenty.
+    /// A replica retains this fraction of the leader's log tail. It is asked for entries only when the leader's tail is too short, mainly
+    /// after a failover, when followers lack what was in flight.
     /// </summary>
     private const int TailShare = 8;
 
-    /// <summary>The log agrees with this epoch's leader up to here: on disk.</summary>
+    /// <summary>The last durable entry that is known to match the log of this epoch's leader.</summary>
     private LogIndex _verified;
 
-    /// <summary>The same in memory.</summary>
+    /// <summary>The last entry in memory that is known to match the log of this epoch's leader.</summary>
     private LogIndex _received;
 
-    /// <summary>The highest commit index that this epoch's leader told.</summary>
+    /// <summary>The highest commit index that this epoch's leader has announced.</summary>
     private LogIndex _announced;
 
-    /// <summary>Some leader has said how far the log was committed when this replica began.</summary>
+    /// <summary>Whether any leader has announced a commit index since this replica started.</summary>
     private bool _knowsOld;
 
-    /// <summary>This epoch's leader has committed its barrier, and so commits what clients write.</summary>
+    /// <summary>Whether this epoch's leader has committed its barrier, and so can commit client writes.</summary>
     private bool _isOpen;
 
     private readonly CatchUpPace _pace = new();
@@ -32,21 +32,23 @@ public sealed partial class Replica
     private Epoch _heardEpoch;
     private Instant _heardAt;
 
-    /// <summary>R19: too few servers have room for more data. Null before the leader has said anything of it.</summary>
+    /// <summary>R19: whether fewer than a majority of servers have free disk space. Null until this epoch's first heartbeat.</summary>
     private bool? _areDisksFull;
 
     private ImmutableArray<PeerStatus> _peers = [];
 
-    /// <summary>A majority answers this epoch's leader: heartbeats say so, and before the first it has just had their promises.</summary>
+    /// <summary>
+    /// Whether a majority responds to this epoch's leader, according to its heartbeats. Before the first one, its promises imply it.
+    /// </summary>
     private bool _leaderIsFollowed = true;
 
     private readonly SortedDictionary<long, Message.Fetch> _fetches = [];
     private long _fetchTicket;
 
-    /// <summary>Entries were read from disk, see <see cref="Effect.ReadLog"/>.</summary>
-    /// <param name="ticket">Of the effect.</param>
-    /// <param name="previous">The position before the first entry; any when there is none.</param>
-    /// <param name="entries">Dense; empty when the log does not reach back so far.</param>
+    /// <summary>Receives the result of <see cref="Effect.ReadLog"/>.</summary>
+    /// <param name="ticket">The effect's ticket.</param>
+    /// <param name="previous">The position before the first entry; unspecified if there is none.</param>
+    /// <param name="entries">Consecutive entries; empty if the log no longer has them.</param>
     public void OnLogRead(long ticket, LogPosition previous, ImmutableArray<Entry> entries)
     {
         if (!_fetches.Remove(ticket, out var fetch) || fetch.Epoch != _promised) return;
@@ -73,13 +75,15 @@ public sealed partial class Replica
         AdvanceCommit();
     }
 
-    /// <summary>R19: while the others go on without this disk, what is left of it is kept for the time when they cannot.</summary>
+    /// <summary>
+    /// R19: while a majority continues without this disk, its remaining space is reserved for when it is needed for a quorum.
+    /// </summary>
     private bool TakesEntries => Room >= DiskRoom.Low || (Room == DiskRoom.Short && _areDisksFull != false);
 
     private bool RefusesGrowth => _areDisksFull == true && LeaderHeard;
 
     /// <summary>
-    /// What is committed is in the log of every later leader, so this leader's agrees with ours there, known or not.
+    /// Returns true if the log matches the leader's at a position. Committed entries always match, even if no longer in memory.
     /// </summary>
     private bool Matches(LogPosition previous)
     {
@@ -93,7 +97,9 @@ public sealed partial class Replica
         return previous.Index <= Commit;
     }
 
-    /// <summary>Skips the whole epoch of the entry that does not match: it has the same author, so none of it is likely to.</summary>
+    /// <summary>
+    /// Returns the index to retry after. It skips the whole epoch of the conflicting entry, whose other entries probably conflict too.
+    /// </summary>
     private LogIndex HintFor(LogPosition previous)
     {
         if (_log.Last.Index < previous.Index) return _log.Last.Index;
@@ -128,7 +134,9 @@ public sealed partial class Replica
         Persist(new DurableRecord { Kind = DurableRecordKind.Truncate, Ticket = ++_ticket, From = from });
     }
 
-    /// <summary>The log agrees with the leader up to here; it may be said when everything that was written so far is durable.</summary>
+    /// <summary>
+    /// Records that the log matches the leader's up to <paramref name="upTo"/>, and acknowledges that once all pending records are durable.
+    /// </summary>
     private void Verify(LogIndex upTo)
     {
         _received = LogIndex.Max(_received, upTo);
@@ -142,7 +150,7 @@ public sealed partial class Replica
     private void Learn(LogIndex commit)
     {
         _announced = LogIndex.Max(_announced, commit);
-        if (commit == LogIndex.Zero) return; // Before its barrier, a leader has committed nothing.
+        if (commit == LogIndex.Zero) return; // The leader has not committed its barrier yet.
         _isOpen = true;
         if (!_knowsOld) _state.OldUpTo = LogIndex.Max(_state.OldUpTo, commit);
         _knowsOld = true;
@@ -156,9 +164,8 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Applies what is committed, as much of it as one message may bring, or less where a few bytes ask for much. A replica that starts may
-    /// have minutes of work before it, and must not be silent so long: its lease would be lost, and the leader's with it.
-    /// <see cref="Flush"/> goes on, after a rest if others have to answer clients and this one, without a lease, has not.
+    /// Applies one batch of committed entries, bounded by bytes and by work. A starting replica may have minutes of entries to apply, and
+    /// must acknowledge heartbeats meanwhile. <see cref="Flush"/> continues, after a pause if the replica is catching up without a lease.
     /// </summary>
     private void AdvanceCommit()
     {
@@ -240,10 +247,9 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// R12, hole H33: heartbeats go to whoever has promised their epoch, and say how far this store's disk has gone along with its leader.
-    /// Both were synced before the leader learned of them, and within an epoch nothing acknowledged is ever truncated; a disk that lost it
-    /// otherwise is blank, and becomes a voter only in a later epoch. So a voter that does not have it holds an older copy of its own
-    /// files.
+    /// R12, hazard H33: detects a store that was restored from an older copy. Heartbeats go only to replicas that promised their epoch, and
+    /// report each replica's match index. Both were durable before the leader learned of them, and nothing acknowledged is truncated within
+    /// an epoch. A lost disk is uninitialized, and votes only in a later epoch. So a voter that lacks either was rolled back.
     /// </summary>
     private void CheckStoreWentNotBack(Message.Heartbeat heartbeat)
     {
@@ -314,8 +320,8 @@ public sealed partial class Replica
         Ready.ToLeader(fetch.Epoch.Leader, new Message.FetchMissed(fetch.Epoch, fetch.For, fetch.After));
 
     /// <summary>
-    /// R4: a leader is obeyed if its epoch is the promised one, exactly: a later one must be promised first, an earlier one is told that
-    /// it is over.
+    /// R4: returns true if the message's epoch is the durably promised one. A later epoch must be promised first, and an earlier one is
+    /// refused.
     /// </summary>
     private bool Obeys(Message message)
     {
@@ -331,7 +337,7 @@ public sealed partial class Replica
         _heardAt = _clock.Now;
     }
 
-    /// <summary>The peer chose these bytes: indexes are dense and epochs do not go back, nor beyond the leader's.</summary>
+    /// <summary>Validates input from the network: indexes are consecutive, and epochs neither decrease nor exceed the leader's.</summary>
     private static bool IsWellFormed(Message.Replicate replicate)
     {
         var previous = replicate.Previous;

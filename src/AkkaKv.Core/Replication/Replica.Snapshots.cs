@@ -5,30 +5,30 @@ namespace AkkaKv.Core.Replication;
 /// <content>Snapshots from replica to replica: catching up beyond the log, and filling a blank store (R12).</content>
 public sealed partial class Replica
 {
-    /// <summary>See <see cref="Effect.OpenSnapshot"/>.</summary>
-    /// <param name="transfer">Of the effect.</param>
+    /// <summary>Receives the result of <see cref="Effect.OpenSnapshot"/>.</summary>
+    /// <param name="transfer">The effect's transfer.</param>
     /// <param name="position">The last position that the snapshot covers.</param>
-    /// <param name="length">Bytes, 1 or more.</param>
+    /// <param name="length">The size in bytes, at least 1.</param>
     public void OnSnapshotOpened(SnapshotTransfer transfer, LogPosition position, long length) =>
         _sender.OnOpened(transfer, position, length, _clock.Now);
 
-    /// <summary>See <see cref="Effect.ReadSnapshot"/>. Nobody writes to the bytes any more.</summary>
+    /// <summary>Receives the result of <see cref="Effect.ReadSnapshot"/>. The host must not modify the bytes afterwards.</summary>
     public void OnSnapshotRead(SnapshotTransfer transfer, long offset, ReadOnlyMemory<byte> bytes) =>
         _sender.OnRead(transfer, offset, bytes);
 
-    /// <summary>See <see cref="Effect.WriteSnapshot"/>.</summary>
-    /// <param name="transfer">Of the effect.</param>
-    /// <param name="written">How many bytes, from the beginning, are in the file now.</param>
+    /// <summary>Receives the result of <see cref="Effect.WriteSnapshot"/>.</summary>
+    /// <param name="transfer">The effect's transfer.</param>
+    /// <param name="written">The number of bytes now in the file.</param>
     public void OnSnapshotWritten(SnapshotTransfer transfer, long written) => _receiver.OnWritten(transfer, written);
 
     /// <summary>
-    /// See <see cref="Effect.InstallSnapshot"/>: verified and durable. A committed prefix of the one log may take the place of what is here
-    /// at any time, whatever the epoch is by now. There may be no memory for two maps, so the old one goes before the new one is loaded;
-    /// until then entries are taken in and acknowledged, and nothing is applied or read.
+    /// Receives the result of <see cref="Effect.InstallSnapshot"/>. A snapshot is a committed prefix of the log, so it may replace the
+    /// state in any epoch. The old state is released before the new one is loaded, because memory may not hold both. Until then entries are
+    /// stored and acknowledged, but nothing is applied or read.
     /// </summary>
-    /// <param name="transfer">Of the effect.</param>
-    /// <param name="position">Of the effect.</param>
-    /// <param name="state">What the snapshot holds, but for the items.</param>
+    /// <param name="transfer">The effect's transfer.</param>
+    /// <param name="position">The effect's position.</param>
+    /// <param name="state">The snapshot's metadata, without its items.</param>
     public void OnSnapshotInstalled(SnapshotTransfer transfer, LogPosition position, KeyValueState state)
     {
         var seed = _receiver.Seed;
@@ -51,17 +51,17 @@ public sealed partial class Replica
         Ready.Notices.Add(seeded ? new Notice.StoreSeeded(position) : new Notice.SnapshotInstalled(position));
     }
 
-    /// <summary>See <see cref="Effect.LoadSnapshot"/>.</summary>
+    /// <summary>Receives the result of <see cref="Effect.LoadSnapshot"/>.</summary>
     public void OnSnapshotLoaded(KeyValueState state)
     {
-        if (_stopped || state.Applied != _state.Applied) return; // Another one was installed since.
+        if (_stopped || state.Applied != _state.Applied) return; // Another snapshot was installed since.
         for (var index = Commit.Next; index <= _log.Last.Index; index = index.Next) state.MarkPending(_log[index]);
         ReplaceState(state);
         StopServingIfDiverged();
         AdvanceCommit();
     }
 
-    /// <summary>The arrived snapshot is damaged or there is no room for it: the leader will order another one.</summary>
+    /// <summary>Records that an incoming snapshot is damaged or does not fit on the disk. The leader will order another.</summary>
     public void OnSnapshotFailed(SnapshotTransfer transfer) => _receiver.Finish(transfer, done: false);
 
     private void OnSendSnapshot(Message.SendSnapshot order)
@@ -83,7 +83,7 @@ public sealed partial class Replica
         if (!wanted) return;
         if (_mode == StoreMode.Voter && !Needs(chunk.Position))
         {
-            // The entries came first. Say so to both.
+            // The entries arrived first. Notify the sender and the leader.
             Ready.ToReplica(from, new Message.SnapshotAcknowledged(chunk.Epoch, chunk.Transfer, 0, Done: true));
             Verify(LogIndex.Max(chunk.Position.Index, Commit));
             return;

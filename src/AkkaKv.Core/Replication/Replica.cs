@@ -7,13 +7,12 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// One copy of the data: promises, log, lease, map, and the origin of this server's requests. Pure and single-threaded: every input
-/// is a call, every effect is in <see cref="Ready"/>, time comes from the clock alone, so a seed replays it.
+/// One copy of the data, with its promise, log and lease, and the origin of this server's requests. It is pure and single-threaded: every
+/// input is a call, every output is in <see cref="Ready"/>, and time comes only from the clock, so the simulation can replay it.
 /// <para>
-/// The host calls <see cref="Step"/>, <see cref="Submit"/> and the like for whatever has arrived; when nothing more waits it calls
-/// <see cref="Flush"/>, carries out <see cref="Ready"/> and clears it; and it calls <see cref="Tick"/> at <see cref="NextWake"/>. Sinks
-/// of clients are called from inside these calls and must not call back. An <see cref="InvariantException"/> from any
-/// of them ends the process (rule R13).
+/// The host calls <see cref="Step"/>, <see cref="Submit"/> and the other inputs as they arrive. When no more input is queued it calls
+/// <see cref="Flush"/>, processes <see cref="Ready"/> and clears it. It calls <see cref="Tick"/> at <see cref="NextWake"/>. Client sinks
+/// are invoked inside these calls and must not call back. An <see cref="InvariantException"/> ends the process (rule R13).
 /// </para>
 /// </summary>
 public sealed partial class Replica : IReplicaView
@@ -52,11 +51,11 @@ public sealed partial class Replica : IReplicaView
     private Instant _statusDue;
     private volatile ReplicaStatus _status;
 
-    /// <summary>A replica as its store remembers it (rule R11).</summary>
-    /// <param name="settings">What the servers agree on.</param>
-    /// <param name="recovered">What the store says.</param>
+    /// <summary>Creates a replica from its recovered store (rule R11).</summary>
+    /// <param name="settings">The replication settings.</param>
+    /// <param name="recovered">The recovered state.</param>
     /// <param name="nonce">
-    /// Positive and drawn at random for every start: tells the session and the questions of this run from those of others.
+    /// A positive random number for this start. It distinguishes this incarnation's session and read ids from earlier ones.
     /// </param>
     /// <param name="clock">This machine's clocks.</param>
     public Replica(ReplicationSettings settings, RecoveredReplica recovered, long nonce, IClock clock)
@@ -102,13 +101,15 @@ public sealed partial class Replica : IReplicaView
         _status = Describe(_lastAck);
     }
 
-    /// <summary>What the host has to do. It clears it afterwards.</summary>
+    /// <summary>The work for the host, which clears it afterwards.</summary>
     public Ready Ready { get; } = new();
 
-    /// <summary>Reads for any thread.</summary>
+    /// <summary>Serves reads under the lease, on any thread.</summary>
     public ILocalReads Reads => _localReads;
 
-    /// <summary>At most a heartbeat old, for any thread; after a pause of the process older, and then not ready.</summary>
+    /// <summary>
+    /// The status, for any thread. It is at most one heartbeat old, unless the process was paused; it then reports not ready.
+    /// </summary>
     public ReplicaStatus Status
     {
         get
@@ -118,65 +119,65 @@ public sealed partial class Replica : IReplicaView
         }
     }
 
-    /// <summary>The map: to read from any thread as its own page allows, to capture on the replica's.</summary>
+    /// <summary>
+    /// The state. Any thread may read it as <see cref="KeyValueState"/> describes; only the replica's thread may open a point-in-time view.
+    /// </summary>
     public KeyValueState State => _localReads.State;
 
     /// <inheritdoc/>
     public long UnixMicroseconds => _time.Now;
 
-    /// <summary>The log as the host has it on its disk.</summary>
+    /// <summary>The log on the host's disk.</summary>
     public ILogView Log { get; init; } = EmptyLog.Instance;
 
-    /// <summary>Who is told of changes; the host has one that outlives the replica.</summary>
+    /// <summary>The feed that publishes changes. The host supplies one that outlives the replica.</summary>
     public ChangeFeed Changes
     {
         get;
         init => _state.Feed = field = value;
     } = new();
 
-    /// <summary>When <see cref="Tick"/> is due, if nothing else happens before.</summary>
+    /// <summary>The time at which <see cref="Tick"/> is due.</summary>
     public Instant NextWake { get; private set; }
 
-    /// <summary>What the disk has room for, as the host said last.</summary>
+    /// <summary>The free disk space, as last reported by the host.</summary>
     public DiskRoom Room { get; private set; } = DiskRoom.Enough;
 
     /// <summary>
-    /// There is more to apply than one step should: call <see cref="Flush"/> again, behind what waits to be handed in by then.
+    /// Whether committed entries remain to be applied. The host calls <see cref="Flush"/> again after the input that is queued by then.
     /// </summary>
     public bool MustFlushAgain => !_stopped && Commit < Committed && !IsResting;
 
     /// <summary>
-    /// What <see cref="Stop"/> asked for is done: carry out <see cref="Ready"/> once more and call nothing else.
+    /// Whether <see cref="Stop"/> has completed. The host processes <see cref="Ready"/> once more and makes no further call.
     /// </summary>
     public bool HasStopped => _stopped;
 
-    /// <summary>
-    /// Whether this replica would answer a read by itself at this moment: for checkers that look at all replicas at once.
-    /// </summary>
+    /// <summary>Whether the replica would serve a local read now, for the simulation's checkers.</summary>
     internal bool HoldsLease => _leases.IsValid(_clock.Now);
 
-    /// <summary>Where the log is applied.</summary>
+    /// <summary>The last applied entry.</summary>
     private LogIndex Commit => _state.AppliedIndex;
 
-    /// <summary>Where it may be.</summary>
+    /// <summary>The last entry that may be applied now.</summary>
     private LogIndex Committed => _state.IsHollow || _divergence.Repair.IsFetching ? Commit
         : LogIndex.Min(_rules.CommitUpTo(_announced, _settings.CountReceived ? _received : _verified), _log.Last.Index);
 
-    /// <summary>R25: nothing is served from the state, and nothing is derived from it for other servers.</summary>
+    /// <summary>R25: whether the state is diverged. Nothing is then served from it or derived from it for other servers.</summary>
     private bool IsDiverged => _divergence.Repair.IsDiverged;
 
-    /// <summary>A lease holder applies what is committed at once: its clients may wait for it.</summary>
+    /// <summary>Whether the catch-up throttle delays applying. A lease holder never pauses, because its clients may be waiting.</summary>
     private bool IsResting => _pace.RestsUntil is not null && _pace.Rests(_clock.Now) && !_leases.IsValid(_clock.Now);
 
     private bool LeaderHeard => _heardEpoch == _promised && _promised != Epoch.None && _clock.Now < _heardAt + _settings.Lease;
 
     /// <summary>
-    /// A leader is heard that can serve. One alone always hears itself, also when it has slept and another one leads by now: what it is
-    /// not sent was certainly not executed.
+    /// Whether the replica hears from a leader that has a quorum. A replica always hears a leader on its own server, even an isolated one.
+    /// Requests are not sent to such a leader, so they are known not to have been executed.
     /// </summary>
     private bool IsLed => LeaderHeard && _leaderIsFollowed;
 
-    /// <summary>A message arrived. Messages of servers that are not configured never get here.</summary>
+    /// <summary>Processes a message. Messages from unknown slots are ignored.</summary>
     public void Step(ReplicaId from, Message message)
     {
         if (from.Slot >= _settings.ReplicaCount || _stopped) return;
@@ -203,7 +204,7 @@ public sealed partial class Replica : IReplicaView
         }
     }
 
-    /// <summary>Commands of a client session. The sink is called once, now or later.</summary>
+    /// <summary>Submits a client's commands. The sink is called exactly once, now or later.</summary>
     public void Submit(ClientRequest request)
     {
         if (RefusalOf() is { } refusal) request.Sink.OnReply(new ClientReply(refusal, default));
@@ -214,14 +215,14 @@ public sealed partial class Replica : IReplicaView
         else _forwarder.Add(request, _clock.Now);
     }
 
-    /// <summary>Withdraws scripts.</summary>
+    /// <summary>Cancels the scripts that have not been sent to a leader.</summary>
     public void Kill(KillScripts kill)
     {
         var (killed, left) = _forwarder.RefuseUnsent(CommandFlags.Script, ReplyStatus.Killed);
         kill.Done(killed, left);
     }
 
-    /// <summary>A read that <see cref="Reads"/> could not serve. The sink is called once, now or later.</summary>
+    /// <summary>Queues a read that <see cref="Reads"/> could not serve. The sink is called exactly once, now or later.</summary>
     public void Read(ClientRead read)
     {
         var now = _clock.Now;
@@ -229,7 +230,7 @@ public sealed partial class Replica : IReplicaView
         else _reads.Add(read, _state, _leases.IsValid(now), now);
     }
 
-    /// <summary>Nothing more waits to be handed in: what was gathered goes out.</summary>
+    /// <summary>Applies entries and sends the accumulated work. The host calls it when no more input is queued.</summary>
     public void Flush()
     {
         if (_stopped) return;
@@ -252,27 +253,27 @@ public sealed partial class Replica : IReplicaView
         TryLeave(now);
     }
 
-    /// <summary>Time has passed. Includes <see cref="Flush"/>.</summary>
+    /// <summary>Processes timeouts, then calls <see cref="Flush"/>.</summary>
     public void Tick()
     {
         _sender.Tick(_clock.Now);
         Flush();
     }
 
-    /// <summary>How many servers this one can reach, itself included: decides between two ways of saying no.</summary>
+    /// <summary>Sets the number of reachable servers, including this one. It only selects the error of a request that times out.</summary>
     public void OnReachable(int servers) => _reachable = servers;
 
-    /// <summary>The disk has less room than before, or more (rule R19).</summary>
+    /// <summary>Records a change in free disk space (rule R19).</summary>
     public void OnRoom(DiskRoom room) => Room = room;
 
-    /// <summary>A snapshot of this replica's own state is durable, and the log on disk may now begin after it.</summary>
+    /// <summary>Records that a snapshot of this replica's own state is durable, so the log on disk may now begin after it.</summary>
     public void OnSnapshotTaken(LogPosition position) => _snapshot = LogIndex.Max(_snapshot, position.Index);
 
     /// <summary>
-    /// The server stops cleanly (rule R16): the lease ends now, no other is taken, and waiting clients learn what is known. The leader
-    /// is told, and then the replica <see cref="HasStopped"/>. When the leader was beside it and stops as well, it stays until it has
-    /// promised the next one its epoch: only if all promise need older leases not be waited for (rule R3). That wait ends by
-    /// itself W after the newest heartbeat, and so does its stay. Go on as before until then.
+    /// Begins a clean shutdown (rule R16): the lease ends for good, waiting clients get a reply, and the leader is notified. If the leader
+    /// is on this server, the replica stays until it has promised the next epoch, because the next leader skips the lease wait only if all
+    /// replicas promise (rule R3). It stays at most until W after the last heartbeat, when that wait ends anyway. The host continues to
+    /// drive the replica until <see cref="HasStopped"/>.
     /// </summary>
     public void Stop()
     {
@@ -319,7 +320,7 @@ public sealed partial class Replica : IReplicaView
         return majorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas;
     }
 
-    /// <summary>R23: what is under way from here or in the log counts as if it were data already.</summary>
+    /// <summary>R23: requests in flight and unapplied entries count as data.</summary>
     private bool IsOutOfMemory() => _memory.IsUsedUp(_state, _log.BytesAfter(Commit), _forwarder.Bytes, _clock.Now);
 
     private bool IsStagingOutOfMemory(ClientRequest request) =>
@@ -355,7 +356,7 @@ public sealed partial class Replica : IReplicaView
             wake = Instant.Min(wake, now + TimeSpan.FromMilliseconds(untilExpiry));
         }
 
-        // Whatever is due already waits for somebody else; a short while keeps the host from spinning.
+        // Anything that is already due is waiting for another party. The minimum delay keeps the host from spinning.
         return Instant.Max(wake, now + (_settings.HeartbeatInterval / 50));
     }
 

@@ -3,18 +3,18 @@ using System.Collections.Immutable;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// The end of a log in memory: every entry that is not committed, and before them as many committed ones as fit in a number of bytes.
-/// What is older is on disk alone.
+/// The in-memory end of a log: all uncommitted entries, and as many committed ones as fit in a byte limit. Older entries are only on disk.
+/// Committed entries that were moved into the <see cref="EntryTail"/> are called settled.
 /// </summary>
 internal sealed class ReplicaLog
 {
-    /// <summary>The committed ones, since they were.</summary>
+    /// <summary>The settled entries.</summary>
     private readonly EntryTail _settled = new();
 
-    /// <summary>Those after them.</summary>
+    /// <summary>The entries after the settled ones.</summary>
     private readonly NumberedRing<Entry> _entries = new();
 
-    /// <summary>Of each entry in memory: the bytes of all entries up to it, itself included, since the start.</summary>
+    /// <summary>For each entry in memory, the cumulative size of all entries up to and including it.</summary>
     private readonly NumberedRing<long> _ends = new();
 
     private LogPosition _lastSettled;
@@ -22,8 +22,9 @@ internal sealed class ReplicaLog
     private long _begin;
     private long _end;
 
+    /// <summary>Creates a log.</summary>
     /// <param name="start">The position before the first entry.</param>
-    /// <param name="entries">The entries, dense.</param>
+    /// <param name="entries">Consecutive entries.</param>
     public ReplicaLog(LogPosition start, IReadOnlyList<Entry> entries)
     {
         Restart(start);
@@ -35,13 +36,13 @@ internal sealed class ReplicaLog
 
     public LogPosition Last => _entries.Count > 0 ? _entries[_entries.Next - 1].Position : _lastSettled;
 
-    /// <summary>The stamp of the last entry; 0 when there was none since the start.</summary>
+    /// <summary>The timestamp of the last entry; 0 if there has been none since the last restart.</summary>
     public long LastStamp => _entries.Count > 0 ? _entries[_entries.Next - 1].Stamp : _lastSettledStamp;
 
-    /// <summary>An entry in memory; a new object for each call when it is settled.</summary>
+    /// <summary>Returns an entry in memory. A settled entry is decoded on each call.</summary>
     public Entry this[LogIndex index] => IsSettled(index) ? _settled[index] : _entries[index.Value];
 
-    /// <summary>The position of an entry in memory, or of the one before them.</summary>
+    /// <summary>Returns the position of an entry in memory, or of <see cref="Base"/>.</summary>
     public LogPosition PositionOf(LogIndex index)
     {
         if (index == Base.Index) return Base;
@@ -49,7 +50,7 @@ internal sealed class ReplicaLog
         return IsSettled(index) ? _settled.PositionOf(index) : _entries[index.Value].Position;
     }
 
-    /// <summary>True if the entry is in memory, or is the one just before them.</summary>
+    /// <summary>Returns true if the index is that of an entry in memory, or of <see cref="Base"/>.</summary>
     public bool KnowsPosition(LogIndex index) => Base.Index <= index && index <= Last.Index;
 
     public void Append(Entry entry)
@@ -60,7 +61,7 @@ internal sealed class ReplicaLog
         _ends.Add(_end += entry.EncodedLength);
     }
 
-    /// <summary>Forgets this entry, which is not settled, and all after it.</summary>
+    /// <summary>Removes an unsettled entry and all later ones.</summary>
     public void TruncateFrom(LogIndex index)
     {
         Invariant.Holds(Base.Index < index && index <= Last.Index);
@@ -69,7 +70,7 @@ internal sealed class ReplicaLog
         while (_ends.Next > index.Value) _ends.TakeLast();
     }
 
-    /// <summary>Forgets everything: the log goes on after a snapshot.</summary>
+    /// <summary>Removes all entries. The log continues after <paramref name="start"/>.</summary>
     public void Restart(LogPosition start)
     {
         _entries.Restart(start.Index.Next.Value);
@@ -80,7 +81,9 @@ internal sealed class ReplicaLog
         Base = _lastSettled = start;
     }
 
-    /// <summary>Settles the entries up to an index, all committed, and drops the oldest until the rest fits in so many bytes.</summary>
+    /// <summary>
+    /// Drops the oldest committed entries until the log fits in <paramref name="bytesMax"/>, and settles the other committed ones.
+    /// </summary>
     public void Trim(LogIndex commit, long bytesMax)
     {
         while (_end - _begin > bytesMax && Base.Index < commit) DropFirst();
@@ -93,7 +96,7 @@ internal sealed class ReplicaLog
         }
     }
 
-    /// <summary>The entries after an index that fit in so many bytes, one at least if there is one.</summary>
+    /// <summary>Returns the entries after an index that fit in <paramref name="bytesMax"/>, but at least one if there is any.</summary>
     public ImmutableArray<Entry> Read(LogIndex after, int bytesMax)
     {
         if (after >= Last.Index) return [];
@@ -110,7 +113,7 @@ internal sealed class ReplicaLog
         return entries.MoveToImmutable();
     }
 
-    /// <summary>Bytes of the entries after an index. If they are not all in memory any more, there is no end to them.</summary>
+    /// <summary>Returns the size of the entries after an index, or <c>long.MaxValue</c> if some are no longer in memory.</summary>
     public long BytesAfter(LogIndex after)
     {
         if (after < Base.Index) return long.MaxValue;

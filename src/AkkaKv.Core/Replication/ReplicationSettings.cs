@@ -8,31 +8,30 @@ namespace AkkaKv.Core.Replication;
 /// <summary>How reads become linearizable.</summary>
 public enum ReadMode : byte
 {
-    /// <summary>From local memory while a lease lasts (rule R7), otherwise by asking the leader (rule R8).</summary>
+    /// <summary>From local memory under a lease (rule R7), otherwise with a read index from the leader (rule R8).</summary>
     Lease = 1,
 
-    /// <summary>Always by asking the leader: for those who trust no clock. No lease is ever granted.</summary>
+    /// <summary>Always with a read index from the leader, which needs no assumption about clocks. No lease is granted.</summary>
     ReadIndex,
 }
 
-/// <summary>What every replica and leader of one cluster agrees on, and a few figures that only make it faster or slower.</summary>
+/// <summary>The settings of a replica and its leader: those that all servers must agree on, and local tuning.</summary>
 public sealed record ReplicationSettings
 {
     /// <summary>The replica of this server.</summary>
     public required ReplicaId Self { get; init; }
 
-    /// <summary>N, the configured servers.</summary>
+    /// <summary>N: the number of configured servers.</summary>
     public required int ReplicaCount { get; init; }
 
-    /// <summary>See <see cref="HashConfiguration"/>: servers that disagree about it refuse each other (rule R17).</summary>
+    /// <summary>The result of <see cref="HashConfiguration"/>. Servers with different hashes refuse each other (rule R17).</summary>
     public required ulong Configuration { get; init; }
 
-    /// <summary>D: how long a lease lasts on its holder's clock. Not below six heartbeats.</summary>
+    /// <summary>D: the duration of a lease on its holder's clock. It must be at least six heartbeat intervals.</summary>
     public TimeSpan Lease { get; init; } = TimeSpan.FromMilliseconds(400);
 
     /// <summary>
-    /// W: how long a leader waits for a lease to end on its own clock. 1.25 of the lease covers two clocks that differ from real
-    /// time by 10 % each.
+    /// W: how long a leader waits on its own clock for a lease to expire. The factor covers a rate error of 10 % in each clock.
     /// </summary>
     public TimeSpan LeaseWait => Lease * 1.25;
 
@@ -42,113 +41,112 @@ public sealed record ReplicationSettings
     public ReadMode Reads { get; init; } = ReadMode.Lease;
 
     /// <summary>
-    /// Option R: a lease holder needs an entry in memory, not on its disk, before the entry commits; a majority of disks is needed as
-    /// ever. One slow disk then no longer delays writes.
+    /// Option R: a lease holder needs an entry only in memory before it commits, so that one slow disk does not delay writes. A majority
+    /// still needs it on disk.
     /// </summary>
     public bool CountReceived { get; init; }
 
-    /// <summary>Identifies the code that applies the log. Repair is automatic only while all servers run the same (rule R25).</summary>
+    /// <summary>
+    /// Identifies the code that applies the log. Repair is automatic only while all servers run the same build (rule R25).
+    /// </summary>
     public ulong Build { get; init; }
 
     /// <summary>The operator allows this replica to be repaired although builds differ (rule R25).</summary>
     public bool RepairAcrossBuilds { get; init; }
 
-    /// <summary>Where those who lead and apply count how long it takes.</summary>
+    /// <summary>The histograms that record write latency.</summary>
     public WriteTimes Times { get; init; } = new();
 
-    /// <summary>Bytes that the data may take in memory, as this server sees it; 0 without a limit (rule R23).</summary>
+    /// <summary>This server's limit on the size of the data, in bytes; 0 for none (rule R23).</summary>
     public long MemoryBytesMax { get; init; }
 
-    /// <summary>What goes when it takes more. That of the leader's server counts.</summary>
+    /// <summary>The eviction policy. The setting of the leader's server applies to the cluster.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }
 
-    /// <summary>How long a client waits for the cluster before it is told what is known.</summary>
+    /// <summary>How long a client request may wait for the cluster before it fails.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>A message without an answer is repeated after this.</summary>
+    /// <summary>The delay before an unanswered message is sent again.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>A takeover without a majority of promises starts over in a new round after this, and up to half of it more.</summary>
+    /// <summary>A takeover without a majority of promises is abandoned after 1 to 1.5 times this duration.</summary>
     public TimeSpan TakeoverTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// A lease holder that keeps a write waiting for this long, and as much longer as the bytes that it lacks may take, loses its lease
-    /// (rule R10).
+    /// A holder loses its lease if it delays a write for this long, plus the transfer time of the bytes that it lacks (rule R10).
     /// </summary>
     public TimeSpan SlowHolder { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>A slow holder gets a lease again after it kept up for this long; it doubles with every offence.</summary>
+    /// <summary>How long a suspended holder must keep up before it gets a lease again. It doubles with each suspension.</summary>
     public TimeSpan ReadmitAfter { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Where that doubling ends.</summary>
+    /// <summary>The upper bound for <see cref="ReadmitAfter"/>.</summary>
     public TimeSpan ReadmitAfterMax { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>A read that waits for a commit asks the leader for it after this (hole H29).</summary>
+    /// <summary>A parked read requests the commit index from the leader after this delay (hazard H29).</summary>
     public TimeSpan ParkedReadPatience { get; init; } = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>A leader that heard nothing from its own replica, or from no majority, for this long stops leading (rule R13).</summary>
+    /// <summary>A leader stops leading after this long without a reply from its own replica or from a majority (rule R13).</summary>
     public TimeSpan LeaderSilence { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Entries that may be uncommitted before the open one waits and grows.</summary>
+    /// <summary>The most uncommitted entries. Further requests accumulate in the next entry.</summary>
     public int EntriesInFlightMax { get; init; } = 3;
 
     /// <summary>
-    /// Bytes of waiting requests that are worth an entry of their own while others are uncommitted. Fewer wait and grow: every entry
-    /// costs each server a sync and some twenty thread changes, whatever is in it, and three small ones at a time took what
-    /// processor there was from everybody else (at half load a GET took 3 ms instead of 0.9, on two cores for three servers).
+    /// The bytes of queued requests that justify a new entry while another is uncommitted. Smaller batches wait and grow, because every
+    /// entry costs each server an fsync and many thread switches, whatever its size.
     /// </summary>
     public int OverlapBytes { get; init; } = 64 * 1024;
 
-    /// <summary>Recent entries that stay in memory for followers that are a little behind; older ones are read from disk.</summary>
+    /// <summary>
+    /// The bytes of recent entries that the leader retains for lagging followers. Older entries are fetched from a replica.
+    /// </summary>
     public int LogTailBytes { get; init; } = Limits.LogTailBytes;
 
-    /// <summary>Bytes of entries that one message carries, unless a single entry is larger.</summary>
+    /// <summary>The most bytes of entries in one message, unless a single entry is larger.</summary>
     public int MessageBytes { get; init; } = Limits.MessageBytesTarget;
 
-    /// <summary>Bytes of one piece of a snapshot on its way to another replica.</summary>
+    /// <summary>The size of a chunk in a snapshot transfer.</summary>
     public int SnapshotChunkBytes { get; init; } = Limits.SnapshotChunkBytes;
 
-    /// <summary>What one entry may do; part of what the log means.</summary>
+    /// <summary>The work limit of one entry. It is part of the replicated state machine.</summary>
     internal EntryBudget Budget { get; init; } = EntryBudget.Default;
 
-    /// <summary>What the software of this server knows.</summary>
+    /// <summary>The commands that this server's build supports.</summary>
     internal OperationSet Operations { get; init; } = OperationSet.Ours;
 
     /// <summary>
-    /// How long so many bytes take on the slowest network and disk that anything is planned for, in whole milliseconds: nothing for
-    /// what is small.
+    /// Returns the time that the slowest supported network and disk need for <paramref name="bytes"/>, rounded down to milliseconds.
     /// </summary>
     public static TimeSpan SlowestTransfer(long bytes) => TimeSpan.FromMilliseconds(bytes * 1000 / Limits.SlowestBytesPerSecond);
 
-    /// <summary>How long an answer to so many bytes is waited for before they are sent again.</summary>
-    /// <param name="bytes">What is under way.</param>
-    /// <param name="retries">How often it was sent again: it may merely take long, and repetitions would make it take longer.</param>
+    /// <summary>Returns the retransmission timeout.</summary>
+    /// <param name="bytes">The bytes in flight.</param>
+    /// <param name="retries">
+    /// The retransmissions so far. The timeout backs off, because retransmitting a slow transfer makes it slower.
+    /// </param>
     public TimeSpan RetryAfter(long bytes, int retries) => RetryInterval + (SlowestTransfer(bytes) * (1 << Math.Min(retries, 3)));
 
     /// <summary>
-    /// What comes after an index of a log is more than is ever under way in normal operation: more entries than are uncommitted at a time
-    /// and more bytes than one message carries.
+    /// Returns true if the entries after an index exceed, in both number and size, what is in flight in normal operation.
     /// </summary>
     internal bool IsFarBehind(ReplicaLog log, LogIndex after) =>
         log.Last.Index - after > 8 * EntriesInFlightMax && log.BytesAfter(after) > MessageBytes;
 
-    /// <summary>How many bytes of entries go at once to whom they are new: never none.</summary>
+    /// <summary>Returns the size of the next batch of entries, which is at least 1 byte.</summary>
     internal int BytesAtOnce(CatchUpPace pace) => pace.IsUnderWay ? Math.Max(1, MessageBytes / pace.Share) : MessageBytes;
 
-    /// <summary>The majority of the configured servers.</summary>
+    /// <summary>The size of a majority of the configured servers.</summary>
     public int Majority => Quorum.Size(ReplicaCount);
 
-    /// <summary>Every replica in the order of slots.</summary>
+    /// <summary>All replicas, in slot order.</summary>
     public IEnumerable<ReplicaId> Replicas => Enumerable.Range(0, ReplicaCount).Select(static slot => new ReplicaId((byte)slot));
 
-    /// <summary>
-    /// The hash of what all servers must agree on: their addresses in order, the lease and how long it is waited for, what an
-    /// acknowledgement of a lease holder means, and the versions of formats.
-    /// </summary>
-    /// <param name="servers">The configured servers, in the order of slots, as <c>host:port</c>.</param>
-    /// <param name="lease">D; W follows from it.</param>
+    /// <summary>Returns the hash of the settings that all servers must agree on (rule R17).</summary>
+    /// <param name="servers">The configured servers in slot order, as <c>host:port</c>.</param>
+    /// <param name="lease">D, from which W follows.</param>
     /// <param name="countReceived">Option R.</param>
-    /// <param name="formatVersion">Counts the versions of the wire and of the log.</param>
+    /// <param name="formatVersion">The version of the wire and log formats.</param>
     public static ulong HashConfiguration(IReadOnlyList<string> servers, TimeSpan lease, bool countReceived, int formatVersion)
     {
         var text = $"{formatVersion}|{lease.Ticks}|{string.Join('|', servers)}{(countReceived ? "|received" : "")}";

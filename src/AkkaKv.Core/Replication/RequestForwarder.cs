@@ -7,13 +7,13 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// The origin's side of rule R9: gives every submission a number in this incarnation's session, forwards it to whoever leads,
-/// again and under the same number when the leader changes or says nothing, and completes it when this replica applies it.
-/// Applied twice, it takes effect once; not applied in time, its client is told what is known.
+/// The origin's side of rule R9. It numbers each request in this incarnation's session, forwards it to the leader, and completes it when
+/// this replica applies it. It resends a request under the same number after a leader change or a timeout; a request that is logged twice
+/// takes effect once.
 /// </summary>
 internal sealed class RequestForwarder(ReplicationSettings settings, long sessionNonce, EntryTrail trail) : IResultSink
 {
-    /// <summary>Most requests under way; the leader remembers as many to recognise repetitions.</summary>
+    /// <summary>The most requests in flight. The leader remembers as many to detect duplicates.</summary>
     public const int WindowMax = Limits.PendingRequestsMax;
 
     private static readonly Instant LongAgo = new(long.MinValue / 2);
@@ -23,14 +23,14 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     private readonly PatientRequests _patient = new();
     private readonly OperationWriter _commands = new();
 
-    /// <summary>Requests of which nothing was executed, because others in their entry had asked for too much (rule R18).</summary>
+    /// <summary>Requests that were not executed because earlier requests in their entry exhausted its budget (rule R18).</summary>
     private readonly List<long> _crowdedOut = [];
 
     private long _session;
     private Instant _opened = LongAgo;
     private long _pendingBytes;
 
-    /// <summary>Of short requests.</summary>
+    /// <summary>The bytes of short requests in flight.</summary>
     private long _bytesUnderWay;
     private int _turn = 1;
     private Epoch _epoch;
@@ -43,10 +43,10 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
 
     public int Count => _pending.Count + _patient.Count;
 
-    /// <summary>Bytes of the requests under way.</summary>
+    /// <summary>The bytes of all unanswered requests.</summary>
     public long Bytes => _pendingBytes;
 
-    /// <summary>When <see cref="Expire"/> or, with a leader to send to, <see cref="Send"/> may have something to do.</summary>
+    /// <summary>Returns the time at which <see cref="Expire"/> or, if there is a leader, <see cref="Send"/> is due.</summary>
     public Instant NextWake(bool leaderHeard)
     {
         if (Count == 0) return Instant.Never;
@@ -57,16 +57,16 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         return Instant.Min(deadline, (_session == 0 ? _opened : _sweptAt) + settings.RetryInterval);
     }
 
-    /// <summary>No proposal of removals is under way.</summary>
+    /// <summary>Returns true unless a proposal is in flight and has not timed out.</summary>
     public bool MayPropose(Instant now) => !_proposing || _proposedAt + settings.RetryInterval <= now;
 
-    /// <summary>A session submits commands.</summary>
+    /// <summary>Queues a request, or refuses it if too many are pending.</summary>
     public void Add(ClientRequest request, Instant now)
     {
         var pending = new PendingRequest(request, now + settings.RequestTimeout);
         var bytesMax = Limits.PendingRequestBytesMax + (pending.IsPatient ? 0 : Limits.ShortRequestsReserveBytes);
 
-        // One alone always fits: the largest value there can be, with its key, is larger than the bound.
+        // A single request always fits, because the largest value with its key exceeds the limit.
         var isTooMuch = Count > 0 && _pendingBytes + request.Commands.Length > bytesMax;
         if (_pending.IsFull || isTooMuch)
         {
@@ -79,7 +79,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         else _pending.Add(pending);
     }
 
-    /// <summary>Forwards what is new to the leader of this epoch, everything if the leader is, and repeats what stays unanswered.</summary>
+    /// <summary>Forwards new requests, or all requests if the epoch has changed, and retransmits those that have timed out.</summary>
     public void Send(Epoch epoch, Ready ready, Instant now)
     {
         if (epoch != _epoch)
@@ -107,22 +107,19 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     }
 
     /// <summary>
-    /// What was applied has taken so long: others have as much time before the next request that gives way. Without that, whoever asks for
-    /// much again and again would have all the time of all servers, and others a moment between two of his requests.
+    /// Delays the next large request by as long as the last entries took to apply. Otherwise a client that repeats expensive requests would
+    /// take nearly all the time of every server.
     /// </summary>
     public void Rest(Instant now, TimeSpan took) => _patient.Rest(now + took);
 
-    /// <summary>
-    /// A snapshot took the place of entries that were never applied here one by one: what became of our requests in them must be told
-    /// again.
-    /// </summary>
+    /// <summary>Resends all pending requests, because a snapshot has replaced entries whose results this replica never saw.</summary>
     public void OnOutcomesMissed()
     {
         _missedBefore = _pending.Next;
         StartOver();
     }
 
-    /// <summary>Gathers removals of keys of one database, for <see cref="Propose"/>.</summary>
+    /// <summary>Adds the removal of keys in one database to the next proposal.</summary>
     public void Remove<T>(List<Item> items, int database)
         where T : RemovalIfUnchanged
     {
@@ -137,8 +134,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     public void ExpireStaging() => _commands.Begin(OperationTable.Get<ExpireStaging>(), arguments: 0);
 
     /// <summary>
-    /// Proposes what <see cref="Remove"/> has gathered: keys that have expired (rule R14), and others that make room (rule R23). Repeating
-    /// it is harmless, so it needs no session.
+    /// Proposes the accumulated expiries (rule R14) and evictions (rule R23). They are idempotent, so they need no session.
     /// </summary>
     public void Propose(Epoch epoch, Ready ready, Instant now)
     {
@@ -180,14 +176,14 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
                 LoseSession();
                 break;
             case RequestOutcome.Stale:
-                break; // Its client was told already.
+                break; // The client already has its reply.
         }
     }
 
     public IClientReplySink? OriginOf(long sessionId, long sequence) =>
         sessionId != 0 && sessionId == _session ? _pending[sequence]?.Request.Sink : null;
 
-    /// <summary>Answers the requests that waited too long: what was never sent to any leader was certainly never executed.</summary>
+    /// <summary>Fails the requests whose deadline has passed. A request that was never sent is known not to have been executed.</summary>
     public void Expire(bool majorityReachable, Instant now)
     {
         while (_pending.Count > 0 && _pending[_pending.Low] is { } oldest && oldest.Deadline <= now)
@@ -199,8 +195,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         foreach (var waiting in _patient.TakeOut(waiting => waiting.Deadline <= now)) Refuse(waiting, StatusOf(waiting, majorityReachable));
     }
 
-    /// <summary>Refuses what was sent to no leader yet and has a command with one of these flags.</summary>
-    /// <returns>How many submissions, and how many have such a command and were sent.</returns>
+    /// <summary>Refuses the unsent requests that contain a command with one of the flags.</summary>
+    /// <returns>The number of matching requests that were refused, and the number that were already sent.</returns>
     public (int Refused, int Sent) RefuseUnsent(CommandFlags flags, ReplyStatus status)
     {
         var reader = new OperationReader();
@@ -228,7 +224,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         return (refused, sent);
     }
 
-    /// <summary>Answers everything: the replica stops.</summary>
+    /// <summary>Fails all requests, because the replica stops serving.</summary>
     public void GiveUp(bool majorityReachable)
     {
         while (_pending.Count > 0)
@@ -249,26 +245,26 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     {
         if (sequence == -_proposal) _proposing = false;
         if (sequence != sessionNonce || _session != 0) return;
-        if (!results.IsEmpty && RespNumber.TryParse(results.Span[1..^2], out var opened)) _session = opened; // Empty when it had to wait.
+        if (!results.IsEmpty && RespNumber.TryParse(results.Span[1..^2], out var opened)) _session = opened; // Empty if deferred.
         StartOver();
     }
 
     /// <summary>
-    /// Who was crowded out is in front when the one who asked for too much submits the rest of that. If their sessions did it, he would be
-    /// the first to know, and in front of them again and again.
+    /// Resubmits displaced requests before the rest of the request that exhausted the budget. If clients resubmitted them, that request's
+    /// client would learn its result first and be ahead every time.
     /// </summary>
     private void SubmitAnew(Instant now)
     {
         foreach (var sequence in _crowdedOut)
         {
-            if (_pending.IsFull) Complete(sequence, new ClientReply(ReplyStatus.Committed, default)); // Then its client does it.
+            if (_pending.IsFull) Complete(sequence, new ClientReply(ReplyStatus.Committed, default)); // The client resubmits it.
             else if (Take(sequence) is { } request) Add(request.Request, now);
         }
 
         _crowdedOut.Clear();
     }
 
-    /// <summary>Everything is sent once more: to another leader, or for another answer.</summary>
+    /// <summary>Marks all pending requests to be sent again.</summary>
     private void StartOver()
     {
         _cursor = 0;
@@ -292,7 +288,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         ready.ToLeader(epoch.Leader, new Message.Forward(epoch, buffer.WrittenMemory, Again: true));
     }
 
-    /// <summary>Sends the next requests from the cursor, as many as fit in a message. A long one travels alone.</summary>
+    /// <summary>Sends the requests from the cursor on that fit in one message. A large request is sent alone.</summary>
     private void Forward(Ready ready, Instant now)
     {
         var end = _cursor;
@@ -337,7 +333,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         if (buffer.WrittenCount > 0) ready.ToLeader(_epoch.Leader, new Message.Forward(_epoch, buffer.WrittenMemory, Again: false));
     }
 
-    /// <returns>How many bytes of the room it takes.</returns>
+    /// <summary>Encodes a request and marks it as sent.</summary>
+    /// <returns>The number of bytes written.</returns>
     private int Write(Span<byte> room, long sequence, PendingRequest request, Instant now)
     {
         var commands = request.Request.Commands.Span;
@@ -369,8 +366,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     }
 
     /// <summary>
-    /// The cluster forgot this session: it has seen several later runs of this server. Whether what was sent took effect cannot be
-    /// learned any more; the rest goes on in a new session.
+    /// Handles the eviction of this session by later incarnations of this server. The outcome of sent requests is unknown; the others
+    /// continue in a new session.
     /// </summary>
     private void LoseSession()
     {

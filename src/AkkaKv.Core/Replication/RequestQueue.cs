@@ -3,9 +3,9 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Forwarded requests that are not in an entry yet: the open batch. It grows while all replication slots are taken, and becomes an
-/// entry as soon as one is free. Repetitions within an epoch are recognised here, so that the log is not filled with them; what takes
-/// effect once is decided at application. Long requests have a line of their own, and the two take turns.
+/// The forwarded requests that are not in an entry yet. The batch grows while the limit of uncommitted entries is reached. Duplicates
+/// within an epoch are dropped here only to keep the log short; exactly-once execution is decided when an entry is applied. Long requests
+/// have their own queue, and the two queues alternate.
 /// </summary>
 internal sealed class RequestQueue(int replicas, OperationSet known)
 {
@@ -15,21 +15,21 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
     private readonly OperationReader _reader = new(known);
     private bool _isTurnOfLong;
 
-    /// <summary>Commands of higher feature levels are not taken (rule R22).</summary>
+    /// <summary>The cluster's feature level. Commands of a higher level are rejected (rule R22).</summary>
     public int Level { get; set; } = 1;
 
     public bool IsEmpty => _pieces.Count == 0 && _long.Count == 0;
 
-    /// <summary>Bytes of what waits.</summary>
+    /// <summary>The bytes of all queued requests.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Takes what is new of the requests.</summary>
-    /// <returns>False if the bytes are not requests.</returns>
+    /// <summary>Queues the requests that are not duplicates.</summary>
+    /// <returns>False if the bytes are not valid requests.</returns>
     public bool TryAdd(ReplicaId from, Message.Forward forward)
     {
         var requests = forward.Requests;
         if (!RequestCodec.Validate(requests.Span, _reader, Level)) return false;
-        if (Bytes + requests.Length > Limits.LeaderQueueBytesMax) return true; // Its origin repeats it.
+        if (Bytes + requests.Length > Limits.LeaderQueueBytesMax) return true; // The origin retransmits.
 
         var rest = requests.Span;
         var start = 0;
@@ -51,9 +51,9 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         return true;
     }
 
-    /// <summary>The payload of the next entry: a long request, or as many pieces as fit, one at least.</summary>
-    /// <param name="mayBeLong">Otherwise long requests wait.</param>
-    /// <returns>Nothing when nothing waits that may be taken.</returns>
+    /// <summary>Returns the payload of the next entry: one long request, or as many short ones as fit.</summary>
+    /// <param name="mayBeLong">Whether a long request may be taken.</param>
+    /// <returns>The payload; empty if no request is eligible.</returns>
     public ReadOnlyMemory<byte> Take(bool mayBeLong)
     {
         var isLong = mayBeLong && _long.Count > 0 && (_isTurnOfLong || _pieces.Count == 0);
@@ -92,7 +92,7 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         return payload;
     }
 
-    /// <summary>Takes good requests as they are.</summary>
+    /// <summary>Queues valid requests without further checks.</summary>
     public void Add(ReadOnlyMemory<byte> piece)
     {
         if (piece.IsEmpty) return;
@@ -100,7 +100,9 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         Bytes += piece.Length;
     }
 
-    /// <summary>The numbers of one origin's newest session that this leader has taken: a bit each, from the session's low on.</summary>
+    /// <summary>
+    /// The sequence numbers that this leader has accepted from one origin's newest session: one bit each, from the lowest pending one.
+    /// </summary>
     private sealed class SeenRequests
     {
         private readonly ulong[] _bits = new ulong[RequestForwarder.WindowMax / 64];
@@ -109,7 +111,7 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
 
         public bool TryAdd(long session, long sequence, long low)
         {
-            if (session < _session) return false; // Of an earlier run of that server: nobody waits for it.
+            if (session < _session) return false; // An earlier incarnation, whose clients are gone.
             if (session > _session)
             {
                 Array.Clear(_bits);

@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>Collects the pieces of one snapshot at a time, in order, into a file that the host keeps aside until it is complete.</summary>
+/// <summary>Receives one snapshot at a time, in order, into a temporary file of the host.</summary>
 internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready)
 {
     private SnapshotTransfer _transfer;
@@ -11,13 +11,13 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
     private bool _installing;
     private Instant _movedAt;
 
-    /// <summary>What arrives, or nothing.</summary>
+    /// <summary>The transfer in progress; null if there is none.</summary>
     public SnapshotTransfer? Transfer => _length > 0 ? _transfer : null;
 
-    /// <summary>Blank store that the arriving snapshot makes a voter, and of which cluster; none otherwise.</summary>
+    /// <summary>The uninitialized store that the incoming snapshot makes a voter, and its cluster.</summary>
     public (StoreId Store, ClusterId Cluster) Seed { get; private set; }
 
-    /// <summary>A piece arrived that is wanted.</summary>
+    /// <summary>Processes a chunk of a snapshot that the replica needs.</summary>
     public void OnChunk(ReplicaId from, Message.SnapshotChunk chunk, Instant now)
     {
         var transfer = new SnapshotTransfer(chunk.Epoch, chunk.Transfer, from);
@@ -49,7 +49,7 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
         }
     }
 
-    /// <summary>The host has written so many bytes.</summary>
+    /// <summary>Acknowledges the bytes that the host has written, and installs the snapshot when it is complete.</summary>
     public void OnWritten(SnapshotTransfer transfer, long written)
     {
         if (Transfer != transfer || written <= _written || _handed < written) return;
@@ -60,8 +60,8 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
         ready.Effects.Add(new Effect.InstallSnapshot(_transfer, _position));
     }
 
-    /// <summary>The snapshot is installed, or is no good or could not be written: room for another one.</summary>
-    /// <returns>False if it was not this one.</returns>
+    /// <summary>Ends a transfer that was installed or has failed, so that another can begin.</summary>
+    /// <returns>False if it is not the current transfer.</returns>
     public bool Finish(SnapshotTransfer transfer, bool done)
     {
         if (Transfer != transfer || (done && !_installing)) return false;
@@ -72,8 +72,8 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
     }
 
     /// <summary>
-    /// A leader may order a snapshot of one replica and then of another, while the first still sends. If each began anew what the other
-    /// had begun, neither would ever get through: so the second one's turn comes when the first has been silent for long.
+    /// Returns true if a new transfer may replace the current one. The leader may order a second sender while the first is still active. If
+    /// they displaced each other neither would finish, so the second waits until the first has timed out.
     /// </summary>
     private bool MayBegin(SnapshotTransfer transfer, Instant now) =>
         !_installing && (Transfer is not { } current || transfer.Peer == current.Peer || transfer.Epoch > current.Epoch

@@ -1,8 +1,8 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Streams snapshots of this replica to others, on a leader's order: pieces of <see cref="ReplicationSettings.SnapshotChunkBytes"/>,
-/// so many under way at a time, from the first unacknowledged one again when nothing moves. Entries and heartbeats get between.
+/// Streams this replica's snapshots to other replicas, in chunks of <see cref="ReplicationSettings.SnapshotChunkBytes"/> with a bounded
+/// window, so that entries and heartbeats are interleaved. After a timeout it resends from the first unacknowledged chunk.
 /// </summary>
 internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
 {
@@ -21,7 +21,7 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
         }
     }
 
-    /// <summary>The leader orders a snapshot for a replica; a repeated order changes nothing.</summary>
+    /// <summary>Starts a transfer that the leader has ordered. A repeated order changes nothing.</summary>
     public void OnOrder(Message.SendSnapshot order, ClusterId cluster, LogIndex atLeast, Instant now)
     {
         var transfer = new SnapshotTransfer(order.Epoch, order.Transfer, order.To);
@@ -42,7 +42,7 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
     {
         if (Find(transfer) is not { Length: 0 } sending)
         {
-            ready.Effects.Add(new Effect.CloseSnapshot(transfer)); // Not wanted any more.
+            ready.Effects.Add(new Effect.CloseSnapshot(transfer)); // The transfer was cancelled.
             return;
         }
 
@@ -85,10 +85,10 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
             if (sending.Length == 0 || now < sending.MovedAt + settings.RetryInterval) continue;
             sending.MovedAt = now;
 
-            // Nothing moves, and the receiver has less than it once had: it restarted, or had no room. It begins anew.
+            // A receiver that reports less than before has restarted or ran out of disk space, so the transfer goes back too.
             sending.Acknowledged = Math.Min(sending.Acknowledged, sending.Reported);
 
-            // Complete but not installed yet: a repeated last piece asks how it goes.
+            // If the snapshot is complete but not installed yet, resending the last byte polls the receiver.
             var repeat = sending.Acknowledged == sending.Length ? Math.Max(0, sending.Length - 1) : sending.Acknowledged;
             sending.Next = repeat;
             Pump(sending);
@@ -130,12 +130,12 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
 
         public LogPosition Position { get; set; }
 
-        /// <summary>0 until it is open.</summary>
+        /// <summary>The size of the snapshot; 0 until it is open.</summary>
         public long Length { get; set; }
 
         public long Acknowledged { get; set; }
 
-        /// <summary>What the receiver said last.</summary>
+        /// <summary>The offset that the receiver reported last.</summary>
         public long Reported { get; set; }
 
         public long Next { get; set; }

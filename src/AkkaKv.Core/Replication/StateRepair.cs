@@ -43,10 +43,10 @@ internal sealed class StateRepair(ReplicationSettings settings)
         _ => Divergence.Repairing,
     };
 
-    /// <summary>Nothing may be served from the replica's state.</summary>
+    /// <summary>Whether the replica's state must not be served.</summary>
     public bool IsDiverged => _phase != Phase.Healthy;
 
-    /// <summary>The replica waits for a snapshot, and applies nothing.</summary>
+    /// <summary>Whether the replica is waiting for a snapshot, and applies nothing.</summary>
     public bool IsFetching => _phase == Phase.Fetching;
 
     /// <summary>Notes that the current state is wrong.</summary>

@@ -1,9 +1,9 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// The leader knows that this store acknowledged what it does not hold any more: somebody put an older copy of its files back
-/// (rule R12, hole H33). It has forgotten what others rely on, so it must neither vote nor acknowledge: the host ends the process,
-/// and the store is used again only when its files are set aside and the other servers fill it anew.
+/// The store lacks a promise or entries that it acknowledged, because it was restored from an older copy (rule R12, hazard H33). It must
+/// neither vote nor acknowledge, so the host ends the process. The server can return only after its files are set aside and the other
+/// servers seed a new store.
 /// </summary>
 public sealed class StoreWentBackException : Exception
 {
@@ -11,7 +11,7 @@ public sealed class StoreWentBackException : Exception
     {
     }
 
-    /// <param name="message">What the store acknowledged and what it holds.</param>
+    /// <param name="message">What the store acknowledged, and what it contains now.</param>
     public StoreWentBackException(string message)
         : base(message)
     {

@@ -3,7 +3,9 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
 
-/// <summary>How a leader gets an epoch: promises from a majority of voters, its own first; the best log among them wins (R2, R3).</summary>
+/// <summary>
+/// Acquires an epoch: collects promises from a majority that includes the own replica, and selects the best log (R2, R3).
+/// </summary>
 internal sealed class Takeover
 {
     private readonly ReplicationSettings _settings;
@@ -15,10 +17,11 @@ internal sealed class Takeover
     private readonly Instant[] _heardAt;
     private Instant? _heardMajorityAt;
 
-    /// <param name="settings">What the servers agree on.</param>
-    /// <param name="rules">The rules.</param>
-    /// <param name="epoch">The epoch to get.</param>
-    /// <param name="knownBlank">Stores that were known to be blank before any replica could hear of this epoch.</param>
+    /// <summary>Starts a takeover.</summary>
+    /// <param name="settings">The replication settings.</param>
+    /// <param name="rules">The protocol rules.</param>
+    /// <param name="epoch">The epoch to acquire.</param>
+    /// <param name="knownBlank">The stores that were known to be uninitialized before any replica could learn of this epoch.</param>
     public Takeover(ReplicationSettings settings, ProtocolRules rules, Epoch epoch, BlankStores knownBlank)
     {
         _settings = settings;
@@ -35,16 +38,16 @@ internal sealed class Takeover
 
     public Epoch Epoch { get; }
 
-    /// <summary>By slot: its store was known to be blank before this epoch began.</summary>
+    /// <summary>For each slot, whether its store was known to be uninitialized before this epoch began.</summary>
     public bool[] KnownBlank { get; }
 
-    /// <summary>By then, on the leader's clock, no lease of an older epoch is left.</summary>
+    /// <summary>The time on the leader's clock by which all leases of older epochs have expired.</summary>
     public Instant LeasesEnd { get; private set; }
 
-    /// <summary>The cluster's time at that moment, in Unix microseconds (R14).</summary>
+    /// <summary>Cluster time when the takeover completed, in Unix microseconds (R14).</summary>
     public long Time { get; private set; }
 
-    /// <summary>The feature level that the cluster has at least (R22).</summary>
+    /// <summary>A lower bound for the cluster's feature level (R22).</summary>
     public int Level => _promises.Max(static promise => promise?.Levels.Agreed ?? 1);
 
     /// <summary>The promise with the best log.</summary>
@@ -52,17 +55,17 @@ internal sealed class Takeover
 
     public ReplicaId BestReplica { get; private set; }
 
-    /// <summary>The promise beside the leader came from a store that the cluster has replaced.</summary>
+    /// <summary>Whether the own replica's promise came from a store that the cluster has replaced.</summary>
     public bool IsOwnRejected { get; private set; }
 
-    /// <summary>The stores of all slots as far as the promises tell.</summary>
+    /// <summary>The store of each slot according to the best log.</summary>
     public StoreRegistry Stores => Best.Stores;
 
     public bool HasPromised(ReplicaId replica) => _promises[replica.Slot] is not null;
 
     public bool IsBlank(ReplicaId replica) => _blank[replica.Slot] != StoreId.None && !HasPromised(replica);
 
-    /// <summary>The store that promised, or is blank.</summary>
+    /// <summary>Returns the store that promised or reported that it is uninitialized.</summary>
     public StoreId StoreOf(ReplicaId replica) => _promises[replica.Slot]?.Store ?? _blank[replica.Slot];
 
     public void OnPromised(ReplicaId from, Message.Promised promised, Instant now)
@@ -81,10 +84,10 @@ internal sealed class Takeover
     }
 
     /// <summary>
-    /// True once a majority has promised, the own replica among them; then the rest is known. If their clocks do not agree what time it is,
-    /// the others are waited for a little.
+    /// Returns true, and computes the results, once a majority that includes the own replica has promised. If their clocks disagree, it
+    /// waits briefly for the other replicas.
     /// </summary>
-    /// <param name="rejected">Stores that are not the ones that the cluster knows (hole H33); their promises do not count.</param>
+    /// <param name="rejected">Receives a notice for each promise from a replaced store (hazard H33). Such promises do not count.</param>
     public bool IsComplete(Instant now, List<Notice> rejected)
     {
         FindBest();
@@ -127,7 +130,7 @@ internal sealed class Takeover
         return isCertain;
     }
 
-    /// <summary>Somebody has led since it was learned which stores are blank: they may have been filled and lost again.</summary>
+    /// <summary>Forgets the uninitialized stores, because another leader has led since. They may have been seeded and lost again.</summary>
     private void ForgetBlank()
     {
         Array.Clear(_blank);
@@ -144,14 +147,14 @@ internal sealed class Takeover
             BestReplica = new ReplicaId(slot);
         }
 
-        // Of equal logs the own one: nothing has to be fetched.
+        // Among equal logs the own one wins, because nothing has to be fetched.
         if (_promises[_settings.Self.Slot] is { } own && best is not null && !_rules.IsBetter(best, own)) BestReplica = _settings.Self;
     }
 }
 
-/// <summary>Stores that are blank, as a leader learned in its epoch.</summary>
-/// <param name="In">That epoch.</param>
-/// <param name="BySlot">The stores; <see cref="StoreId.None"/> for whose is not blank. Empty: none is.</param>
+/// <summary>The uninitialized stores that a leader found.</summary>
+/// <param name="In">The epoch in which it found them.</param>
+/// <param name="BySlot">The store of each slot, or <see cref="StoreId.None"/> if it is initialized. The array is empty if all are.</param>
 internal sealed record BlankStores(Epoch In, StoreId[] BySlot)
 {
     public static BlankStores None { get; } = new(Epoch.None, []);

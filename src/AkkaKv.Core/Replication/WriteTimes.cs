@@ -1,17 +1,17 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>Where the time of writes goes, counted for each entry. The disk's part in it is counted by the log's writer.</summary>
+/// <summary>Latency histograms of the stages of a write, with one sample per entry. The log writer measures the disk.</summary>
 public sealed class WriteTimes
 {
-    /// <summary>At the leader, from the first request until its entry begins: as long as others are under way.</summary>
+    /// <summary>At the leader: from the arrival of an entry's first request until the entry is appended.</summary>
     public Histogram Queue { get; } = new();
 
-    /// <summary>At the leader, from then until the entry is on enough disks.</summary>
+    /// <summary>At the leader: from appending an entry until it is committed.</summary>
     public Histogram Replicate { get; } = new();
 
-    /// <summary>At each server, until what was committed is in its map.</summary>
+    /// <summary>At each server: the time to apply a batch of committed entries.</summary>
     public Histogram Apply { get; } = new();
 
-    /// <summary>Somebody wants to know it of single commands, too. Asked for every entry.</summary>
+    /// <summary>Returns whether individual commands are being traced. It is called for every entry.</summary>
     public Func<bool> AreTraced { get; init; } = static () => false;
 }
