@@ -76,9 +76,9 @@ public sealed class LcsTests
         return table;
     }
 
-    private static List<CommonStretch> Trace(byte[] a, byte[] b, int[,] table)
+    private static List<CommonRun> Trace(byte[] a, byte[] b, int[,] table)
     {
-        var stretches = new List<CommonStretch>();
+        var stretches = new List<CommonRun>();
         var (i, j, length) = (a.Length, b.Length, 0);
         while (true)
         {
@@ -88,7 +88,7 @@ public sealed class LcsTests
                 continue;
             }
 
-            if (length > 0) stretches.Add(new CommonStretch(i, j, length));
+            if (length > 0) stretches.Add(new CommonRun(i, j, length));
             length = 0;
             if (i == 0 || j == 0) return stretches;
             if (table[i - 1, j] > table[i, j - 1]) i--;

@@ -109,20 +109,20 @@ public sealed class StreamDumpTests
     public void A_few_bytes_do_not_become_many_long_entries(int entries, string? error)
     {
         var pack = new ListPackWriter();
-        foreach (var number in new[] { entries, 0, 1 }) pack.Number(number);
-        pack.Text(new byte[1_000_000]);
-        pack.Number(0);
+        foreach (var number in new[] { entries, 0, 1 }) pack.WriteNumber(number);
+        pack.WriteString(new byte[1_000_000]);
+        pack.WriteNumber(0);
         for (var i = 1; i <= entries; i++)
         {
-            foreach (var number in new[] { 2, i, 0, 7, 4 }) pack.Number(number);
+            foreach (var number in new[] { 2, i, 0, 7, 4 }) pack.WriteNumber(number);
         }
 
         var dump = new DumpWriter();
-        dump.Type(DumpType.Stream);
-        dump.Number(1);
-        dump.Text(new byte[16]);
-        dump.Text(pack.Complete());
-        foreach (var number in new[] { entries, entries, 0, 1, 0, 0, 0, entries, 0 }) dump.Number(number);
+        dump.WriteType(DumpType.Stream);
+        dump.WriteNumber(1);
+        dump.WriteString(new byte[16]);
+        dump.WriteString(pack.Complete());
+        foreach (var number in new[] { entries, entries, 0, 1, 0, 0, 0, entries, 0 }) dump.WriteNumber(number);
         var found = TestCommands.Validate("RESTORE", "k", "0", Text(dump.Complete(10)));
         Assert.Equal(error, found?[..(error?.Length ?? 0)]);
     }
@@ -132,15 +132,15 @@ public sealed class StreamDumpTests
     public void Too_many_consumers_are_refused_before_they_are_logged()
     {
         var dump = new DumpWriter();
-        dump.Type(DumpType.Stream);
-        foreach (var number in new[] { 0, 0, 0, 0, 0, 0, 0, 0, 0, 1 }) dump.Number(number);
-        dump.Text("group"u8);
-        foreach (var number in new[] { 0, 0, 0, 0, 100_000 }) dump.Number(number);
+        dump.WriteType(DumpType.Stream);
+        foreach (var number in new[] { 0, 0, 0, 0, 0, 0, 0, 0, 0, 1 }) dump.WriteNumber(number);
+        dump.WriteString("group"u8);
+        foreach (var number in new[] { 0, 0, 0, 0, 100_000 }) dump.WriteNumber(number);
         for (var i = 0; i < 100_000; i++)
         {
-            dump.Text(Bytes($"{i}"));
-            dump.Int64(0);
-            dump.Number(0);
+            dump.WriteString(Bytes($"{i}"));
+            dump.WriteInt64(0);
+            dump.WriteNumber(0);
         }
 
         var error = TestCommands.Validate("RESTORE", "k", "0", Text(dump.Complete(10)));

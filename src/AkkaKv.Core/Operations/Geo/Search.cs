@@ -29,8 +29,8 @@ internal sealed class GeoRadiusByMemberRo() : SearchOperation(
     CommandFlags.ReadOnly, KeyPlaces.One);
 
 /// <summary>Answers the members, or how many there are where they are stored.</summary>
-internal abstract class SearchOperation(int code, string line, string summary, SearchForm form, CommandFlags flags, KeyPlaces keys)
-    : Operation(code, "geo", line, summary, flags, keys)
+internal abstract class SearchOperation(int code, string syntax, string summary, SearchForm form, CommandFlags flags, KeyPlaces keys)
+    : Operation(code, "geo", syntax, summary, flags, keys)
 {
     protected const CommandFlags Writes = CommandFlags.Write | CommandFlags.DenyOutOfMemory;
     protected const string Area =

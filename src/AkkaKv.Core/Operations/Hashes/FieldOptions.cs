@@ -9,7 +9,7 @@ internal struct FieldOptions
     private int _length;
     private bool _hasExpiry;
 
-    private enum Command
+    private enum FieldCommand
     {
         Expire,
         Get,
@@ -26,23 +26,23 @@ internal struct FieldOptions
 
     public string? Error { get; private set; }
 
-    public static FieldOptions OfExpire(RequestArguments arguments) => new FieldOptions().Read(arguments, 3, Command.Expire, "");
+    public static FieldOptions OfExpire(RequestArguments arguments) => new FieldOptions().Read(arguments, 3, FieldCommand.Expire, "");
 
     public static FieldOptions OfGet(RequestArguments arguments) =>
-        new FieldOptions { Expiry = Expiry.Keep }.Read(arguments, 2, Command.Get, "hgetex");
+        new FieldOptions { Expiry = Expiry.Keep }.Read(arguments, 2, FieldCommand.Get, "hgetex");
 
-    public static FieldOptions OfSet(RequestArguments arguments) => new FieldOptions().Read(arguments, 2, Command.Set, "hsetex");
+    public static FieldOptions OfSet(RequestArguments arguments) => new FieldOptions().Read(arguments, 2, FieldCommand.Set, "hsetex");
 
     /// <summary>The fields; for HSETEX, each is followed by its value.</summary>
     public readonly RequestArguments FieldsIn(RequestArguments arguments) => arguments.Slice(_first, _length);
 
-    private FieldOptions Read(RequestArguments arguments, int start, Command command, string name)
+    private FieldOptions Read(RequestArguments arguments, int start, FieldCommand command, string name)
     {
         for (var i = start; i < arguments.Count && Error is null; i++)
         {
             Error = arguments.Is(i, "FIELDS"u8) ? ReadFields(arguments, ref i, command, name)
-                : command == Command.Expire ? ReadCondition(arguments, i)
-                : command == Command.Set && (arguments.Is(i, "FNX"u8) || arguments.Is(i, "FXX"u8)) ? ReadExistence(arguments, i)
+                : command == FieldCommand.Expire ? ReadCondition(arguments, i)
+                : command == FieldCommand.Set && (arguments.Is(i, "FNX"u8) || arguments.Is(i, "FXX"u8)) ? ReadExistence(arguments, i)
                 : ReadExpiry(arguments, ref i, command, name);
         }
 
@@ -51,16 +51,16 @@ internal struct FieldOptions
     }
 
     /// <summary>Reads the list and leaves <paramref name="i"/> at its last argument.</summary>
-    private string? ReadFields(RequestArguments arguments, ref int i, Command command, string name)
+    private string? ReadFields(RequestArguments arguments, ref int i, FieldCommand command, string name)
     {
         if (_first > 0) return "ERR FIELDS keyword specified multiple times";
         _first = i + 2;
         var available = arguments.Count - _first;
-        if (command == Command.Expire && available < 1) return "ERR FIELDS requires at least numfields and one field argument";
+        if (command == FieldCommand.Expire && available < 1) return "ERR FIELDS requires at least numfields and one field argument";
         if (available < 0) return Errors.WrongNumberOfArguments(name);
         if (!RespNumber.TryParse(arguments[i + 1], out var count) || count is <= 0 or > int.MaxValue)
-            return command == Command.Expire ? "ERR Parameter `numFields` should be greater than 0" : "ERR invalid number of fields";
-        if (command == Command.Set) count *= 2;
+            return command == FieldCommand.Expire ? "ERR Parameter `numFields` should be greater than 0" : "ERR invalid number of fields";
+        if (command == FieldCommand.Set) count *= 2;
         if (count > available) return "ERR wrong number of arguments";
         _length = (int)count;
         i += 1 + _length;
@@ -82,9 +82,9 @@ internal struct FieldOptions
     }
 
     /// <summary>Reads an expiry option and leaves <paramref name="i"/> at its last argument.</summary>
-    private string? ReadExpiry(RequestArguments arguments, ref int i, Command command, string name)
+    private string? ReadExpiry(RequestArguments arguments, ref int i, FieldCommand command, string name)
     {
-        var isSet = command == Command.Set;
+        var isSet = command == FieldCommand.Set;
         var hasTime = ExpiryOption.TryRead(arguments, i, name, out var expiry, out var error, isOfField: true);
         if (!hasTime && !arguments.Is(i, isSet ? "KEEPTTL"u8 : "PERSIST"u8)) return Unknown(arguments[i]);
         if (_hasExpiry) return $"ERR Only one of EX, PX, EXAT, PXAT or {(isSet ? "KEEPTTL" : "PERSIST")} arguments can be specified";

@@ -3,9 +3,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Hashes;
 
-/// <summary>With a negative count a field may come several times.</summary>
+/// <summary>With a negative count, a field may be returned more than once.</summary>
 internal sealed class HRandField() : Operation(
-    148, "hash", "HRANDFIELD key [count [WITHVALUES]]", "Returns some fields of a hash.",
+    148, "hash", "HRANDFIELD key [count [WITHVALUES]]", "Returns random fields of a hash.",
     CommandFlags.ReadOnly | CommandFlags.Varies | CommandFlags.TakesLong, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) => Chances.CheckCountWith(arguments, "WITHVALUES"u8);
@@ -15,8 +15,8 @@ internal sealed class HRandField() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
-        var places = hash.PlacesHere();
-        if (places is not null) x.Visit(2 * hash.Elements.Count); // Each was looked at, and its time.
-        x.Some(hash.Elements, places);
+        var liveIndexes = hash.PlacesHere();
+        if (liveIndexes is not null) x.Visit(2 * hash.Elements.Count); // Every field and its expiry were read.
+        x.Some(hash.Elements, liveIndexes);
     }
 }

@@ -49,7 +49,8 @@ internal sealed class HStrLen() : Operation(
 }
 
 internal sealed class HExists() : Operation(
-    144, "hash", "HEXISTS key field", "Says if a hash has a field.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures,
+    144, "hash", "HEXISTS key field", "Checks whether a hash has a field.",
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures,
     KeyPlaces.One)
 {
     internal override void Run(ref Execution x)

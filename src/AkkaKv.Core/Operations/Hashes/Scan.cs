@@ -3,7 +3,8 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Operations.Hashes;
 
 internal sealed class HScan() : ElementScan<HashValue>(
-    149, "hash", "HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES]", "Walks over the fields of a hash in pieces.", "NOVALUES")
+    149, "hash", "HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES]", "Iterates over the fields of a hash with a cursor.",
+    "NOVALUES")
 {
     protected override bool IsHere(HashValue collection, in Place place) => collection.IsHere(place);
 }

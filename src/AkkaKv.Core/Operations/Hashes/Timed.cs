@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Hashes;
 
 internal sealed class HGetDel() : Operation(
-    169, "hash", "HGETDEL key FIELDS numfields field [field ...]", "Returns the values of fields and removes them.",
+    169, "hash", "HGETDEL key FIELDS numfields field [field ...]", "Returns the values of fields and deletes them.",
     CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
 {
     private protected override string EventName => "hdel";
@@ -16,7 +16,7 @@ internal sealed class HGetDel() : Operation(
     {
         if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
         var fields = x.Arguments.From(4);
-        var firsts = FieldList.Firsts(fields);
+        var firsts = FieldList.FirstOccurrences(fields);
         x.Reply.Array(fields.Count);
         for (var i = 0; i < fields.Count; i++) x.Reply.ValueOf(firsts[i] == i ? hash.Find(fields[i]) : default);
         var before = hash.Count;
@@ -25,7 +25,7 @@ internal sealed class HGetDel() : Operation(
     }
 }
 
-/// <summary>Without an option the times stay.</summary>
+/// <summary>Without an option, the expiry times are preserved.</summary>
 internal sealed class HGetEx() : Operation(
     170, "hash", "HGETEX key [" + ExpiryOption.Syntax + "|PERSIST] FIELDS numfields field [field ...]",
     "Returns the values of fields and sets their expiry.", CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
@@ -41,13 +41,13 @@ internal sealed class HGetEx() : Operation(
         if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
         var expireAt = expiry.Kind is ExpiryKind.None or ExpiryKind.Keep ? Item.NoExpiry : expiry.Resolve(x.Now);
         var fields = options.FieldsIn(x.Arguments);
-        var firsts = FieldList.Firsts(fields);
+        var firsts = FieldList.FirstOccurrences(fields);
         var areChanged = new bool[fields.Count];
         x.Reply.Array(fields.Count);
         for (var i = 0; i < fields.Count; i++)
         {
-            var isGone = expireAt <= x.ExpiryTime && firsts[i] != i;
-            var field = isGone ? default : hash.Find(fields[i]);
+            var isDeleted = expireAt <= x.ExpiryTime && firsts[i] != i;
+            var field = isDeleted ? default : hash.Find(fields[i]);
             x.Reply.ValueOf(field);
             areChanged[i] = field.IsFound && expiry.Kind != ExpiryKind.Keep && firsts[i] == i && expireAt != hash.ExpiryOf(fields[i]);
         }
@@ -57,7 +57,7 @@ internal sealed class HGetEx() : Operation(
     }
 }
 
-/// <summary>Sets all of the fields or none: FNX if none of them exists, FXX if all do. Answers 1 or 0.</summary>
+/// <summary>Sets all of the fields or none: with FNX only if none exists, with FXX only if all do. Replies with 1 or 0.</summary>
 internal sealed class HSetEx() : Operation(
     171, "hash", "HSETEX key [FNX|FXX] [" + ExpiryOption.Syntax + "|KEEPTTL] FIELDS numfields field value [field value ...]",
     "Sets fields with an expiry.", CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)

@@ -4,8 +4,8 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Hashes;
 
-/// <summary>Answers how many of the fields are new.</summary>
-internal sealed class HSet() : HashWrite(130, "HSET", "Sets fields of a hash.")
+/// <summary>Replies with the number of fields added.</summary>
+internal sealed class HSet() : HashSetOperation(130, "HSET", "Sets fields of a hash.")
 {
     internal override void Run(ref Execution x)
     {
@@ -13,7 +13,7 @@ internal sealed class HSet() : HashWrite(130, "HSET", "Sets fields of a hash.")
     }
 }
 
-internal sealed class HMSet() : HashWrite(131, "HMSET", "The old name of HSET; answers OK.")
+internal sealed class HMSet() : HashSetOperation(131, "HMSET", "Deprecated form of HSET that replies with OK.")
 {
     internal override void Run(ref Execution x)
     {
@@ -21,8 +21,8 @@ internal sealed class HMSet() : HashWrite(131, "HMSET", "The old name of HSET; a
     }
 }
 
-/// <summary>Of equal fields the last one wins.</summary>
-internal abstract class HashWrite(int code, string name, string summary) : Operation(
+/// <summary>If a field is repeated, its last value wins.</summary>
+internal abstract class HashSetOperation(int code, string name, string summary) : Operation(
     code, "hash", name + " key field value [field value ...]", summary,
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
 {
@@ -45,7 +45,7 @@ internal abstract class HashWrite(int code, string name, string summary) : Opera
 }
 
 internal sealed class HSetNx() : Operation(
-    132, "hash", "HSETNX key field value", "Sets a field that does not exist.",
+    132, "hash", "HSETNX key field value", "Sets a field only if it does not exist.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
 {
     private protected override string EventName => "hset";
@@ -59,9 +59,9 @@ internal sealed class HSetNx() : Operation(
     }
 }
 
-/// <summary>Answers how many of the fields were there.</summary>
+/// <summary>Replies with the number of fields deleted.</summary>
 internal sealed class HDel() : Operation(
-    133, "hash", "HDEL key field [field ...]", "Removes fields of a hash.", CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+    133, "hash", "HDEL key field [field ...]", "Deletes fields from a hash.", CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -73,9 +73,9 @@ internal sealed class HDel() : Operation(
     }
 }
 
-/// <summary>A field that is not there counts as 0; the time of the field stays.</summary>
+/// <summary>A missing field counts as 0. The field's expiry is preserved.</summary>
 internal sealed class HIncrBy() : Operation(
-    134, "hash", "HINCRBY key field increment", "Adds to a number in a field.",
+    134, "hash", "HINCRBY key field increment", "Increments the integer in a field.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) =>
@@ -104,9 +104,9 @@ internal sealed class HIncrBy() : Operation(
     }
 }
 
-/// <summary>In decimal arithmetic, like INCRBYFLOAT.</summary>
+/// <summary>Uses decimal arithmetic, like INCRBYFLOAT.</summary>
 internal sealed class HIncrByFloat() : Operation(
-    135, "hash", "HINCRBYFLOAT key field increment", "Adds to a decimal number in a field.",
+    135, "hash", "HINCRBYFLOAT key field increment", "Increments the decimal number in a field.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) =>
@@ -117,7 +117,7 @@ internal sealed class HIncrByFloat() : Operation(
         if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var field = hash.Find(x[2]);
         var current = 0m;
-        if (!DecimalText.TryParse(x[3], out var increment)) return; // Check has seen to that.
+        if (!DecimalText.TryParse(x[3], out var increment)) return; // Check has already validated the increment.
         if (field.IsFound && !DecimalText.TryParse(field.Value, out current))
         {
             x.Reply.Error("ERR hash value is not a float");

@@ -8,9 +8,9 @@ internal sealed class Del() : DeleteOperation(32, "DEL key [key ...]", CommandFl
 
 internal sealed class Unlink() : DeleteOperation(33, "UNLINK key [key ...]", CommandFlags.WriteOnly | CommandFlags.Fast);
 
-/// <summary>Answers how many keys were there.</summary>
-internal abstract class DeleteOperation(int code, string line, CommandFlags flags) : Operation(
-    code, "generic", line, "Removes keys at one moment.", flags, KeyPlaces.Every)
+/// <summary>Replies with the number of keys deleted.</summary>
+internal abstract class DeleteOperation(int code, string syntax, CommandFlags flags) : Operation(
+    code, "generic", syntax, "Deletes one or more keys atomically.", flags, KeyPlaces.Every)
 {
     internal sealed override void Run(ref Execution x)
     {
@@ -27,13 +27,14 @@ internal abstract class DeleteOperation(int code, string line, CommandFlags flag
 }
 
 internal sealed class DelEx() : Operation(
-    34, "generic", "DELEX key [IFEQ value|IFNE value|IFDEQ digest|IFDNE digest]", "Removes a key if its value is as expected.",
+    34, "generic", "DELEX key [IFEQ value|IFNE value|IFDEQ digest|IFDNE digest]", "Deletes a key if its value meets a condition.",
     CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) => arguments.Count switch
     {
         2 => null,
-        4 when Comparison.Find(arguments, 2) is not SetCondition.Always and var condition => Comparison.Check(arguments, 2, condition),
+        4 when ValueCondition.Find(arguments, 2) is not SetCondition.Always and var condition =>
+            ValueCondition.Check(arguments, 2, condition),
         4 => "ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE",
         _ => Errors.WrongNumberOfArguments(Name),
     };
@@ -47,15 +48,16 @@ internal sealed class DelEx() : Operation(
             return;
         }
 
-        var removes = item is not null && (x.Count == 2 || Comparison.Holds(ref x, Comparison.Find(x.Arguments, 2), 3, item));
+        var removes = item is not null && (x.Count == 2 || ValueCondition.Holds(ref x, ValueCondition.Find(x.Arguments, 2), 3, item));
         if (removes) x.Remove(item!);
         x.Reply.Integer(removes ? 1 : 0);
     }
 }
 
-/// <summary>Valkey's name for DELEX with IFEQ: so locks are released by who holds them.</summary>
+/// <summary>Valkey's equivalent of DELEX with IFEQ. Clients use it to release a lock only if they still hold it.</summary>
 internal sealed class DelIfEq() : Operation(
-    82, "string", "DELIFEQ key value", "Removes a key if it has this value.", CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    82, "string", "DELIFEQ key value", "Deletes a key if it has the given value.",
+    CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
 {
     internal override void Run(ref Execution x)
     {

@@ -3,9 +3,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-/// <summary>Answers nil for an absent key. The expiry is no part of it.</summary>
+/// <summary>Replies with nil for a missing key. The payload does not include the key's expiry.</summary>
 internal sealed class Dump() : Operation(
-    83, "generic", "DUMP key", "Returns what a key holds in a form that RESTORE takes, here and in Redis.", CommandFlags.ReadOnly,
+    83, "generic", "DUMP key", "Serializes a value for RESTORE, in Redis's format.", CommandFlags.ReadOnly,
     KeyPlaces.One)
 {
     internal override void Run(ref Execution x)
@@ -15,19 +15,19 @@ internal sealed class Dump() : Operation(
     }
 }
 
-/// <summary>A time that has passed removes the key at once.</summary>
+/// <summary>An expiry in the past deletes the key immediately.</summary>
 internal sealed class Restore() : Operation(
     84, "generic", "RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
-    "Creates a key from what DUMP returned.",
+    "Creates a key from a DUMP payload.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Dangerous | CommandFlags.Grows, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) => CheckOptions(arguments) ?? DumpFormat.Check(arguments[3]);
 
-    internal static string? CheckOptions(RequestArguments arguments) => Options.Read(arguments).Error;
+    internal static string? CheckOptions(RequestArguments arguments) => RestoreOptions.Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {
-        var options = Options.Read(x.Arguments);
+        var options = RestoreOptions.Read(x.Arguments);
         var target = x.Aim(x[1]);
         if (target.Item is not null && !options.Replaces)
         {
@@ -41,15 +41,15 @@ internal sealed class Restore() : Operation(
         else x.Reply.Ok();
     }
 
-    private struct Options
+    private struct RestoreOptions
     {
         public bool Replaces;
         public bool IsAbsolute;
         public string? Error;
 
-        public static Options Read(RequestArguments arguments)
+        public static RestoreOptions Read(RequestArguments arguments)
         {
-            var options = default(Options);
+            var options = default(RestoreOptions);
             for (var i = 4; i < arguments.Count && options.Error is null; i++)
             {
                 var isIdleTime = arguments.Is(i, "IDLETIME"u8);

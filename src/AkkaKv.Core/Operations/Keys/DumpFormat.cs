@@ -6,27 +6,27 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Operations.Keys;
 
 /// <summary>
-/// What DUMP and RESTORE exchange with Redis and Valkey: the type (u8), the content as in their own files, the version of that format (u16)
-/// and a <see cref="Crc64"/> of all that, little-endian. They write one thing in many ways, all of which are read here. What is written
-/// here is the plainest form, which all their versions read.
+/// The payload of DUMP and RESTORE, compatible with Redis and Valkey: the type (u8), the value in RDB encoding, the RDB version (u16) and a
+/// CRC-64 of the preceding bytes, little-endian. RESTORE reads the compact encodings as well. DUMP writes the simplest encoding of each
+/// type, which the most versions can read.
 /// </summary>
 internal static class DumpFormat
 {
     private const int FooterBytes = sizeof(ushort) + sizeof(ulong);
 
-    /// <summary>Of Redis 2.6, the first that had DUMP.</summary>
+    /// <summary>The RDB version of Redis 2.6, which introduced DUMP.</summary>
     private const ushort FirstVersion = 6;
 
-    /// <summary>Of Redis 4, the first that had scores with all their bits.</summary>
+    /// <summary>The RDB version of Redis 4, which introduced binary scores.</summary>
     private const ushort VersionOfScores = 8;
 
-    /// <summary>Of Redis 7, the first that had functions, and streams that count what there was.</summary>
+    /// <summary>The RDB version of Redis 7, which introduced functions and the streams' entries-added counter.</summary>
     public const ushort VersionOfLibraries = 10;
 
-    /// <summary>Of Redis 7.4, the first that had fields that expire.</summary>
-    private const ushort VersionWithTimes = 12;
+    /// <summary>The RDB version of Redis 7.4, which introduced hash field expiry.</summary>
+    private const ushort VersionOfFieldExpiry = 12;
 
-    /// <summary>Answers what an item holds.</summary>
+    /// <summary>Replies with the serialized value of an item.</summary>
     public static void Write(ref Execution x, Item item)
     {
         var collection = item as CollectionItem;
@@ -43,10 +43,10 @@ internal static class DumpFormat
         x.Reply.Bulk(writer.Complete(version));
     }
 
-    /// <summary>What is wrong with bytes that a client sent; null when they can be restored.</summary>
+    /// <summary>Validates a payload sent by a client. Returns the error reply, or null if it is well formed.</summary>
     public static string? Check(ReadOnlySpan<byte> dump, int level = FeatureLevel.Current)
     {
-        if (dump.Length < 1 + FooterBytes || !IsWhole(dump))
+        if (dump.Length < 1 + FooterBytes || !HasValidChecksum(dump))
             return "ERR DUMP payload version or checksum are wrong";
         if (TypeOf(dump) is { } type)
         {
@@ -61,12 +61,12 @@ internal static class DumpFormat
         }
 
         var content = ContentOf(dump);
-        return dump[0] == (byte)DumpType.String && DumpedString.TryRead(ref content, out var text) && content.IsEmpty && text.IsGood()
+        return dump[0] == (byte)DumpType.String && DumpedString.TryRead(ref content, out var text) && content.IsEmpty && text.IsValid()
             ? null
             : DumpedElements.BadFormat;
     }
 
-    /// <summary>Gives a key what bytes say that were checked. Returns what is wrong all the same; null when nothing is.</summary>
+    /// <summary>Stores the value of a validated payload. Returns the error reply if that still fails, otherwise null.</summary>
     public static string? Restore(ref Execution x, scoped in Target target, scoped ReadOnlySpan<byte> dump, long expireAt)
     {
         if (TypeOf(dump) is not { } type)
@@ -91,8 +91,8 @@ internal static class DumpFormat
         return null;
     }
 
-    /// <summary>True for bytes that are as they were written.</summary>
-    public static bool IsWhole(ReadOnlySpan<byte> dump) =>
+    /// <summary>Returns true if the payload's checksum matches.</summary>
+    public static bool HasValidChecksum(ReadOnlySpan<byte> dump) =>
         dump.Length >= FooterBytes && Crc64.Compute(dump[..^8]) == BinaryPrimitives.ReadUInt64LittleEndian(dump[^8..]);
 
     public static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> dump, bool hasType = true) => dump[(hasType ? 1 : 0)..^FooterBytes];
@@ -102,37 +102,37 @@ internal static class DumpFormat
     private static DumpWriter NewWriter(DumpType type)
     {
         var writer = new DumpWriter();
-        writer.Type(type);
+        writer.WriteType(type);
         return writer;
     }
 
-    /// <summary>The type of collection; null for a string, and for what is nothing.</summary>
+    /// <summary>Returns the collection type of a payload, or null for a string or an unknown type.</summary>
     private static ItemType? TypeOf(ReadOnlySpan<byte> dump) => ((DumpType)dump[0]).CollectionOf(VersionOf(dump));
 
     private static DumpWriter WriteString(ReadOnlySpan<byte> value)
     {
         var writer = NewWriter(DumpType.String);
-        writer.Text(value);
+        writer.WriteString(value);
         return writer;
     }
 
     private static DumpWriter Write(ref Execution x, DumpType type, Tree elements, bool hasNames)
     {
         var writer = NewWriter(type);
-        writer.Number(elements.Count);
-        for (var place = elements.First; place.IsFound && !x.IsTooMuch(writer.Length); place.MoveNext())
-            writer.Text(hasNames ? Names.At(place) : place.Value);
+        writer.WriteNumber(elements.Count);
+        for (var cursor = elements.First; cursor.IsFound && !x.IsTooMuch(writer.Length); cursor.MoveNext())
+            writer.WriteString(hasNames ? Names.At(cursor) : cursor.Value);
         return writer;
     }
 
     private static DumpWriter WriteScores(ref Execution x, Tree scores)
     {
         var writer = NewWriter(DumpType.SortedSet);
-        writer.Number(scores.Count);
-        for (var place = scores.First; place.IsFound && !x.IsTooMuch(writer.Length); place.MoveNext())
+        writer.WriteNumber(scores.Count);
+        for (var cursor = scores.First; cursor.IsFound && !x.IsTooMuch(writer.Length); cursor.MoveNext())
         {
-            writer.Text(Names.At(place));
-            writer.Int64(BitConverter.DoubleToInt64Bits(SortedSetValue.ScoreOfElement(place)));
+            writer.WriteString(Names.At(cursor));
+            writer.WriteInt64(BitConverter.DoubleToInt64Bits(SortedSetValue.ScoreOfElement(cursor)));
         }
 
         return writer;
@@ -142,17 +142,21 @@ internal static class DumpFormat
     {
         var first = hash.Times.IsEmpty ? default : hash.Times.From((ulong)hash.Stamp + 1);
         var hasTimes = first.IsFound;
-        var soonest = hasTimes ? (long)Ranking.NumberAt(first) : 0;
+        var earliest = hasTimes ? (long)Ranking.NumberAt(first) : 0;
         var writer = NewWriter(hasTimes ? DumpType.TimesAndHash : DumpType.Hash);
-        if (hasTimes) writer.Int64(soonest);
-        writer.Number(hash.Count);
+        if (hasTimes) writer.WriteInt64(earliest);
+        writer.WriteNumber(hash.Count);
         for (var fields = hash.Walk(); fields.IsFound && !x.IsTooMuch(writer.Length); fields.MoveNext())
         {
-            if (hasTimes) writer.Number(hash.ExpiryOf(Names.At(fields.Field)) is < Item.NoExpiry and var time ? time - soonest + 1 : 0);
-            writer.Text(Names.At(fields.Field));
-            writer.Text(fields.Field.Value);
+            if (hasTimes)
+            {
+                writer.WriteNumber(hash.ExpiryOf(Names.At(fields.Field)) is < Item.NoExpiry and var time ? time - earliest + 1 : 0);
+            }
+
+            writer.WriteString(Names.At(fields.Field));
+            writer.WriteString(fields.Field.Value);
         }
 
-        return (writer, hasTimes ? VersionWithTimes : FirstVersion);
+        return (writer, hasTimes ? VersionOfFieldExpiry : FirstVersion);
     }
 }

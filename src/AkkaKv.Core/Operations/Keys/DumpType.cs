@@ -2,14 +2,16 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-/// <summary>The first byte of a dump: what it holds and how that is written. Numbers that are missing were never in one.</summary>
+/// <summary>
+/// The RDB type byte that starts a DUMP payload and identifies the data type and its encoding. Unlisted values are not supported.
+/// </summary>
 public enum DumpType : byte
 {
     String = 0,
     List = 1,
     Set = 2,
 
-    /// <summary>The scores are texts.</summary>
+    /// <summary>A sorted set whose scores are stored as text.</summary>
     SortedSetOfTexts = 3,
     Hash = 4,
     SortedSet = 5,
@@ -19,21 +21,21 @@ public enum DumpType : byte
     HashInZipList = 13,
     ListInZipLists = 14,
 
-    /// <summary>That of Redis 5, which did not count what there had been.</summary>
+    /// <summary>The stream of Redis 5, which has no entries-added counter.</summary>
     UncountedStream = 15,
     HashInListPack = 16,
     SortedSetInListPack = 17,
-    ListInPieces = 18,
+    ListInListPacks = 18,
     Stream = 19,
     SetInListPack = 20,
 
-    /// <summary>That of Redis 7.2, which says when consumers last got something.</summary>
+    /// <summary>The stream of Redis 7.2, which adds the active time of each consumer.</summary>
     StreamWithActivity = 21,
 
-    /// <summary>That of Valkey, where the times of fields stand behind their values.</summary>
+    /// <summary>Valkey's hash with field expiry. Each expiry time follows its value.</summary>
     HashAndTimes = 22,
 
-    /// <summary>That of Redis, where they stand in front of the fields, counted from the first of them.</summary>
+    /// <summary>Redis's hash with field expiry. Each expiry time precedes its field and is relative to the earliest one.</summary>
     TimesAndHash = 24,
     TimesAndHashInListPack = 25,
 
@@ -43,20 +45,20 @@ public enum DumpType : byte
     /// <summary>The stream of Redis 8.8, in which each group also lists the pending entries that XNACK released.</summary>
     StreamWithReleased = 27,
 
-    /// <summary>The source of a library of functions.</summary>
+    /// <summary>The source code of a function library.</summary>
     Library = 245,
 }
 
-/// <summary>What a type means.</summary>
+/// <summary>Maps RDB types to data types and encodings.</summary>
 public static class DumpTypes
 {
-    /// <summary>From this version on the format is Valkey's; Redis has given some types another meaning.</summary>
+    /// <summary>The first RDB version of Valkey's own format. Redis assigns other meanings to some of its type numbers.</summary>
     internal const ushort FirstOfValkey = 80;
 
-    /// <summary>The type of collection; null for what is none, or unknown.</summary>
+    /// <summary>Returns the collection type, or null if the RDB type is unknown or not a collection.</summary>
     public static ItemType? CollectionOf(this DumpType type, ushort version) => type switch
     {
-        DumpType.List or DumpType.ListInZipList or DumpType.ListInZipLists or DumpType.ListInPieces => ItemType.List,
+        DumpType.List or DumpType.ListInZipList or DumpType.ListInZipLists or DumpType.ListInListPacks => ItemType.List,
         DumpType.Set or DumpType.SetInIntSet or DumpType.SetInListPack => ItemType.Set,
         DumpType.SortedSet or DumpType.SortedSetOfTexts => ItemType.SortedSet,
         DumpType.SortedSetInZipList or DumpType.SortedSetInListPack => ItemType.SortedSet,
@@ -68,11 +70,11 @@ public static class DumpTypes
         _ => null,
     };
 
-    /// <summary>How its elements are packed; null when each is a string of its own.</summary>
+    /// <summary>Returns how the elements are packed, or null if each is a separate string.</summary>
     public static Packing? PackingOf(this DumpType type) => type switch
     {
         DumpType.ListInZipList or DumpType.ListInZipLists or DumpType.HashInZipList or DumpType.SortedSetInZipList => Packing.ZipList,
-        DumpType.ListInPieces or DumpType.SetInListPack or DumpType.HashInListPack or DumpType.SortedSetInListPack
+        DumpType.ListInListPacks or DumpType.SetInListPack or DumpType.HashInListPack or DumpType.SortedSetInListPack
             or DumpType.TimesAndHashInListPack => Packing.ListPack,
         DumpType.SetInIntSet => Packing.IntSet,
         _ => null,

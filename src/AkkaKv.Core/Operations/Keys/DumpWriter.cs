@@ -3,36 +3,36 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-/// <summary>Writes what DUMP answers.</summary>
+/// <summary>Builds a DUMP payload.</summary>
 internal sealed class DumpWriter
 {
     private readonly ArrayBufferWriter<byte> _dump = new();
 
     public int Length => _dump.WrittenCount;
 
-    /// <summary>What there is so far.</summary>
+    /// <summary>The bytes written so far.</summary>
     public ReadOnlySpan<byte> Written => _dump.WrittenSpan;
 
-    /// <summary>What follows.</summary>
-    public void Type(DumpType type) => _dump.Write([(byte)type]);
+    /// <summary>Writes the RDB type of the value that follows.</summary>
+    public void WriteType(DumpType type) => _dump.Write([(byte)type]);
 
-    /// <summary>The length of something that follows, or another number that is small.</summary>
-    public void Number(long number) => _dump.Advance(DumpedLength.Write(_dump.GetSpan(DumpedLength.BytesMax), (ulong)number));
+    /// <summary>Writes a length or other unsigned number in the RDB length encoding.</summary>
+    public void WriteNumber(long number) => _dump.Advance(DumpedLength.Write(_dump.GetSpan(DumpedLength.BytesMax), (ulong)number));
 
-    public void Text(ReadOnlySpan<byte> text) =>
+    public void WriteString(ReadOnlySpan<byte> text) =>
         _dump.Advance(DumpedString.Write(_dump.GetSpan(DumpedLength.BytesMax + text.Length), text));
 
-    /// <summary>Bytes without their length.</summary>
-    public void Bytes(ReadOnlySpan<byte> bytes) => _dump.Write(bytes);
+    /// <summary>Writes raw bytes without a length prefix.</summary>
+    public void WriteBytes(ReadOnlySpan<byte> bytes) => _dump.Write(bytes);
 
-    public void Int64(long value)
+    public void WriteInt64(long value)
     {
         BinaryPrimitives.WriteInt64LittleEndian(_dump.GetSpan(sizeof(long)), value);
         _dump.Advance(sizeof(long));
     }
 
-    /// <summary>All of it, with its end.</summary>
-    /// <param name="version">The oldest version of Redis's format that has such content: older software can read it, too.</param>
+    /// <summary>Appends the version and checksum, and returns the payload.</summary>
+    /// <param name="version">The oldest RDB version that supports the content, so that older servers can restore it.</param>
     public ReadOnlySpan<byte> Complete(ushort version)
     {
         BinaryPrimitives.WriteUInt16LittleEndian(_dump.GetSpan(sizeof(ushort)), version);

@@ -6,14 +6,16 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Keys;
 
 /// <summary>
-/// The elements of a collection that was dumped, one after another, in whichever way Redis or Valkey wrote them. A client chose the bytes:
-/// none of them make it throw, and a few of them do not unpack to more than a value may have.
+/// Enumerates the elements of a collection in any supported RDB encoding. The input is untrusted: malformed bytes never throw, and the
+/// decompressed size is limited by <see cref="DumpRules"/>.
 /// </summary>
 internal ref struct DumpedElements
 {
     public const string BadFormat = "ERR Bad data format";
 
-    /// <summary>Names come in any order: the place of each has to be found, and that of its time or score as well.</summary>
+    /// <summary>
+    /// The cost of one name, relative to a list element. Names arrive unordered and must be sorted, as must their scores or expiry times.
+    /// </summary>
     private const int WorkOfName = 4;
 
     private readonly DumpType _type;
@@ -21,52 +23,52 @@ internal ref struct DumpedElements
     private readonly ItemType _collection;
     private readonly DumpRules _rules;
 
-    /// <summary>The score of a member, as a sorted set keeps it.</summary>
+    /// <summary>Buffer for a member's score in the encoding that sorted sets store.</summary>
     private readonly byte[] _number = new byte[sizeof(ulong)];
 
-    /// <summary>From when on the times of fields are counted.</summary>
+    /// <summary>The base to which field expiry times are relative.</summary>
     private readonly long _timeBase;
-    private ReadOnlySpan<byte> _rest;
-    private DumpedPiece _piece;
+    private ReadOnlySpan<byte> _remaining;
+    private PackedElements _packed;
 
-    /// <summary>Strings, or pieces of several elements, that are still to come.</summary>
+    /// <summary>The number of unpacked elements, or of packed blocks, left to read.</summary>
     private ulong _left;
     private long _unpackedLeft;
 
-    /// <param name="type">How it is written.</param>
-    /// <param name="collection">What it is.</param>
-    /// <param name="content">What stands behind it.</param>
+    /// <param name="type">The RDB type.</param>
+    /// <param name="collection">The collection type that it encodes.</param>
+    /// <param name="content">The value, without type byte and footer.</param>
     public DumpedElements(DumpType type, ItemType collection, ReadOnlySpan<byte> content, DumpRules rules)
     {
         (_rules, _unpackedLeft) = (rules, rules.UnpackedBytesMax);
         _type = type;
         _packing = type.PackingOf();
         _collection = collection;
-        _rest = content;
-        var isGood = true;
-        if (type is DumpType.TimesAndHash or DumpType.TimesAndHashInListPack) isGood = TryReadInt64(out _timeBase) && _timeBase >= 0;
+        _remaining = content;
+        var isValid = true;
+        if (type is DumpType.TimesAndHash or DumpType.TimesAndHashInListPack) isValid = TryReadInt64(out _timeBase) && _timeBase >= 0;
         _left = 1;
-        var hasCount = _packing is null || type is DumpType.ListInZipLists or DumpType.ListInPieces;
-        if (hasCount) isGood &= DumpedLength.TryRead(ref _rest, out _left);
-        if (!isGood) Error = BadFormat;
+        var hasCount = _packing is null || type is DumpType.ListInZipLists or DumpType.ListInListPacks;
+        if (hasCount) isValid &= DumpedLength.TryRead(ref _remaining, out _left);
+        if (!isValid) Error = BadFormat;
     }
 
-    /// <summary>Why there is no collection, in the words for the client; null when there is, at the end.</summary>
+    /// <summary>The error reply. If it is null after the last element, the collection is valid.</summary>
     public string? Error { get; private set; }
 
-    /// <summary>What it takes to restore those that it has read, in elements of a list.</summary>
+    /// <summary>The cost of restoring the elements read so far, in list elements.</summary>
     public long Work { get; private set; }
 
-    /// <summary>The element, member or field; good until the next one is read.</summary>
+    /// <summary>The current element, member or field. Valid until the next element is read.</summary>
     public ReadOnlySpan<byte> Name { get; private set; }
 
-    /// <summary>That of a field; the score of a member.</summary>
+    /// <summary>The value of the current field, or the score of the current member.</summary>
     public ReadOnlySpan<byte> Value { get; private set; }
 
-    /// <summary>When a field expires, Unix milliseconds; <see cref="Item.NoExpiry"/> for never.</summary>
+    /// <summary>The expiry of the current field in Unix milliseconds, or <see cref="Item.NoExpiry"/>.</summary>
     public long ExpireAt { get; private set; } = Item.NoExpiry;
 
-    /// <summary>Reads the next element. False at the end, and where there is an <see cref="Error"/>.</summary>
+    /// <summary>Reads the next element. Returns false at the end or after setting <see cref="Error"/>.</summary>
     public bool MoveNext()
     {
         if (!HasMore()) return false;
@@ -79,35 +81,35 @@ internal ref struct DumpedElements
 
     private bool HasMore()
     {
-        while (_packing is not null && !_piece.HasMore && _left > 0 && Error is null)
+        while (_packing is not null && !_packed.HasMore && _left > 0 && Error is null)
         {
             _left--;
-            if (!TryOpenPiece()) Error ??= BadFormat;
+            if (!TryOpenPacked()) Error ??= BadFormat;
         }
 
         if (Error is not null) return false;
-        if (_piece.HasMore) return true;
+        if (_packed.HasMore) return true;
         if (_left-- > 0) return true;
         _left = 0;
-        if (Work == 0 || !_rest.IsEmpty) Error = BadFormat;
+        if (Work == 0 || !_remaining.IsEmpty) Error = BadFormat;
         return false;
     }
 
-    private bool TryOpenPiece()
+    private bool TryOpenPacked()
     {
         var packing = _packing!.Value;
-        if (_type == DumpType.ListInPieces)
+        if (_type == DumpType.ListInListPacks)
         {
-            if (!DumpedLength.TryRead(ref _rest, out var container) || container is not (1 or 2)) return false;
+            if (!DumpedLength.TryRead(ref _remaining, out var container) || container is not (1 or 2)) return false;
             if (container == 1) packing = Packing.None;
         }
 
-        return TryReadString(out var bytes) && DumpedPiece.TryOpen(packing, bytes, _rules.Level, out _piece);
+        return TryReadString(out var bytes) && PackedElements.TryOpen(packing, bytes, _rules.Level, out _packed);
     }
 
     private bool TryReadElement()
     {
-        if (_type == DumpType.TimesAndHash && !TryReadTimeAhead()) return false;
+        if (_type == DumpType.TimesAndHash && !TryReadLeadingExpiry()) return false;
         if (!TryReadText(out var name)) return false;
         Name = name;
         if (_collection == ItemType.SortedSet) return TryReadScore();
@@ -122,12 +124,12 @@ internal ref struct DumpedElements
         };
     }
 
-    private bool TryReadText(out ReadOnlySpan<byte> text) => _packing is null ? TryReadString(out text) : _piece.TryTake(out text);
+    private bool TryReadText(out ReadOnlySpan<byte> text) => _packing is null ? TryReadString(out text) : _packed.TryTake(out text);
 
     private bool TryReadString(out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (!DumpedString.TryRead(ref _rest, out var dumped)) return false;
+        if (!DumpedString.TryRead(ref _remaining, out var dumped)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) Error = Errors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text);
@@ -151,29 +153,31 @@ internal ref struct DumpedElements
         return true;
     }
 
-    /// <summary>A text behind a byte with its length; 253 stands for what is no number, 254 and 255 for infinity.</summary>
+    /// <summary>
+    /// Reads a score as text with a one-byte length. The lengths 253, 254 and 255 stand for NaN, infinity and negative infinity.
+    /// </summary>
     private bool TryReadShortText(out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (_rest.IsEmpty) return false;
-        var head = _rest[0];
-        var length = head < 253 ? head : 0;
-        if (length >= _rest.Length) return false;
-        text = head switch { 254 => "inf"u8, 255 => "-inf"u8, _ => _rest.Slice(1, length) };
-        _rest = _rest[(1 + length)..];
+        if (_remaining.IsEmpty) return false;
+        var header = _remaining[0];
+        var length = header < 253 ? header : 0;
+        if (length >= _remaining.Length) return false;
+        text = header switch { 254 => "inf"u8, 255 => "-inf"u8, _ => _remaining.Slice(1, length) };
+        _remaining = _remaining[(1 + length)..];
         return true;
     }
 
     private bool TryReadInt64(out long value)
     {
-        if (!BinaryPrimitives.TryReadInt64LittleEndian(_rest, out value)) return false;
-        _rest = _rest[sizeof(long)..];
+        if (!BinaryPrimitives.TryReadInt64LittleEndian(_remaining, out value)) return false;
+        _remaining = _remaining[sizeof(long)..];
         return true;
     }
 
-    /// <summary>Reads a time that stands in front of its field: 0 for none, 1 for the first of them, and so on.</summary>
-    private bool TryReadTimeAhead() =>
-        DumpedLength.TryRead(ref _rest, out var time) && time <= (ulong)(Item.NoExpiry - _timeBase)
+    /// <summary>Reads the expiry that precedes a field: 0 for none, otherwise its distance from the base time plus one.</summary>
+    private bool TryReadLeadingExpiry() =>
+        DumpedLength.TryRead(ref _remaining, out var time) && time <= (ulong)(Item.NoExpiry - _timeBase)
         && TrySetTime(time == 0 ? -1 : _timeBase + (long)time - 1, none: -1);
 
     private bool TrySetTime(long milliseconds, long none)

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core.Operations.Keys;
 
 /// <summary>
-/// A length in Redis's files: 00 and six bits, 01 and 14 bits, or a byte of its own in front of four or eight. What begins with 11 is none,
-/// but says how a string is written (<see cref="DumpedString"/>).
+/// The RDB length encoding: <c>00</c> and 6 bits, <c>01</c> and 14 bits, or a marker byte followed by 4 or 8 bytes. The prefix <c>11</c>
+/// marks a specially encoded string instead (<see cref="DumpedString"/>).
 /// </summary>
 internal static class DumpedLength
 {
@@ -13,19 +13,19 @@ internal static class DumpedLength
     private const byte Long = 0x80;
     private const byte VeryLong = 0x81;
 
-    /// <summary>Returns how many bytes a length takes that begins with this byte; null if none does.</summary>
-    public static int? SizeOf(byte head) => head < 0x40 ? 1 : head < Long ? 2 : head == Long ? 5 : head == VeryLong ? 9 : null;
+    /// <summary>Returns the size of an encoded length given its first byte, or null if the byte does not start a length.</summary>
+    public static int? SizeOf(byte header) => header < 0x40 ? 1 : header < Long ? 2 : header == Long ? 5 : header == VeryLong ? 9 : null;
 
     public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out ulong length)
     {
         length = 0;
         if (source.IsEmpty) return false;
-        var head = source[0];
-        if (SizeOf(head) is not { } bytes || source.Length < bytes) return false;
+        var header = source[0];
+        if (SizeOf(header) is not { } bytes || source.Length < bytes) return false;
         length = bytes switch
         {
-            1 => head,
-            2 => (ulong)(((head & 0x3F) << 8) | source[1]),
+            1 => header,
+            2 => (ulong)(((header & 0x3F) << 8) | source[1]),
             5 => BinaryPrimitives.ReadUInt32BigEndian(source[1..]),
             _ => BinaryPrimitives.ReadUInt64BigEndian(source[1..]),
         };
@@ -33,7 +33,7 @@ internal static class DumpedLength
         return true;
     }
 
-    /// <summary>Writes it as short as can be, and returns how many bytes that took.</summary>
+    /// <summary>Writes a length in its shortest encoding and returns the number of bytes written.</summary>
     public static int Write(Span<byte> target, ulong length)
     {
         if (length < 1 << 6)

@@ -4,9 +4,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-/// <summary>
-/// A string as Redis writes it into its files: its length and its bytes, a number of one, two or four bytes, or what LZF made of it.
-/// </summary>
+/// <summary>An RDB string: length-prefixed bytes, an integer of one, two or four bytes, or LZF-compressed data.</summary>
 internal readonly ref struct DumpedString
 {
     private const byte Number8 = 0xC0;
@@ -24,13 +22,13 @@ internal readonly ref struct DumpedString
         Length = length;
     }
 
-    /// <summary>Bytes of the string itself; as many as a number may have at most.</summary>
+    /// <summary>The decoded length in bytes. For an integer, an upper bound.</summary>
     public int Length { get; }
 
     public bool IsCompressed => _code == Compressed;
 
-    /// <summary>Writes it as short as Redis does without compression, and returns the length of that.</summary>
-    /// <param name="target">Has room for the string and <see cref="DumpedLength.BytesMax"/>.</param>
+    /// <summary>Writes a string in its shortest uncompressed encoding and returns the number of bytes written.</summary>
+    /// <param name="target">Must hold the string plus <see cref="DumpedLength.BytesMax"/> bytes.</param>
     public static int Write(Span<byte> target, ReadOnlySpan<byte> value)
     {
         if (RespNumber.TryParse(value, out var number) && number is >= int.MinValue and <= int.MaxValue)
@@ -43,12 +41,12 @@ internal readonly ref struct DumpedString
             return 1 + bytes;
         }
 
-        var head = DumpedLength.Write(target, (ulong)value.Length);
-        value.CopyTo(target[head..]);
-        return head + value.Length;
+        var header = DumpedLength.Write(target, (ulong)value.Length);
+        value.CopyTo(target[header..]);
+        return header + value.Length;
     }
 
-    /// <summary>Takes one from the front. What is compressed may still turn out to be none.</summary>
+    /// <summary>Consumes a string from the start of <paramref name="source"/>. Compressed data is not validated yet.</summary>
     public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out DumpedString text)
     {
         text = default;
@@ -77,23 +75,23 @@ internal readonly ref struct DumpedString
         return true;
     }
 
-    /// <summary>True if the bytes make a string of this length. Nothing is made of them.</summary>
-    public bool IsGood() => _code != Compressed || Lzf.Unpack(_bytes, default, Length, isTrial: true);
+    /// <summary>Returns true if the data decompresses to the declared length. Does not allocate.</summary>
+    public bool IsValid() => _code != Compressed || Lzf.TryDecompress(_bytes, default, Length, validateOnly: true);
 
-    /// <summary>The string; false if there is none. Nothing is copied that is written as it is.</summary>
+    /// <summary>Decodes the string; returns false if it is corrupt. A plain string is not copied.</summary>
     public bool TryOpen(out ReadOnlySpan<byte> value)
     {
         value = _bytes;
         if (_code == 0) return true;
-        var made = new byte[Length];
-        value = made;
-        if (_code == Compressed) return Lzf.Unpack(_bytes, made, Length, isTrial: false);
+        var decoded = new byte[Length];
+        value = decoded;
+        if (_code == Compressed) return Lzf.TryDecompress(_bytes, decoded, Length, validateOnly: false);
 
         var number = _code == Number8 ? (sbyte)_bytes[0]
             : _code == Number16 ? BinaryPrimitives.ReadInt16LittleEndian(_bytes)
             : BinaryPrimitives.ReadInt32LittleEndian(_bytes);
-        Utf8Formatter.TryFormat(number, made, out var digits);
-        value = made.AsSpan(0, digits);
+        Utf8Formatter.TryFormat(number, decoded, out var digits);
+        value = decoded.AsSpan(0, digits);
         return true;
     }
 }

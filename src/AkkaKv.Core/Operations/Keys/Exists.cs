@@ -4,15 +4,15 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-internal sealed class Exists() : PresenceOperation(43, "EXISTS key [key ...]", "Counts the keys that exist; one named twice counts twice.");
+internal sealed class Exists() : PresenceOperation(43, "EXISTS key [key ...]", "Counts the given keys that exist, including repeats.");
 
-internal sealed class Touch() : PresenceOperation(44, "TOUCH key [key ...]", "Counts the keys that exist, and counts as a use of them.")
+internal sealed class Touch() : PresenceOperation(44, "TOUCH key [key ...]", "Marks keys as accessed and counts those that exist.")
 {
     internal override bool IsUse => true;
 }
 
-internal abstract class PresenceOperation(int code, string line, string summary) : Operation(
-    code, "generic", line, summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures, KeyPlaces.Every)
+internal abstract class PresenceOperation(int code, string syntax, string summary) : Operation(
+    code, "generic", syntax, summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures, KeyPlaces.Every)
 {
     internal sealed override void Run(ref Execution x)
     {
@@ -29,12 +29,12 @@ internal sealed class KeyType() : Operation(
     internal override void Run(ref Execution x) => x.Reply.SimpleString(x.Find(x[1]) is { } item ? item.Type.Name() : "none"u8);
 }
 
-/// <summary>Details that tools ask for; most are the same for every key here.</summary>
+/// <summary>OBJECT, which tools use to inspect keys. The encoding and reference count are emulated.</summary>
 internal sealed class ObjectDetails() : Operation(
     50, "generic", "OBJECT ENCODING|REFCOUNT|IDLETIME|FREQ|HELP [key]", "Returns details of a key.",
     CommandFlags.ReadOnly | CommandFlags.Measures | CommandFlags.Varies, KeyPlaces.OneOfSubcommand)
 {
-    private const string Rest =
+    private const string PolicyNote =
         " Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
     public override string? Check(RequestArguments arguments)
@@ -57,23 +57,23 @@ internal sealed class ObjectDetails() : Operation(
         if (x.Find(x[2]) is not { } item) x.Reply.Null();
         else if (x.Arguments.Is(1, "ENCODING"u8)) x.Reply.Bulk(EncodingOf(item));
         else if (x.Arguments.Is(1, "REFCOUNT"u8)) x.Reply.Integer(1);
-        else AnswerUsage(ref x, item, ofFrequency: x.Arguments.Is(1, "FREQ"u8));
+        else WriteUsage(ref x, item, wantsFrequency: x.Arguments.Is(1, "FREQ"u8));
     }
 
-    private static void AnswerUsage(ref Execution x, Item item, bool ofFrequency)
+    private static void WriteUsage(ref Execution x, Item item, bool wantsFrequency)
     {
         var isByFrequency = x.Policy is EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu;
         if (x.IsInLog) x.Reply.Error("ERR every server counts uses by itself: ask outside of what writes");
-        else if (ofFrequency && isByFrequency) x.Reply.Integer(item.Usage.LevelAt(x.UsageClock));
-        else if (ofFrequency) x.Reply.Error("ERR An LFU maxmemory policy is not selected, access frequency not tracked." + Rest);
-        else if (isByFrequency) x.Reply.Error("ERR An LFU maxmemory policy is selected, idle time not tracked." + Rest);
+        else if (wantsFrequency && isByFrequency) x.Reply.Integer(item.Usage.LevelAt(x.UsageClock));
+        else if (wantsFrequency) x.Reply.Error("ERR An LFU maxmemory policy is not selected, access frequency not tracked." + PolicyNote);
+        else if (isByFrequency) x.Reply.Error("ERR An LFU maxmemory policy is selected, idle time not tracked." + PolicyNote);
         else x.Reply.Integer((long)item.Usage.IdleAt(x.UsageClock).TotalSeconds);
     }
 
-    /// <summary>Redis keeps so much of a list in one piece.</summary>
+    /// <summary>The largest list that Redis stores as a single listpack.</summary>
     private const int ListpackBytesMax = 8192;
 
-    /// <summary>As Redis would keep it.</summary>
+    /// <summary>Returns the encoding that Redis would use for the item.</summary>
     private static ReadOnlySpan<byte> EncodingOf(Item item) => item.Type switch
     {
         ItemType.String => RespNumber.TryParse(item.Value, out _) ? "int"u8 : item.Value.Length <= 44 ? "embstr"u8 : "raw"u8,

@@ -4,20 +4,20 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Keys;
 
 internal sealed class Expire() : ExpireOperation(
-    35, "EXPIRE key seconds", "Sets the time after which a key expires.", isSeconds: true, isAbsolute: false);
+    35, "EXPIRE key seconds", "Sets a key's time to live in seconds.", isSeconds: true, isAbsolute: false);
 
 internal sealed class PExpire() : ExpireOperation(
-    36, "PEXPIRE key milliseconds", "Sets the time after which a key expires.", isSeconds: false, isAbsolute: false);
+    36, "PEXPIRE key milliseconds", "Sets a key's time to live in milliseconds.", isSeconds: false, isAbsolute: false);
 
 internal sealed class ExpireAt() : ExpireOperation(
-    37, "EXPIREAT key unix-seconds", "Sets the moment at which a key expires.", isSeconds: true, isAbsolute: true);
+    37, "EXPIREAT key unix-seconds", "Sets a key's expiry as a Unix time in seconds.", isSeconds: true, isAbsolute: true);
 
 internal sealed class PExpireAt() : ExpireOperation(
-    38, "PEXPIREAT key unix-milliseconds", "Sets the moment at which a key expires.", isSeconds: false, isAbsolute: true);
+    38, "PEXPIREAT key unix-milliseconds", "Sets a key's expiry as a Unix time in milliseconds.", isSeconds: false, isAbsolute: true);
 
-/// <summary>A time that has passed removes the key. Answers 1 if the expiry was set or the key removed, otherwise 0.</summary>
-internal abstract class ExpireOperation(int code, string line, string summary, bool isSeconds, bool isAbsolute) : Operation(
-    code, "generic", line + " [NX|XX|GT|LT]", summary, CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+/// <summary>An expiry in the past deletes the key. Replies with 1 if the expiry was set or the key deleted, otherwise 0.</summary>
+internal abstract class ExpireOperation(int code, string syntax, string summary, bool isSeconds, bool isAbsolute) : Operation(
+    code, "generic", syntax + " [NX|XX|GT|LT]", summary, CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
 {
     public sealed override string? Check(RequestArguments arguments)
     {
@@ -39,7 +39,7 @@ internal abstract class ExpireOperation(int code, string line, string summary, b
 }
 
 internal sealed class Persist() : Operation(
-    39, "generic", "PERSIST key", "Takes the expiry from a key.", CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+    39, "generic", "PERSIST key", "Removes a key's expiry.", CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
 {
     internal override void Run(ref Execution x)
     {

@@ -3,19 +3,19 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-/// <summary>Packs elements into one string: see <see cref="Packing.ListPack"/>.</summary>
+/// <summary>Builds a listpack: see <see cref="Packing.ListPack"/>.</summary>
 internal sealed class ListPackWriter
 {
-    private const int HeadBytes = sizeof(uint) + sizeof(ushort);
+    private const int HeaderBytes = sizeof(uint) + sizeof(ushort);
     private const int EndBytes = 5;
     private const byte End = 0xFF;
 
     private readonly ArrayBufferWriter<byte> _pack = new();
 
-    /// <summary>Elements so far.</summary>
+    /// <summary>The number of elements written so far.</summary>
     public int Count { get; private set; }
 
-    public void Number(long number)
+    public void WriteNumber(long number)
     {
         Span<byte> bytes = stackalloc byte[1 + sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(bytes[1..], number);
@@ -27,48 +27,48 @@ internal sealed class ListPackWriter
         Add(bytes[..(1 + length)], []);
     }
 
-    public void Text(ReadOnlySpan<byte> text)
+    public void WriteString(ReadOnlySpan<byte> text)
     {
-        Span<byte> head = stackalloc byte[1 + sizeof(uint)];
-        BinaryPrimitives.WriteInt32LittleEndian(head[1..], text.Length);
+        Span<byte> header = stackalloc byte[1 + sizeof(uint)];
+        BinaryPrimitives.WriteInt32LittleEndian(header[1..], text.Length);
         if (text.Length < 0x40)
         {
-            head[0] = (byte)(0x80 | text.Length);
-            head = head[..1];
+            header[0] = (byte)(0x80 | text.Length);
+            header = header[..1];
         }
         else if (text.Length < 0x1000)
         {
-            BinaryPrimitives.WriteUInt16BigEndian(head, (ushort)(0xE000 | text.Length));
-            head = head[..2];
+            BinaryPrimitives.WriteUInt16BigEndian(header, (ushort)(0xE000 | text.Length));
+            header = header[..2];
         }
         else
         {
-            head[0] = 0xF0;
+            header[0] = 0xF0;
         }
 
-        Add(head, text);
+        Add(header, text);
     }
 
-    /// <summary>All elements as one string; the next one is the first of another string.</summary>
+    /// <summary>Returns the finished listpack and resets the writer.</summary>
     public byte[] Complete()
     {
-        var pack = new byte[HeadBytes + _pack.WrittenCount + 1];
+        var pack = new byte[HeaderBytes + _pack.WrittenCount + 1];
         BinaryPrimitives.WriteInt32LittleEndian(pack, pack.Length);
         BinaryPrimitives.WriteUInt16LittleEndian(pack.AsSpan(sizeof(uint)), (ushort)Math.Min(Count, ushort.MaxValue));
-        _pack.WrittenSpan.CopyTo(pack.AsSpan(HeadBytes));
+        _pack.WrittenSpan.CopyTo(pack.AsSpan(HeaderBytes));
         pack[^1] = End;
         _pack.ResetWrittenCount();
         Count = 0;
         return pack;
     }
 
-    /// <summary>Behind an element stands its length once more, seven bits a byte, the lowest at the end.</summary>
-    private void Add(ReadOnlySpan<byte> head, ReadOnlySpan<byte> text)
+    /// <summary>Appends an element and its back length: seven bits per byte, least significant last.</summary>
+    private void Add(ReadOnlySpan<byte> header, ReadOnlySpan<byte> text)
     {
-        _pack.Write(head);
+        _pack.Write(header);
         _pack.Write(text);
-        var length = head.Length + text.Length;
-        var bytes = DumpedPiece.BytesOfLength(length);
+        var length = header.Length + text.Length;
+        var bytes = PackedElements.BackLengthBytes(length);
         var end = _pack.GetSpan(EndBytes);
         for (var i = bytes - 1; i >= 0; i--, length >>= 7) end[i] = (byte)((length & 0x7F) | (i == 0 ? 0 : 0x80));
         _pack.Advance(bytes);

@@ -1,13 +1,15 @@
 namespace AkkaKv.Core.Operations.Keys;
 
 /// <summary>
-/// The compression of Redis's files, by M. Lehmann. A byte below 32 says how many follow as they are, less one. Others repeat what came
-/// before: three bits for the length, less two, where seven means that a byte with the rest of it follows; then 13 bits for how far back.
+/// Decompresses LZF (M. Lehmann), the compression used in RDB files. A control byte n below 32 precedes n + 1 literal bytes. Any other
+/// starts a back reference: three bits for the length minus two (seven means that another length byte follows), then 13 bits for the
+/// distance.
 /// </summary>
 public static class Lzf
 {
-    /// <param name="isTrial">Only see whether it comes to that length; the target is not used.</param>
-    public static bool Unpack(ReadOnlySpan<byte> source, Span<byte> target, int length, bool isTrial)
+    /// <summary>Returns false if the data is malformed or does not decompress to <paramref name="length"/> bytes.</summary>
+    /// <param name="validateOnly">Whether to validate only, without writing to the target.</param>
+    public static bool TryDecompress(ReadOnlySpan<byte> source, Span<byte> target, int length, bool validateOnly)
     {
         var (from, to) = (0, 0);
         while (from < source.Length)
@@ -17,7 +19,7 @@ public static class Lzf
             if (code < 32)
             {
                 if (count > source.Length - from || count > length - to) return false;
-                if (!isTrial) source.Slice(from, count).CopyTo(target[to..]);
+                if (!validateOnly) source.Slice(from, count).CopyTo(target[to..]);
                 from += count;
                 to += count;
                 continue;
@@ -30,16 +32,19 @@ public static class Lzf
             }
 
             if (from == source.Length) return false;
-            var back = (((code & 0x1F) << 8) | source[from++]) + 1;
-            if (back > to || count > length - to) return false;
-            if (!isTrial) Repeat(target[..(to + count)], to - back, to);
+            var distance = (((code & 0x1F) << 8) | source[from++]) + 1;
+            if (distance > to || count > length - to) return false;
+            if (!validateOnly) Repeat(target[..(to + count)], to - distance, to);
             to += count;
         }
 
         return to == length;
     }
 
-    /// <summary>Fills the rest from <paramref name="to"/> on with what lies before it, again and again from the start.</summary>
+    /// <summary>
+    /// Fills the target from <paramref name="to"/> onwards by repeating the bytes between <paramref name="start"/> and
+    /// <paramref name="to"/>.
+    /// </summary>
     private static void Repeat(Span<byte> target, int start, int to)
     {
         while (to < target.Length)

@@ -2,7 +2,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-/// <summary>Answers 1, or 0 when the key is absent here or present there. The expiry moves along.</summary>
+/// <summary>
+/// Replies with 1, or with 0 if the key is missing in the source database or exists in the destination. The expiry is preserved.
+/// </summary>
 internal sealed class Move() : Operation(
     64, "generic", "MOVE key db", "Moves a key to another database.", CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
 {
@@ -12,20 +14,20 @@ internal sealed class Move() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var (here, there) = (x.Database, (int)x.Integer(2));
-        if (here == there)
+        var (source, destination) = (x.Database, (int)x.Integer(2));
+        if (source == destination)
         {
             x.Reply.Error(Errors.SameObject);
             return;
         }
 
         var item = x.Find(x[1]);
-        x.Use(there);
+        x.Use(destination);
         var target = x.Aim(x[1]);
         var moves = item is not null && target.Item is null;
-        x.Use(here);
+        x.Use(source);
         if (moves) x.Remove(item!, "move_from");
-        x.Use(there);
+        x.Use(destination);
         if (moves) x.Write(target, item!, item!.ExpireAt);
         x.Reply.Integer(moves ? 1 : 0);
     }

@@ -3,33 +3,33 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-/// <summary>The expiry moves along.</summary>
+/// <summary>The expiry is preserved.</summary>
 internal sealed class Rename() : Operation(
-    40, "generic", "RENAME key newkey", "Gives a key another name.", CommandFlags.Write, KeyPlaces.FromAndTo)
+    40, "generic", "RENAME key newkey", "Renames a key.", CommandFlags.Write, KeyPlaces.FromAndTo)
 {
     private protected override string EventName => "rename_to";
 
     internal override void Run(ref Execution x)
     {
-        if (x.Move(replaces: true) is not null) x.Reply.Ok();
+        if (x.RenameKey(replaces: true) is not null) x.Reply.Ok();
         else x.Reply.Error(Errors.NoSuchKey);
     }
 }
 
 internal sealed class RenameNx() : Operation(
-    41, "generic", "RENAMENX key newkey", "Gives a key another name, unless that is taken.",
+    41, "generic", "RENAMENX key newkey", "Renames a key unless the new name exists.",
     CommandFlags.Write | CommandFlags.Fast, KeyPlaces.FromAndTo)
 {
     private protected override string EventName => "rename_to";
 
     internal override void Run(ref Execution x)
     {
-        if (x.Move(replaces: false) is { } moved) x.Reply.Integer(moved ? 1 : 0);
+        if (x.RenameKey(replaces: false) is { } moved) x.Reply.Integer(moved ? 1 : 0);
         else x.Reply.Error(Errors.NoSuchKey);
     }
 }
 
-/// <summary>Copies the expiry, too.</summary>
+/// <summary>The copy has the same expiry as the source.</summary>
 internal sealed class Copy() : Operation(
     42, "generic", "COPY source destination [DB destination-db] [REPLACE]", "Copies a key.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory, KeyPlaces.Two with { Roles = KeyRoles.IntoLast })
@@ -72,10 +72,13 @@ internal sealed class Copy() : Operation(
     }
 }
 
-file static class Moving
+file static class KeyRenaming
 {
-    /// <summary>Gives the first key's value to the second. Null when there is none; false when the second has one and keeps it.</summary>
-    public static bool? Move(this ref Execution x, bool replaces)
+    /// <summary>
+    /// Renames the first key to the second. Returns null if the source is missing, and false if the destination exists and may not be
+    /// replaced.
+    /// </summary>
+    public static bool? RenameKey(this ref Execution x, bool replaces)
     {
         if (x.Find(x[1]) is not { } item) return null;
         var target = x.Aim(x[2]);

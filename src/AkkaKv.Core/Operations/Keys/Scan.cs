@@ -4,9 +4,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-/// <summary>All keys as of one moment: it walks over a capture, while the replica goes on.</summary>
+/// <summary>KEYS. Iterates over a point-in-time view, so the replica continues to apply entries meanwhile.</summary>
 internal sealed class AllKeys() : Operation(
-    51, "generic", "KEYS pattern", "Returns all keys that match a pattern, as of one moment.",
+    51, "generic", "KEYS pattern", "Returns all keys that match a pattern, from a point-in-time view.",
     CommandFlags.ReadOnly | CommandFlags.Dangerous | CommandFlags.Walks, KeyPlaces.WholeStore)
 {
     public override string? Check(RequestArguments arguments) => ScanOptions.CheckPattern(arguments[1]);
@@ -31,7 +31,7 @@ internal sealed class AllKeys() : Operation(
 }
 
 internal sealed class Scan() : Operation(
-    52, "generic", "SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]", "Walks over the keys in pieces.",
+    52, "generic", "SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]", "Iterates over the keys with a cursor.",
     CommandFlags.ReadOnly | CommandFlags.TakesLong, KeyPlaces.WholeStore)
 {
     public override string? Check(RequestArguments arguments) => ScanOptions.Read(arguments, 1, "TYPE").Error;
@@ -56,14 +56,14 @@ internal sealed class Scan() : Operation(
 }
 
 internal sealed class RandomKey() : Operation(
-    53, "generic", "RANDOMKEY", "Returns some key.", CommandFlags.ReadOnly | CommandFlags.Varies, KeyPlaces.WholeStore)
+    53, "generic", "RANDOMKEY", "Returns a random key.", CommandFlags.ReadOnly | CommandFlags.Varies, KeyPlaces.WholeStore)
 {
     internal override void Run(ref Execution x)
     {
         var items = new List<Item>();
         var next = x.Chance % KeyValueState.ScanCursors;
 
-        // To the end, and once more from the beginning: there may be nothing in many places, or only keys whose time is over.
+        // Scan to the end, then once more from the start, because many buckets may be empty or hold only expired keys.
         for (var ends = 0; items.Count == 0 && ends < 2; ends += next == 0 ? 1 : 0) next = x.Scan(next, 1, items);
         if (items.Count == 0) x.Reply.Null();
         else x.Reply.Bulk(items[(int)(x.Chance / KeyValueState.ScanCursors % items.Count)].Key);

@@ -13,11 +13,11 @@ internal sealed class SortReadOnly() : SortOperation(
     301, "SORT_RO" + Options, CommandFlags.ReadOnly | CommandFlags.Dangerous | CommandFlags.TakesLong, KeyPlaces.One);
 
 /// <summary>
-/// With BY and GET it looks at keys that nobody can name before the elements are known, so no reader could wait for what is under way on
-/// them. Then it goes through the log, where everything has its place and nobody has to wait for anything.
+/// With BY or GET patterns, SORT reads keys whose names depend on the elements, so a read cannot know which in-flight writes to wait for.
+/// Such a request goes through the log, which orders it relative to all writes.
 /// </summary>
-internal abstract class SortOperation(int code, string line, CommandFlags flags, KeyPlaces keys) : Operation(
-    code, "generic", line, "Sorts the elements of a list, a set or a sorted set.", flags, keys)
+internal abstract class SortOperation(int code, string syntax, CommandFlags flags, KeyPlaces keys) : Operation(
+    code, "generic", syntax, "Sorts the elements of a list, a set or a sorted set.", flags, keys)
 {
     protected const string Options = " key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC|DESC] [ALPHA]";
 
@@ -27,9 +27,9 @@ internal abstract class SortOperation(int code, string line, CommandFlags flags,
 
     private protected sealed override KeyEvents EventKind => KeyEvents.List;
 
-    public sealed override bool OnlyReads(RequestArguments arguments) => Read(arguments) is { LooksElsewhere: false, Store: 0 };
+    public sealed override bool OnlyReads(RequestArguments arguments) => Read(arguments) is { ReadsOtherKeys: false, Store: 0 };
 
-    public sealed override string? OptionAboutOthers(RequestArguments arguments) => Read(arguments) is not { LooksElsewhere: true } options
+    public sealed override string? OptionAboutOthers(RequestArguments arguments) => Read(arguments) is not { ReadsOtherKeys: true } options
         ? null : options is { Sorts: true, By: > 0 } ? "BY option of SORT" : "GET option of SORT";
 
     public sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
@@ -44,27 +44,27 @@ internal abstract class SortOperation(int code, string line, CommandFlags flags,
         foreach (var get in options.Gets) work += (end - start) * SortPattern.WorkOf(x[get]);
         if (!x.TryVisit(work)) return;
 
-        // Without an order to make there is that of the collection, and only what is wanted of it counts.
+        // Without sorting, the collection's own order applies and only the requested range is read.
         var isBackward = !options.Sorts && options.IsReversed;
         var sorted = new SortedElement[options.Sorts ? elements.Count : end - start];
-        var place = elements.At(options.Sorts ? 0 : isBackward ? elements.Count - 1 - start : start);
+        var cursor = elements.At(options.Sorts ? 0 : isBackward ? elements.Count - 1 - start : start);
         foreach (ref var element in sorted.AsSpan())
         {
-            element.Text = type == ItemType.List ? place.ValueMemory : place.KeyMemory[^NameAt(type, place).Length..];
-            if (isBackward) place.MovePrevious();
-            else place.MoveNext();
+            element.Text = type == ItemType.List ? cursor.ValueMemory : cursor.KeyMemory[^NameAt(type, cursor).Length..];
+            if (isBackward) cursor.MovePrevious();
+            else cursor.MoveNext();
         }
 
-        if (!options.Sorts) Answer(ref x, sorted, options);
-        else if (TryWeigh(ref x, sorted, options)) Answer(ref x, Sorted(sorted, options).AsSpan(start..end), options);
+        if (!options.Sorts) WriteResult(ref x, sorted, options);
+        else if (TryComputeWeights(ref x, sorted, options)) WriteResult(ref x, Sorted(sorted, options).AsSpan(start..end), options);
     }
 
     private SortOptions Read(RequestArguments arguments) => SortOptions.Read(arguments, mayStore: Is(CommandFlags.Write));
 
-    /// <summary>Looks at an element that take as long as sorting one of many. Where nobody waits for it, it counts as one.</summary>
+    /// <summary>Returns the cost of sorting one element, in elements. The cost is 1 when no other client waits for the command.</summary>
     private static long WorkOfSorting(in Execution x) => x.OthersWait ? 16 : 1;
 
-    /// <summary>The elements of the key, those of a sorted set in their order. On false the error is answered.</summary>
+    /// <summary>Gets the elements of the key, in score order for a sorted set. Returns false after writing an error reply.</summary>
     private static bool TryOpen(ref Execution x, out ItemType type, out Tree elements)
     {
         var item = x.Find(x[1]);
@@ -77,27 +77,27 @@ internal abstract class SortOperation(int code, string line, CommandFlags flags,
         return false;
     }
 
-    private static ReadOnlySpan<byte> NameAt(ItemType type, in Place place) =>
-        type == ItemType.Set ? Names.At(place) : Ranking.NameAt(place);
+    private static ReadOnlySpan<byte> NameAt(ItemType type, in Place cursor) =>
+        type == ItemType.Set ? Names.At(cursor) : Ranking.NameAt(cursor);
 
     /// <summary>
-    /// Finds what decides the places of elements. On false one that must be a number is none, or comparing them is too much: many may be
-    /// long and differ in their last byte; and that is answered.
+    /// Computes the sort key of each element. Returns false after writing an error reply if a key is not a required number, or if comparing
+    /// the keys would exceed the budget: long keys may differ only in their last byte.
     /// </summary>
-    private static bool TryWeigh(ref Execution x, SortedElement[] elements, in SortOptions options)
+    private static bool TryComputeWeights(ref Execution x, SortedElement[] elements, in SortOptions options)
     {
-        var pieces = 0L;
+        var comparisonWork = 0L;
         foreach (ref var element in elements.AsSpan())
         {
             element.Weight = element.Text;
-            element.HasWeight = options.By == 0 || SortPattern.TryFollow(ref x, x[options.By], element.Text, out element.Weight);
-            pieces += Math.Max(element.Text.Length, element.Weight.Length) / Limits.ElementBytes;
+            element.HasWeight = options.By == 0 || SortPattern.TryResolve(ref x, x[options.By], element.Text, out element.Weight);
+            comparisonWork += Math.Max(element.Text.Length, element.Weight.Length) / Limits.ElementBytes;
             if (options.IsAlpha || !element.HasWeight || FloatText.TryParse(element.Weight.Span, out element.Number)) continue;
             x.Reply.Error("ERR One or more scores can't be converted into double");
             return false;
         }
 
-        return x.TryVisit(WorkOfSorting(x) * pieces);
+        return x.TryVisit(WorkOfSorting(x) * comparisonWork);
     }
 
     private static SortedElement[] Sorted(SortedElement[] elements, in SortOptions options)
@@ -107,8 +107,8 @@ internal abstract class SortOperation(int code, string line, CommandFlags flags,
         return elements;
     }
 
-    /// <summary>Answers or stores the elements, or what the patterns behind GET lead to.</summary>
-    private static void Answer(ref Execution x, ReadOnlySpan<SortedElement> elements, in SortOptions options)
+    /// <summary>Replies with or stores the elements, or the values that the GET patterns select.</summary>
+    private static void WriteResult(ref Execution x, ReadOnlySpan<SortedElement> elements, in SortOptions options)
     {
         var gets = Math.Max(1, options.Gets.Count);
         var (begin, bytes) = (x.Reply.Length, 0L);
@@ -117,7 +117,7 @@ internal abstract class SortOperation(int code, string line, CommandFlags flags,
         for (var i = 0; i < elements.Length * gets && !x.IsReplyTooLarge; i++)
         {
             var value = elements[i / gets].Text;
-            var isFound = options.Gets.Count == 0 || SortPattern.TryFollow(ref x, x[options.Gets[i % gets]], value, out value);
+            var isFound = options.Gets.Count == 0 || SortPattern.TryResolve(ref x, x[options.Gets[i % gets]], value, out value);
             bytes += value.Length;
             if (x.IsInLog && i > 0 && bytes > Limits.ValueBytesMax)
             {

@@ -2,33 +2,33 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-/// <summary>What SORT is asked for.</summary>
+/// <summary>The options of SORT and SORT_RO.</summary>
 internal struct SortOptions
 {
     private long _offset;
     private long _count;
 
-    /// <summary>Place of the pattern behind BY; 0 when there is none.</summary>
+    /// <summary>The argument index of the BY pattern, or 0 without BY.</summary>
     public int By { get; private set; }
 
-    /// <summary>Places of the patterns behind GET.</summary>
+    /// <summary>The argument indexes of the GET patterns.</summary>
     public List<int> Gets { get; private set; }
 
-    /// <summary>Place of the destination; 0 when there is none.</summary>
+    /// <summary>The argument index of the destination key, or 0 without STORE.</summary>
     public int Store { get; private set; }
 
     public bool IsReversed { get; private set; }
 
-    /// <summary>Texts are compared, not numbers.</summary>
+    /// <summary>True for ALPHA: elements are compared as bytes instead of numbers.</summary>
     public bool IsAlpha { get; private set; }
 
     public string? Error { get; private set; }
 
-    /// <summary>False for BY and a name without a star: the order is that of the collection.</summary>
+    /// <summary>False if the BY pattern has no <c>*</c>. The collection's own order then applies.</summary>
     public bool Sorts { get; private set; }
 
-    /// <summary>It looks at keys whose names follow from what it sorts.</summary>
-    public bool LooksElsewhere { get; private set; }
+    /// <summary>True if a pattern reads keys whose names depend on the elements.</summary>
+    public bool ReadsOtherKeys { get; private set; }
 
     public static SortOptions Read(RequestArguments arguments, bool mayStore)
     {
@@ -37,7 +37,7 @@ internal struct SortOptions
         return options;
     }
 
-    /// <summary>Which of so many elements are wanted, counted in their order.</summary>
+    /// <summary>Returns the range that LIMIT selects from <paramref name="size"/> sorted elements.</summary>
     public readonly (int Start, int End) Limit(int size)
     {
         var start = Math.Clamp(_offset, 0, size);
@@ -57,20 +57,20 @@ internal struct SortOptions
         }
         else if (arguments.Is(i, "LIMIT"u8) && left >= 2)
         {
-            var isGood = RespNumber.TryParse(arguments[i + 1], out _offset) & RespNumber.TryParse(arguments[i + 2], out _count);
-            if (!isGood) Error = Errors.NotAnInteger;
+            var isValid = RespNumber.TryParse(arguments[i + 1], out _offset) & RespNumber.TryParse(arguments[i + 2], out _count);
+            if (!isValid) Error = Errors.NotAnInteger;
             i += 2;
         }
         else if (arguments.Is(i, "BY"u8) && left >= 1)
         {
             By = ++i;
             Sorts = SortPattern.HasStar(arguments[i]);
-            LooksElsewhere |= Sorts;
+            ReadsOtherKeys |= Sorts;
         }
         else if (arguments.Is(i, "GET"u8) && left >= 1)
         {
             Gets.Add(++i);
-            LooksElsewhere |= SortPattern.HasStar(arguments[i]);
+            ReadsOtherKeys |= SortPattern.HasStar(arguments[i]);
         }
         else if (mayStore && arguments.Is(i, "STORE"u8) && left >= 1)
         {

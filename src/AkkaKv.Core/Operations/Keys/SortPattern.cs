@@ -4,19 +4,20 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Operations.Keys;
 
 /// <summary>
-/// What stands behind BY and GET: the name of a key in which the element takes the place of the star, with or without a field behind
-/// <c>-></c>, or <c>#</c> for the element itself.
+/// A BY or GET pattern: a key name in which the element replaces <c>*</c>, optionally followed by <c>-&gt;</c> and a hash field, or
+/// <c>#</c> for the element itself.
 /// </summary>
 internal static class SortPattern
 {
     public static bool HasStar(ReadOnlySpan<byte> pattern) => pattern.Contains((byte)'*');
 
-    /// <summary>The string that a pattern leads to for an element; false when there is none.</summary>
-    /// <summary>Looks at an element that take as long as following a pattern: it makes a key of it, which may be long.</summary>
+    /// <summary>
+    /// Returns the cost of resolving a pattern once, in elements. The cost grows with the pattern's length because a key is built from it.
+    /// </summary>
     public static long WorkOf(ReadOnlySpan<byte> pattern) =>
         HasStar(pattern) ? Elements.WorkOfLookup + (pattern.Length / Limits.ElementBytes) : 1;
 
-    public static bool TryFollow(
+    public static bool TryResolve(
         ref Execution x, scoped ReadOnlySpan<byte> pattern, ReadOnlyMemory<byte> element, out ReadOnlyMemory<byte> value)
     {
         value = element;
@@ -25,11 +26,11 @@ internal static class SortPattern
         var star = pattern.IndexOf((byte)'*');
         if (star < 0 || element.Length + pattern.Length > Limits.KeyBytesMax) return false;
 
-        var back = pattern[(star + 1)..];
-        var arrow = back.IndexOf("->"u8);
-        var field = arrow < 0 ? default : back[(arrow + 2)..];
-        if (!field.IsEmpty) back = back[..arrow];
-        var item = x.Find([.. pattern[..star], .. element.Span, .. back]);
+        var suffix = pattern[(star + 1)..];
+        var arrow = suffix.IndexOf("->"u8);
+        var field = arrow < 0 ? default : suffix[(arrow + 2)..];
+        if (!field.IsEmpty) suffix = suffix[..arrow];
+        var item = x.Find([.. pattern[..star], .. element.Span, .. suffix]);
         if (field.IsEmpty)
         {
             if (item?.Type != ItemType.String) return false;
@@ -38,8 +39,8 @@ internal static class SortPattern
         }
 
         if (item is not CollectionItem { Type: ItemType.Hash } hash) return false;
-        var place = HashValue.Of(hash.Elements, hash.Index, x.ExpiryTime).Find(field);
-        if (place.IsFound) value = place.ValueMemory;
-        return place.IsFound;
+        var cursor = HashValue.Of(hash.Elements, hash.Index, x.ExpiryTime).Find(field);
+        if (cursor.IsFound) value = cursor.ValueMemory;
+        return cursor.IsFound;
     }
 }

@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.Operations.Keys;
 
-/// <summary>An element and what decides its place. What is equal otherwise is ordered by its bytes, the same everywhere.</summary>
+/// <summary>An element and its sort key. Ties are ordered by the element's bytes, so that all replicas agree.</summary>
 internal struct SortedElement
 {
     public static readonly Comparison<SortedElement> CompareNumbers = static (left, right) =>
@@ -15,12 +15,12 @@ internal struct SortedElement
 
     public ReadOnlyMemory<byte> Text;
 
-    /// <summary>What is compared: the text itself, or what the pattern behind BY leads to.</summary>
+    /// <summary>The sort key: the element itself, or the value that the BY pattern selects.</summary>
     public ReadOnlyMemory<byte> Weight;
 
-    /// <summary>The weight as a number; 0 for what has none.</summary>
+    /// <summary>The weight as a number, or 0 if there is no weight.</summary>
     public double Number;
 
-    /// <summary>False when the pattern leads nowhere: such elements come first among texts.</summary>
+    /// <summary>False if the BY pattern selects nothing. With ALPHA, such elements sort first.</summary>
     public bool HasWeight;
 }

@@ -2,22 +2,23 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Operations.Keys;
 
-internal sealed class Ttl() : TimeOperation(
-    46, "TTL key", "Returns the seconds a key has left; -1 without an expiry, -2 without a key.", unit: 1000, isLeft: true);
+internal sealed class Ttl() : TtlOperation(
+    46, "TTL key", "Returns a key's time to live in seconds; -1 if it has no expiry, -2 if it is missing.", unit: 1000, isRelative: true);
 
-internal sealed class PTtl() : TimeOperation(
-    47, "PTTL key", "Returns the milliseconds a key has left; -1 without an expiry, -2 without a key.", unit: 1, isLeft: true);
+internal sealed class PTtl() : TtlOperation(
+    47, "PTTL key", "Returns a key's time to live in milliseconds; -1 if it has no expiry, -2 if it is missing.",
+    unit: 1, isRelative: true);
 
-internal sealed class ExpireTime() : TimeOperation(
-    48, "EXPIRETIME key", "Returns when a key expires, in Unix seconds.", unit: 1000, isLeft: false);
+internal sealed class ExpireTime() : TtlOperation(
+    48, "EXPIRETIME key", "Returns when a key expires, in Unix seconds.", unit: 1000, isRelative: false);
 
-internal sealed class PExpireTime() : TimeOperation(
-    49, "PEXPIRETIME key", "Returns when a key expires, in Unix milliseconds.", unit: 1, isLeft: false);
+internal sealed class PExpireTime() : TtlOperation(
+    49, "PEXPIRETIME key", "Returns when a key expires, in Unix milliseconds.", unit: 1, isRelative: false);
 
-/// <summary>Rounded to the nearest unit.</summary>
-internal abstract class TimeOperation(int code, string line, string summary, long unit, bool isLeft) : Operation(
-    code, "generic", line, summary,
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances | (isLeft ? CommandFlags.Varies : 0), KeyPlaces.One)
+/// <summary>Base class of the commands that read a key's expiry. The result is rounded to the nearest unit.</summary>
+internal abstract class TtlOperation(int code, string syntax, string summary, long unit, bool isRelative) : Operation(
+    code, "generic", syntax, summary,
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances | (isRelative ? CommandFlags.Varies : 0), KeyPlaces.One)
 {
     internal sealed override void Run(ref Execution x)
     {
@@ -29,8 +30,8 @@ internal abstract class TimeOperation(int code, string line, string summary, lon
             return;
         }
 
-        // Expiry is an entry in the log, so a key whose time has come may still be there for a moment: it has 0 left.
-        var time = isLeft ? Math.Max(0, expireAt - x.Now) : expireAt;
+        // A log entry expires keys, so a key may briefly outlive its expiry time. Its TTL is then 0.
+        var time = isRelative ? Math.Max(0, expireAt - x.Now) : expireAt;
         x.Reply.Integer((time / unit) + (time % unit * 2 / unit));
     }
 }

@@ -13,7 +13,7 @@ internal class LegacyFieldList : LegacyCommand
     /// <param name="at">The position of FIELDS.</param>
     /// <param name="step">Arguments per field.</param>
     protected static string? CheckFields(RequestArguments arguments, int at, int step) =>
-        at + 1 >= arguments.Count || !arguments.Is(at, "FIELDS"u8) ? FieldList.Misplaced
+        at + 1 >= arguments.Count || !arguments.Is(at, "FIELDS"u8) ? FieldList.MissingKeyword
         : !RespNumber.TryParse(arguments[at + 1], out var count) || count <= 0 ? "ERR Parameter `numFields` should be greater than 0"
         : count > arguments.Count || arguments.Count - at - 2 != count * step ? FieldList.CountMismatch
         : null;
@@ -24,7 +24,7 @@ internal sealed class LegacyFieldExpiry : LegacyFieldList
     public override string? Check(Operation corrected, RequestArguments arguments)
     {
         var at = arguments.Is(3, "FIELDS"u8) ? 3 : 4;
-        return ((FieldExpiry)corrected).CheckTime(arguments)
+        return ((FieldExpireOperation)corrected).CheckTime(arguments)
             ?? ExpiryConditions.Read(arguments, 3, at, out _)
             ?? CheckFields(arguments, at, step: 1);
     }

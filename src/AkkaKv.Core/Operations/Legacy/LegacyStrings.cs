@@ -23,7 +23,7 @@ internal sealed class LegacySet : LegacyCommand
     public override bool MayAcceptMore => false;
 
     public static string? Reword(string? error) =>
-        error == Comparison.InvalidDigest ? "ERR digest must be exactly 16 hexadecimal characters" : error;
+        error == ValueCondition.InvalidDigest ? "ERR digest must be exactly 16 hexadecimal characters" : error;
 
     public override string? Check(Operation corrected, RequestArguments arguments) => Reword(corrected.Check(arguments));
 }
@@ -32,7 +32,9 @@ internal sealed class LegacySet : LegacyCommand
 internal sealed class LegacyDelEx : LegacyCommand
 {
     public override string? Check(Operation corrected, RequestArguments arguments) =>
-        corrected.Check(arguments) is not { } error ? null : error == Comparison.InvalidDigest ? LegacySet.Reword(error) : Errors.Syntax;
+        corrected.Check(arguments) is not { } error
+            ? null
+            : error == ValueCondition.InvalidDigest ? LegacySet.Reword(error) : Errors.Syntax;
 
     public override void Run(Operation corrected, ref Execution x)
     {

@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Lists;
 
 internal sealed class LSet() : Operation(
-    282, "list", "LSET key index element", "Puts an element in the place of another one.",
+    282, "list", "LSET key index element", "Replaces the element at an index.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2);
@@ -13,21 +13,21 @@ internal sealed class LSet() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryAim<ListValue>(x[1], out var target, out var list)) return;
-        var place = list.At(x.Integer(2));
-        if (!place.IsFound)
+        var cursor = list.At(x.Integer(2));
+        if (!cursor.IsFound)
         {
             x.Reply.Error(list.IsEmpty ? Errors.NoSuchKey : "ERR index out of range");
             return;
         }
 
-        x.Write(target, new ListValue(place.Put([], x[3])), 1);
+        x.Write(target, new ListValue(cursor.Put([], x[3])), 1);
         x.Reply.Ok();
     }
 }
 
-/// <summary>Answers how long the list is then; 0 when there is none, and -1 when it does not have the pivot.</summary>
+/// <summary>Replies with the new length, 0 if the key is missing, or -1 if the pivot is not found.</summary>
 internal sealed class LInsert() : Operation(
-    283, "list", "LINSERT key BEFORE|AFTER pivot element", "Puts an element beside another one.",
+    283, "list", "LINSERT key BEFORE|AFTER pivot element", "Inserts an element before or after another.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) =>
@@ -39,8 +39,8 @@ internal sealed class LInsert() : Operation(
         var search = new Search(list, x[3], isBackward: false, Limits.CommandElementsMax);
         if (search.MoveNext(ref x))
         {
-            var place = list.Elements.At(search.Index + (x.Arguments.Is(2, "AFTER"u8) ? 1 : 0));
-            x.Write(target, new ListValue(place.Insert([], x[4])), 1);
+            var cursor = list.Elements.At(search.Index + (x.Arguments.Is(2, "AFTER"u8) ? 1 : 0));
+            x.Write(target, new ListValue(cursor.Insert([], x[4])), 1);
             x.Reply.Integer(list.Count + 1);
         }
         else if (search.IsGivenUp)
@@ -54,9 +54,9 @@ internal sealed class LInsert() : Operation(
     }
 }
 
-/// <summary>Answers how many there were.</summary>
+/// <summary>Replies with the number of elements removed.</summary>
 internal sealed class LRem() : Operation(
-    284, "list", "LREM key count element", "Removes the first elements that are the same; the last ones when the count is negative.",
+    284, "list", "LREM key count element", "Removes occurrences of an element; from the tail if the count is negative.",
     CommandFlags.WriteOnly, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) =>
@@ -85,7 +85,7 @@ internal sealed class LRem() : Operation(
 }
 
 internal sealed class LTrim() : Operation(
-    285, "list", "LTRIM key start stop", "Removes all elements of a list but those from one place to another.", CommandFlags.WriteOnly,
+    285, "list", "LTRIM key start stop", "Trims a list to a range of indexes.", CommandFlags.WriteOnly,
     KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2) ?? ListIndex.Check(arguments, 3);

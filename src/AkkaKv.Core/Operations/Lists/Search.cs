@@ -30,7 +30,7 @@ internal sealed class LPos() : Operation(
         if (options.Count is not null)
         {
             x.Reply.Array(places.Count);
-            foreach (var place in places) x.Reply.Integer(place);
+            foreach (var cursor in places) x.Reply.Integer(cursor);
         }
         else if (places.Count > 0)
         {

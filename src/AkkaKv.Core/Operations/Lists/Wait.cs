@@ -30,7 +30,7 @@ internal abstract class PopOrWait(int code, string name, string summary, bool is
             if (list.IsEmpty) continue;
             x.Reply.Array(2);
             x.Reply.Bulk(x[i]);
-            x.Elements(list, 1, isLeft);
+            x.WriteElements(list, 1, isLeft);
             x.Event = isLeft ? "lpop" : "rpop";
             x.Write(target, list.Without(1, isLeft), 1);
             return;
@@ -40,7 +40,7 @@ internal abstract class PopOrWait(int code, string name, string summary, bool is
     }
 }
 
-internal sealed class BLMove() : ListMove(
+internal sealed class BLMove() : ListMoveOperation(
     292, "BLMOVE source destination LEFT|RIGHT LEFT|RIGHT timeout",
     "Moves an element from an end of one list to an end of another, or waits for one.", CommandFlags.Blocking), IAwaiting
 {
@@ -56,7 +56,7 @@ internal sealed class BLMove() : ListMove(
     internal override void Run(ref Execution x) => Run(ref x, x.IsLeft(3), x.IsLeft(4));
 }
 
-internal sealed class BRPopLPush() : ListMove(
+internal sealed class BRPopLPush() : ListMoveOperation(
     293, "BRPOPLPUSH source destination timeout", "Moves the last element of one list in front of another, or waits for one.",
     CommandFlags.Blocking), IAwaiting
 {
@@ -71,7 +71,7 @@ internal sealed class BRPopLPush() : ListMove(
     internal override void Run(ref Execution x) => Run(ref x, fromLeft: false, toLeft: true);
 }
 
-internal sealed class BLMPop() : PopFromFirst(
+internal sealed class BLMPop() : ListMultiPopOperation(
     294, "BLMPOP timeout numkeys key [key ...] LEFT|RIGHT [COUNT count]",
     "Removes elements from the first of several lists that has any, or waits for some.", CommandFlags.Blocking, countAt: 2), IAwaiting
 {

@@ -150,8 +150,8 @@ internal sealed class FunctionDump() : Operation(
         var dump = new DumpWriter();
         for (var place = x.OnShelf(Libraries.All).Elements.First; place.IsFound && !x.IsTooMuch(dump.Length); place.MoveNext())
         {
-            dump.Type(DumpType.Library);
-            dump.Text(LibraryRecord.Read(place.Value).Source);
+            dump.WriteType(DumpType.Library);
+            dump.WriteString(LibraryRecord.Read(place.Value).Source);
         }
 
         x.Reply.Bulk(dump.Complete(DumpFormat.VersionOfLibraries));
@@ -168,10 +168,10 @@ internal sealed class FunctionRestore() : Operation(
         if (arguments.Count > 4) return Errors.WrongNumberOfArguments(Name);
         if (arguments.Count == 4 && !arguments.Is(3, "FLUSH"u8) && !arguments.Is(3, "APPEND"u8) && !arguments.Is(3, "REPLACE"u8))
             return "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.";
-        if (!DumpFormat.IsWhole(arguments[2])) return "ERR DUMP payload version or checksum are wrong";
+        if (!DumpFormat.HasValidChecksum(arguments[2])) return "ERR DUMP payload version or checksum are wrong";
         for (var rest = DumpFormat.ContentOf(arguments[2], hasType: false); !rest.IsEmpty;)
         {
-            if (!TryTake(ref rest, out var text) || !text.IsGood()) return "ERR given type is not a function";
+            if (!TryTake(ref rest, out var text) || !text.IsValid()) return "ERR given type is not a function";
             if (text.Length > Limits.ScriptBytesMax) return ScriptOperation.TooLong;
         }
 

@@ -42,8 +42,8 @@ internal sealed class ZMPop() : PopFromFirst(
 
 /// <summary>From the first sorted set that is not empty. Answers no array when all are.</summary>
 /// <param name="countAt">Where the client says how many sorted sets there are.</param>
-internal abstract class PopFromFirst(int code, string line, string summary, CommandFlags flags, int countAt) : Operation(
-    code, "sorted-set", line, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeyPlaces(countAt + 1, 0, 1, countAt))
+internal abstract class PopFromFirst(int code, string syntax, string summary, CommandFlags flags, int countAt) : Operation(
+    code, "sorted-set", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeyPlaces(countAt + 1, 0, 1, countAt))
 {
     public override string? Check(RequestArguments arguments)
     {

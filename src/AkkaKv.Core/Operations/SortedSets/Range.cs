@@ -25,8 +25,9 @@ internal sealed class ZRangeByLex() : RangeOperation(
 internal sealed class ZRevRangeByLex() : RangeOperation(
     215, "ZREVRANGEBYLEX key max min [LIMIT offset count]", "The old name of ZRANGE with BYLEX and REV.", RangeKind.Name, isReversed: true);
 
-internal abstract class RangeOperation(int code, string line, string summary, RangeKind? kind = null, bool? isReversed = null) : Operation(
-    code, "sorted-set", line, summary, CommandFlags.ReadOnly, KeyPlaces.One)
+internal abstract class RangeOperation(int code, string syntax, string summary, RangeKind? kind = null, bool? isReversed = null)
+    : Operation(
+    code, "sorted-set", syntax, summary, CommandFlags.ReadOnly, KeyPlaces.One)
 {
     public sealed override string? Check(RequestArguments arguments) => RangeOptions.Read(arguments, 2, kind, isReversed).Error;
 
@@ -90,8 +91,8 @@ internal sealed class ZRemRangeByLex() : RangeRemoval(
     221, "ZREMRANGEBYLEX key min max", "Removes the members between two names, where all have one score.", RangeKind.Name);
 
 /// <summary>Answers how many members were removed.</summary>
-internal abstract class RangeRemoval(int code, string line, string summary, RangeKind kind) : Operation(
-    code, "sorted-set", line, summary, CommandFlags.WriteOnly, KeyPlaces.One)
+internal abstract class RangeRemoval(int code, string syntax, string summary, RangeKind kind) : Operation(
+    code, "sorted-set", syntax, summary, CommandFlags.WriteOnly, KeyPlaces.One)
 {
     public sealed override string? Check(RequestArguments arguments) => RangeBounds.Check(kind, arguments[2], arguments[3]);
 

@@ -216,8 +216,8 @@ internal sealed class XAutoClaim() : ClaimOperation(
     }
 }
 
-internal abstract class ClaimOperation(int code, string line, string summary) : Operation(
-    code, "stream", line, summary, CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+internal abstract class ClaimOperation(int code, string syntax, string summary) : Operation(
+    code, "stream", syntax, summary, CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
 {
     /// <summary>Redis notifies nobody of it.</summary>
     private protected sealed override KeyEvents EventKind => KeyEvents.None;

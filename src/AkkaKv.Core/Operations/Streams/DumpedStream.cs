@@ -40,7 +40,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     private readonly ArrayBufferWriter<byte> _names = new();
     private readonly ArrayBufferWriter<byte> _fields = new();
     private ReadOnlySpan<byte> _rest = content;
-    private DumpedPiece _piece;
+    private PackedElements _piece;
     private long _nameCount;
     private StreamId _last;
     private long _unpackedLeft = rules.UnpackedBytesMax;
@@ -68,7 +68,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     {
         if (!TryReadText(out var key) || key.Length != StreamId.Bytes) return false;
         var first = StreamId.Read(key);
-        if (!TryReadText(out var pack) || !DumpedPiece.TryOpen(Packing.ListPack, pack, rules.Level, out _piece)) return false;
+        if (!TryReadText(out var pack) || !PackedElements.TryOpen(Packing.ListPack, pack, rules.Level, out _piece)) return false;
         if (!_piece.TryTake(out long count) || !_piece.TryTake(out long deleted) || !_piece.TryTake(out _nameCount)) return false;
         _names.ResetWrittenCount();
         for (var i = 0L; i < _nameCount; i++)

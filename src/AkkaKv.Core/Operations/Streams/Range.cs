@@ -22,8 +22,8 @@ internal sealed class XRange() : RangeOperation(315, "XRANGE key start end", "Re
 internal sealed class XRevRange() : RangeOperation(
     316, "XREVRANGE key end start", "Returns the entries between two ids, the last one first.", isReverse: true);
 
-internal abstract class RangeOperation(int code, string line, string summary, bool isReverse) : Operation(
-    code, "stream", line + " [COUNT count]", summary, CommandFlags.ReadOnly, KeyPlaces.One)
+internal abstract class RangeOperation(int code, string syntax, string summary, bool isReverse) : Operation(
+    code, "stream", syntax + " [COUNT count]", summary, CommandFlags.ReadOnly, KeyPlaces.One)
 {
     public sealed override string? Check(RequestArguments arguments)
     {

@@ -64,8 +64,8 @@ internal sealed class XAckDel() : DeletionOperation(
 }
 
 /// <param name="optionsAt">Where the options begin; the ids are one of them.</param>
-internal abstract class DeletionOperation(int code, string line, int optionsAt, string summary) : Operation(
-    code, "stream", $"{line} [{ReferenceOption.Syntax}] IDS numids id [id ...]", summary, CommandFlags.Write | CommandFlags.Fast,
+internal abstract class DeletionOperation(int code, string syntax, int optionsAt, string summary) : Operation(
+    code, "stream", $"{syntax} [{ReferenceOption.Syntax}] IDS numids id [id ...]", summary, CommandFlags.Write | CommandFlags.Fast,
     KeyPlaces.One)
 {
     private protected sealed override string EventName => "xdel";

@@ -19,21 +19,21 @@ internal static class StreamDump
         var (nodes, pack, count) = (new DumpWriter(), new ListPackWriter(), 0);
         for (var place = stream.Elements.First; place.IsFound && !x.IsTooMuch(nodes.Length); count++)
         {
-            nodes.Text(place.Key);
+            nodes.WriteString(place.Key);
             AddNode(pack, ref place);
-            nodes.Text(pack.Complete());
+            nodes.WriteString(pack.Complete());
         }
 
         var writer = new DumpWriter();
-        writer.Type(DumpType.Stream);
-        writer.Number(count);
-        writer.Bytes(nodes.Written);
-        writer.Number(stream.Count);
+        writer.WriteType(DumpType.Stream);
+        writer.WriteNumber(count);
+        writer.WriteBytes(nodes.Written);
+        writer.WriteNumber(stream.Count);
         writer.Id(stream.Record.Last);
         writer.Id(stream.FirstId);
         writer.Id(stream.Record.Deleted);
-        writer.Number(stream.Record.Added);
-        writer.Number(StreamGroup.CountIn(stream.Record.Groups));
+        writer.WriteNumber(stream.Record.Added);
+        writer.WriteNumber(StreamGroup.CountIn(stream.Record.Groups));
         foreach (var group in StreamGroup.In(stream.Record.Groups))
         {
             if (x.IsTooMuch(writer.Length)) break;
@@ -52,19 +52,19 @@ internal static class StreamDump
         for (var bytes = 0; next.IsFound && count < NodeEntriesMax && bytes < NodeBytesMax; count++, next.MoveNext())
             bytes += next.Value.Length;
 
-        pack.Number(count);
-        pack.Number(0); // None of them is deleted.
+        pack.WriteNumber(count);
+        pack.WriteNumber(0); // None of them is deleted.
         AddFields(pack, names, hasNames: true, hasValues: false);
-        pack.Number(0);
+        pack.WriteNumber(0);
         for (; count > 0; count--, place.MoveNext())
         {
             var (id, isAlike) = (StreamValue.IdAt(place), HasNamesOf(place.Value, names));
             var before = pack.Count;
-            pack.Number((long)(isAlike ? EntryFlags.HasNamesOfFirst : EntryFlags.None));
-            pack.Number(unchecked((long)(id.Time - first.Time)));
-            pack.Number(unchecked((long)(id.Number - first.Number)));
+            pack.WriteNumber((long)(isAlike ? EntryFlags.HasNamesOfFirst : EntryFlags.None));
+            pack.WriteNumber(unchecked((long)(id.Time - first.Time)));
+            pack.WriteNumber(unchecked((long)(id.Number - first.Number)));
             AddFields(pack, place.Value, hasNames: !isAlike, hasValues: true);
-            pack.Number(pack.Count - before); // For who reads backwards.
+            pack.WriteNumber(pack.Count - before); // For who reads backwards.
         }
     }
 
@@ -72,10 +72,10 @@ internal static class StreamDump
     private static void AddFields(ListPackWriter pack, ReadOnlySpan<byte> fields, bool hasNames, bool hasValues)
     {
         Invariant.Holds(Varint.TryRead(ref fields, out var texts));
-        if (hasNames) pack.Number((long)texts / 2);
+        if (hasNames) pack.WriteNumber((long)texts / 2);
         for (var isName = true; Varint.TryReadBytes(ref fields, out var text); isName = !isName)
         {
-            if (isName ? hasNames : hasValues) pack.Text(text);
+            if (isName ? hasNames : hasValues) pack.WriteString(text);
         }
     }
 
@@ -94,24 +94,24 @@ internal static class StreamDump
 
     private static void WriteGroup(ref Execution x, DumpWriter writer, in StreamGroup group)
     {
-        writer.Text(group.Name());
+        writer.WriteString(group.Name());
         writer.Id(group.Last);
-        writer.Number(group.Read);
-        writer.Number(group.PendingCount);
+        writer.WriteNumber(group.Read);
+        writer.WriteNumber(group.PendingCount);
         foreach (var (id, entry) in group.ListPending(StreamId.Zero))
         {
             if (x.IsTooMuch(writer.Length)) return;
             writer.RawId(id);
-            writer.Int64(entry.Time);
-            writer.Number(entry.Deliveries);
+            writer.WriteInt64(entry.Time);
+            writer.WriteNumber(entry.Deliveries);
         }
 
-        writer.Number(group.ConsumerCount);
+        writer.WriteNumber(group.ConsumerCount);
         foreach (var consumer in group.ListConsumers())
         {
-            writer.Text(group.NameOf(consumer.Number));
-            writer.Int64(consumer.Seen);
-            writer.Number(group.CountOf(consumer.Number));
+            writer.WriteString(group.NameOf(consumer.Number));
+            writer.WriteInt64(consumer.Seen);
+            writer.WriteNumber(group.CountOf(consumer.Number));
             foreach (var (id, _) in group.ListPending(StreamId.Zero, consumer.Number))
             {
                 if (x.IsTooMuch(writer.Length)) return;
@@ -122,14 +122,14 @@ internal static class StreamDump
 
     public static void Id(this DumpWriter writer, StreamId id)
     {
-        writer.Number((long)id.Time);
-        writer.Number((long)id.Number);
+        writer.WriteNumber((long)id.Time);
+        writer.WriteNumber((long)id.Number);
     }
 
     public static void RawId(this DumpWriter writer, StreamId id)
     {
         Span<byte> bytes = stackalloc byte[StreamId.Bytes];
         id.Write(bytes);
-        writer.Bytes(bytes);
+        writer.WriteBytes(bytes);
     }
 }

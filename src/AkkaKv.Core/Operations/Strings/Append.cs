@@ -3,9 +3,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Strings;
 
-/// <summary>Answers the new length. The expiry stays.</summary>
+/// <summary>Replies with the new length. The expiry is preserved.</summary>
 internal sealed class Append() : Operation(
-    8, "string", "APPEND key value", "Adds to the end of a value.",
+    8, "string", "APPEND key value", "Appends to a string, creating the key if needed.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast | CommandFlags.Grows, KeyPlaces.One)
 {
     internal override void Run(ref Execution x)
@@ -14,9 +14,9 @@ internal sealed class Append() : Operation(
     }
 }
 
-/// <summary>Answers the new length. A gap is filled with zero bytes, and nothing changes if there is nothing to write.</summary>
+/// <summary>Replies with the new length. A gap is filled with zero bytes, and an empty value changes nothing.</summary>
 internal sealed class SetRange() : Operation(
-    9, "string", "SETRANGE key offset value", "Overwrites a part of a value.",
+    9, "string", "SETRANGE key offset value", "Overwrites part of a string, starting at an offset.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Grows, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) =>
@@ -33,19 +33,19 @@ internal sealed class SetRange() : Operation(
     }
 }
 
-file static class Pieces
+file static class StringPatch
 {
-    /// <summary>Puts a piece into a value, and answers the new length.</summary>
-    public static void Overwrite(this ref Execution x, in Target target, long offset, ReadOnlySpan<byte> piece)
+    /// <summary>Writes <paramref name="bytes"/> into a string at <paramref name="offset"/>, and replies with the new length.</summary>
+    public static void Overwrite(this ref Execution x, in Target target, long offset, ReadOnlySpan<byte> bytes)
     {
-        if (offset > x.ValueBytesMax - piece.Length)
+        if (offset > x.ValueBytesMax - bytes.Length)
         {
             x.Reply.Error(Errors.TooLarge);
             return;
         }
 
-        var value = x.Edit(target, Math.Max(target.Item?.Value.Length ?? 0, (int)offset + piece.Length));
-        piece.CopyTo(value[(int)offset..]);
+        var value = x.Edit(target, Math.Max(target.Item?.Value.Length ?? 0, (int)offset + bytes.Length));
+        bytes.CopyTo(value[(int)offset..]);
         x.Reply.Integer(value.Length);
     }
 }

@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Strings;
 
 internal sealed class BitCount() : Operation(
-    72, "bitmap", "BITCOUNT key [start [end [BYTE|BIT]]]", "Counts the bits that are set in a value or a part of it.",
+    72, "bitmap", "BITCOUNT key [start [end [BYTE|BIT]]]", "Counts the set bits in a string or a range of it.",
     CommandFlags.ReadOnly, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) => BitRange.Check(arguments, 2);
@@ -20,22 +20,20 @@ internal sealed class BitCount() : Operation(
 
     private static long Count(ReadOnlySpan<byte> value, long first, long last)
     {
-        var octets = value[(int)(first >> 3)..(int)((last >> 3) + 1)];
-        var before = octets[0] & ~(0xFF >> (int)(first & 7));
-        var behind = octets[^1] & (0x7F >> (int)(last & 7));
-        var count = -(long)(BitOperations.PopCount((uint)before) + BitOperations.PopCount((uint)behind));
-        var words = MemoryMarshal.Cast<byte, ulong>(octets);
+        var bytes = value[(int)(first >> 3)..(int)((last >> 3) + 1)];
+        var before = bytes[0] & ~(0xFF >> (int)(first & 7));
+        var after = bytes[^1] & (0x7F >> (int)(last & 7));
+        var count = -(long)(BitOperations.PopCount((uint)before) + BitOperations.PopCount((uint)after));
+        var words = MemoryMarshal.Cast<byte, ulong>(bytes);
         foreach (var word in words) count += BitOperations.PopCount(word);
-        foreach (var octet in octets[(words.Length * sizeof(ulong))..]) count += BitOperations.PopCount(octet);
+        foreach (var current in bytes[(words.Length * sizeof(ulong))..]) count += BitOperations.PopCount(current);
         return count;
     }
 }
 
-/// <summary>
-/// Answers -1 if there is none. A value is taken to be followed by zeros for ever, unless the request says where to stop.
-/// </summary>
+/// <summary>Replies with -1 if there is no such bit. Unless the request gives an end, the value is treated as padded with zeros.</summary>
 internal sealed class BitPos() : Operation(
-    73, "bitmap", "BITPOS key bit [start [end [BYTE|BIT]]]", "Finds the first bit that is set, or that is not.",
+    73, "bitmap", "BITPOS key bit [start [end [BYTE|BIT]]]", "Returns the position of the first 1 or 0 bit.",
     CommandFlags.ReadOnly, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) =>
@@ -55,8 +53,8 @@ internal sealed class BitPos() : Operation(
 
         var value = item.Value;
         var (first, last) = BitRange.Read(ref x, 3, value.Length, clampsReversed: !x.IsLegacy);
-        var place = first > last ? -1 : Find(value, isSet, first, last);
-        x.Reply.Integer(place < 0 && first <= last && !isSet && x.Count < 5 ? value.Length * 8L : place);
+        var position = first > last ? -1 : Find(value, isSet, first, last);
+        x.Reply.Integer(position < 0 && first <= last && !isSet && x.Count < 5 ? value.Length * 8L : position);
     }
 
     private static long Find(ReadOnlySpan<byte> value, bool isSet, long first, long last)
@@ -68,8 +66,8 @@ internal sealed class BitPos() : Operation(
             var found = (value[i] ^ none) & mask;
             if (found != 0)
             {
-                var place = (8L * i) + BitOperations.LeadingZeroCount((uint)found) - 24;
-                return place <= last ? place : -1;
+                var position = (8L * i) + BitOperations.LeadingZeroCount((uint)found) - 24;
+                return position <= last ? position : -1;
             }
 
             mask = 0xFF;
@@ -82,10 +80,10 @@ internal sealed class BitPos() : Operation(
     }
 }
 
-/// <summary>A part of a value, in bytes or in bits; negative places count from the end.</summary>
+/// <summary>The range arguments of BITCOUNT and BITPOS, in bytes or bits. Negative offsets count from the end.</summary>
 file static class BitRange
 {
-    /// <param name="at">Where its start stands, if there is one.</param>
+    /// <summary>Validates the optional range that starts at argument <paramref name="at"/>.</summary>
     public static string? Check(RequestArguments arguments, int at)
     {
         var hasUnit = arguments.Count == at + 3 && (arguments.Is(at + 2, "BIT"u8) || arguments.Is(at + 2, "BYTE"u8));
@@ -98,8 +96,10 @@ file static class BitRange
         return null;
     }
 
-    /// <summary>The first and the last bit, and counts what is between them; the first is greater when nothing is.</summary>
-    /// <param name="clampsReversed">Negative offsets are clamped before they are compared, as in BITPOS of Redis.</param>
+    /// <summary>
+    /// Returns the first and last bit of the range and charges for its size. The range is empty if First is greater than Last.
+    /// </summary>
+    /// <param name="clampsReversed">Whether negative offsets are clamped before they are compared, as in Redis's BITPOS.</param>
     public static (long First, long Last) Read(ref Execution x, int at, int valueBytes, bool clampsReversed)
     {
         var unit = x.Count == at + 3 && x.Arguments.Is(at + 2, "BIT"u8) ? 1 : 8;

@@ -5,19 +5,19 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Strings;
 
 /// <summary>
-/// Answers for each part in their order: what was read, what was there before a SET, the new number of an INCRBY, or nil where
-/// OVERFLOW FAIL forbade it.
+/// Replies with one element per subcommand: the value for GET, the old value for SET, the new value for INCRBY, or nil if OVERFLOW FAIL
+/// prevented the write.
 /// </summary>
 internal sealed class BitField() : Operation(
     75, "bitmap", "BITFIELD key [GET type offset|[OVERFLOW WRAP|SAT|FAIL] SET type offset value|INCRBY type offset increment ...]",
-    "Reads and writes integers of any width in a value.",
+    "Reads and writes integer fields of any width in a string.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Grows | CommandFlags.Glances, KeyPlaces.One)
 {
     private protected override string EventName => "setbit";
 
-    public override string? Check(RequestArguments arguments) => FieldPart.Check(arguments, out _);
+    public override string? Check(RequestArguments arguments) => BitFieldSubcommand.Check(arguments, out _);
 
-    public override bool OnlyReads(RequestArguments arguments) => FieldPart.Check(arguments, out var onlyGets) is null && onlyGets;
+    public override bool OnlyReads(RequestArguments arguments) => BitFieldSubcommand.Check(arguments, out var onlyGets) is null && onlyGets;
 
     public override KeyRights RightsIn(RequestArguments arguments) => OnlyReads(arguments) ? KeyRights.Read : KeyRights.Both;
 
@@ -25,14 +25,14 @@ internal sealed class BitField() : Operation(
     {
         if (OnlyReads(x.Arguments))
         {
-            FieldPart.Read(ref x);
+            BitFieldSubcommand.Read(ref x);
             return;
         }
 
-        var (parts, bits, part) = (0, 0L, default(FieldPart));
-        for (var i = 2; part.TryNext(x.Arguments, ref i); parts++)
+        var (subcommands, bits, subcommand) = (0, 0L, default(BitFieldSubcommand));
+        for (var i = 2; subcommand.TryNext(x.Arguments, ref i); subcommands++)
         {
-            if (part.Kind != FieldPart.Get) bits = Math.Max(bits, part.Offset + part.Bits);
+            if (subcommand.Kind != BitFieldSubcommand.Get) bits = Math.Max(bits, subcommand.Offset + subcommand.Bits);
         }
 
         if (bits > 8L * x.ValueBytesMax)
@@ -44,32 +44,32 @@ internal sealed class BitField() : Operation(
         if (!x.TryAimString(x[1], out var target)) return;
         var old = target.Item is { } item ? item.Value : default;
         var length = Math.Max(old.Length, (int)((bits + 7) / 8));
-        x.Reply.Array(parts);
-        part = default;
-        if (x.RulesLevel >= FeatureLevel.V3 && length == old.Length && !FieldPart.AnyChanges(x.Arguments, old))
+        x.Reply.Array(subcommands);
+        subcommand = default;
+        if (x.RulesLevel >= FeatureLevel.V3 && length == old.Length && !BitFieldSubcommand.AnyChanges(x.Arguments, old))
         {
-            // As in Redis, this is no write for WATCH or notifications.
-            for (var i = 2; part.TryNext(x.Arguments, ref i);) part.Reply(old, x.Reply);
+            // As in Redis, this does not count as a write for WATCH or notifications.
+            for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) subcommand.WriteReply(old, x.Reply);
             return;
         }
 
         var value = x.Edit(target, length);
-        for (var i = 2; part.TryNext(x.Arguments, ref i);) part.Run(value, x.Reply);
+        for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) subcommand.Execute(value, x.Reply);
     }
 }
 
 internal sealed class BitFieldRo() : Operation(
-    76, "bitmap", "BITFIELD_RO key [GET type offset ...]", "Reads integers of any width in a value.",
+    76, "bitmap", "BITFIELD_RO key [GET type offset ...]", "Reads integer fields of any width in a string.",
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) =>
-        FieldPart.Check(arguments, out var onlyGets) ?? (onlyGets ? null : "ERR BITFIELD_RO only supports the GET subcommand");
+        BitFieldSubcommand.Check(arguments, out var onlyGets) ?? (onlyGets ? null : "ERR BITFIELD_RO only supports the GET subcommand");
 
-    internal override void Run(ref Execution x) => FieldPart.Read(ref x);
+    internal override void Run(ref Execution x) => BitFieldSubcommand.Read(ref x);
 }
 
-/// <summary>One part of BITFIELD: a number of so many bits at a place of the value, the highest bit first.</summary>
-file struct FieldPart
+/// <summary>One subcommand of BITFIELD. It addresses an integer by width and bit offset, most significant bit first.</summary>
+file struct BitFieldSubcommand
 {
     public const char Get = 'G';
     private const char Set = 'S';
@@ -90,35 +90,37 @@ file struct FieldPart
 
     public int Bits { get; private set; }
 
-    /// <summary>In bits.</summary>
+    /// <summary>The offset of the field, in bits.</summary>
     public long Offset { get; private set; }
 
-    /// <returns>What is wrong; null when nothing is.</returns>
+    /// <summary>Validates all subcommands. Returns the error reply, or null if they are valid.</summary>
     public static string? Check(RequestArguments arguments, out bool onlyGets)
     {
-        var part = default(FieldPart);
+        var subcommand = default(BitFieldSubcommand);
         onlyGets = true;
         for (var i = 2; i < arguments.Count;)
         {
-            if (part.Read(arguments, ref i) is { } error) return error;
-            onlyGets &= part.Kind is Get or default(char);
+            if (subcommand.Read(arguments, ref i) is { } error) return error;
+            onlyGets &= subcommand.Kind is Get or default(char);
         }
 
         return null;
     }
 
-    /// <summary>Answers a request that has only GETs.</summary>
+    /// <summary>Executes a request that has only GET subcommands.</summary>
     public static void Read(ref Execution x)
     {
         if (!x.TryFindString(x[1], out var item)) return;
         var value = item is null ? default : item.Value;
-        var (parts, part) = (0, default(FieldPart));
-        for (var i = 2; part.TryNext(x.Arguments, ref i);) parts++;
-        x.Reply.Array(parts);
-        for (var i = 2; part.TryNext(x.Arguments, ref i);) x.Reply.Integer(part.ReadFrom(value));
+        var (subcommands, subcommand) = (0, default(BitFieldSubcommand));
+        for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) subcommands++;
+        x.Reply.Array(subcommands);
+        for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) x.Reply.Integer(subcommand.ReadFrom(value));
     }
 
-    /// <summary>Becomes the next part of a request that was checked; false at the end. What OVERFLOW said goes on to hold.</summary>
+    /// <summary>
+    /// Advances to the next subcommand of a validated request; returns false at the end. The last OVERFLOW mode stays in effect.
+    /// </summary>
     public bool TryNext(RequestArguments arguments, ref int i)
     {
         Kind = default;
@@ -135,26 +137,26 @@ file struct FieldPart
         return _isSigned ? (long)((Int128)field >> (128 - Bits)) : (long)(field >> (128 - Bits));
     }
 
-    /// <summary>Returns true if a part of a checked request would store another number than the value holds.</summary>
+    /// <summary>Returns true if any subcommand of a validated request would change the value.</summary>
     public static bool AnyChanges(RequestArguments arguments, ReadOnlySpan<byte> value)
     {
-        var part = default(FieldPart);
-        for (var i = 2; part.TryNext(arguments, ref i);)
+        var subcommand = default(BitFieldSubcommand);
+        for (var i = 2; subcommand.TryNext(arguments, ref i);)
         {
-            var before = part.ReadFrom(value);
-            if (part.NumberAfter(before) is { } after && after != before) return true;
+            var before = subcommand.ReadFrom(value);
+            if (subcommand.NumberAfter(before) is { } after && after != before) return true;
         }
 
         return false;
     }
 
-    public readonly void Run(Span<byte> value, ReplyWriter reply)
+    public readonly void Execute(Span<byte> value, ReplyWriter reply)
     {
-        if (Reply(value, reply) is { } after) WriteTo(value, after);
+        if (WriteReply(value, reply) is { } after) WriteTo(value, after);
     }
 
-    /// <summary>Writes the reply of this part, and returns the number that it stores, if any.</summary>
-    public readonly Int128? Reply(ReadOnlySpan<byte> value, ReplyWriter reply)
+    /// <summary>Writes the reply of this subcommand, and returns the number that it stores, if any.</summary>
+    public readonly Int128? WriteReply(ReadOnlySpan<byte> value, ReplyWriter reply)
     {
         var before = ReadFrom(value);
         var after = NumberAfter(before);
@@ -163,7 +165,7 @@ file struct FieldPart
         return after;
     }
 
-    /// <summary>Returns null for GET, and if OVERFLOW FAIL forbids the write.</summary>
+    /// <summary>Returns the number to store, or null for GET and when OVERFLOW FAIL prevents the write.</summary>
     private readonly Int128? NumberAfter(long before)
     {
         if (Kind == Get) return null;
@@ -171,7 +173,7 @@ file struct FieldPart
         return TryFit(ref after) ? after : null;
     }
 
-    /// <summary>Makes a number one of so many bits, by the rule for overflows; false if that says to leave it.</summary>
+    /// <summary>Fits a number into the field according to the overflow mode. Returns false if it overflows in FAIL mode.</summary>
     private readonly bool TryFit(ref Int128 number)
     {
         var max = (Int128.One << (_isSigned ? Bits - 1 : Bits)) - 1;
@@ -193,16 +195,18 @@ file struct FieldPart
     {
         var shift = 128 - Bits - (int)(Offset & 7);
         var mask = ((UInt128.One << Bits) - 1) << shift;
-        var octets = value.Slice((int)(Offset >> 3), (int)((Offset & 7) + Bits + 7) / 8);
+        var bytes = value.Slice((int)(Offset >> 3), (int)((Offset & 7) + Bits + 7) / 8);
         Span<byte> window = stackalloc byte[16];
         window.Clear();
-        octets.CopyTo(window);
+        bytes.CopyTo(window);
         var field = (BinaryPrimitives.ReadUInt128BigEndian(window) & ~mask) | (((UInt128)number << shift) & mask);
         BinaryPrimitives.WriteUInt128BigEndian(window, field);
-        window[..octets.Length].CopyTo(octets);
+        window[..bytes.Length].CopyTo(bytes);
     }
 
-    /// <summary>Reads what stands at a place, a part or OVERFLOW, and returns what is wrong with it.</summary>
+    /// <summary>
+    /// Parses the subcommand or OVERFLOW option at <paramref name="i"/>. Returns the error reply, or null if it is valid.
+    /// </summary>
     private string? Read(RequestArguments arguments, ref int i)
     {
         var left = arguments.Count - i - 1;

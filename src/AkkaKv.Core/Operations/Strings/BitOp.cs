@@ -8,36 +8,37 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Strings;
 
-/// <summary>Answers the length of the result, that of the longest value: shorter ones are taken to be followed by zeros.</summary>
+/// <summary>Replies with the length of the result, which is that of the longest source. Shorter sources are padded with zeros.</summary>
 internal sealed class BitOp() : Operation(
-    74, "bitmap", "BITOP AND|OR|XOR|NOT|DIFF|DIFF1|ANDOR|ONE destkey key [key ...]", "Combines values bit by bit and stores the result.",
+    74, "bitmap", "BITOP AND|OR|XOR|NOT|DIFF|DIFF1|ANDOR|ONE destkey key [key ...]",
+    "Stores the result of a bitwise operation on strings.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, new KeyPlaces(2, -1, 1) { Roles = KeyRoles.IntoFirst })
 {
     private protected override string EventName => "set";
 
-    private const int PieceBytes = 16 * 1024;
+    private const int ChunkBytes = 16 * 1024;
 
     private static readonly Rule[] Rules =
     [
-        new("AND", Combination.And),
-        new("OR", Combination.Or),
-        new("XOR", Combination.Xor),
-        new("ONE", Combination.One),
-        new("DIFF", Combination.AndNot, SourcesMin: 2),
-        new("DIFF1", Combination.Or, Combination.AndNot, SourcesMin: 2),
-        new("ANDOR", Combination.Or, Combination.And, SourcesMin: 2),
+        new("AND", BitOperator.And),
+        new("OR", BitOperator.Or),
+        new("XOR", BitOperator.Xor),
+        new("ONE", BitOperator.One),
+        new("DIFF", BitOperator.AndNot, SourcesMin: 2),
+        new("DIFF1", BitOperator.Or, BitOperator.AndNot, SourcesMin: 2),
+        new("ANDOR", BitOperator.Or, BitOperator.And, SourcesMin: 2),
     ];
 
-    private enum Combination
+    private enum BitOperator
     {
         And,
         Or,
         Xor,
 
-        /// <summary>What the value has goes.</summary>
+        /// <summary>Clears the bits that are set in the source.</summary>
         AndNot,
 
-        /// <summary>What one value has, and no other.</summary>
+        /// <summary>Keeps the bits that are set in exactly one source.</summary>
         One,
     }
 
@@ -50,20 +51,21 @@ internal sealed class BitOp() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var (sources, length, looked) = (new Item?[x.Count - 3], 0, 0L);
+        var (sources, length, totalBytes) = (new Item?[x.Count - 3], 0, 0L);
         for (var i = 0; i < sources.Length; i++)
         {
             if (!x.TryFindString(x[i + 3], out sources[i])) return;
             var bytes = sources[i]?.Value.Length ?? 0;
             length = Math.Max(length, bytes);
-            looked += bytes;
+            totalBytes += bytes;
         }
 
-        if (!x.TryVisit(looked / Limits.ElementBytes)) return;
+        if (!x.TryVisit(totalBytes / Limits.ElementBytes)) return;
 
-        // Made aside and copied: the same command again then overwrites its result in place, and needs no memory that is new.
-        var room = ArrayPool<byte>.Shared.Rent(length);
-        var result = room.AsSpan(0, length);
+        // The result is built in a pooled buffer and copied, so repeating the command overwrites the destination in place without
+        // allocating.
+        var buffer = ArrayPool<byte>.Shared.Rent(length);
+        var result = buffer.AsSpan(0, length);
         var rule = RuleOf(x.Arguments);
         if (rule?.WithFirst is not null) sources = [.. sources[1..], sources[0]];
         sources[0]?.Value.CopyTo(result);
@@ -74,11 +76,11 @@ internal sealed class BitOp() : Operation(
         var target = x.Aim(x[2]);
         if (length > 0) x.Write(target, result, Item.NoExpiry);
         else if (target.Item is { } old) x.Remove(old);
-        ArrayPool<byte>.Shared.Return(room);
+        ArrayPool<byte>.Shared.Return(buffer);
         x.Reply.Integer(length);
     }
 
-    /// <summary>Null for NOT, which combines nothing.</summary>
+    /// <summary>Returns the rule for the requested operator, or null for NOT and unknown operators.</summary>
     private static Rule? RuleOf(RequestArguments arguments)
     {
         foreach (var rule in Rules)
@@ -89,59 +91,60 @@ internal sealed class BitOp() : Operation(
         return null;
     }
 
-    /// <summary>Piece by piece, so that the result stays close to the processor while one value after the other comes by.</summary>
+    /// <summary>Combines the sources chunk by chunk, so that the result stays in the CPU cache while each source is applied.</summary>
     private static void Combine(Rule rule, Span<byte> result, Item?[] sources)
     {
-        var twice = rule.Others == Combination.One ? new byte[Math.Min(PieceBytes, result.Length)] : [];
-        for (var start = 0; start < result.Length; start += PieceBytes)
+        var duplicates = rule.Others == BitOperator.One ? new byte[Math.Min(ChunkBytes, result.Length)] : [];
+        for (var start = 0; start < result.Length; start += ChunkBytes)
         {
-            var piece = result.Slice(start, Math.Min(PieceBytes, result.Length - start));
+            var chunk = result.Slice(start, Math.Min(ChunkBytes, result.Length - start));
             for (var i = 1; i < sources.Length; i++)
             {
-                var combination = i == sources.Length - 1 ? rule.WithFirst ?? rule.Others : rule.Others;
+                var operation = i == sources.Length - 1 ? rule.WithFirst ?? rule.Others : rule.Others;
                 var value = sources[i] is { } item ? item.Value : default;
-                value = start < value.Length ? value.Slice(start, Math.Min(piece.Length, value.Length - start)) : default;
-                Combine(combination, piece, value, twice);
-                if (combination == Combination.And) piece[value.Length..].Clear();
+                value = start < value.Length ? value.Slice(start, Math.Min(chunk.Length, value.Length - start)) : default;
+                Combine(operation, chunk, value, duplicates);
+                if (operation == BitOperator.And) chunk[value.Length..].Clear();
             }
 
-            if (twice.Length == 0) continue;
-            Combine(Combination.AndNot, piece, twice.AsSpan(0, piece.Length), default);
-            twice.AsSpan().Clear();
+            if (duplicates.Length == 0) continue;
+            Combine(BitOperator.AndNot, chunk, duplicates.AsSpan(0, chunk.Length), default);
+            duplicates.AsSpan().Clear();
         }
     }
 
-    private static void Combine(Combination combination, Span<byte> result, ReadOnlySpan<byte> value, Span<byte> twice)
+    private static void Combine(BitOperator operation, Span<byte> result, ReadOnlySpan<byte> value, Span<byte> duplicates)
     {
         var words = MemoryMarshal.Cast<byte, ulong>(value);
         var bytes = words.Length * sizeof(ulong);
-        Apply(combination, MemoryMarshal.Cast<byte, ulong>(result), words, MemoryMarshal.Cast<byte, ulong>(twice));
-        Apply(combination, result[bytes..], value[bytes..], twice.IsEmpty ? default : twice[bytes..]);
+        Apply(operation, MemoryMarshal.Cast<byte, ulong>(result), words, MemoryMarshal.Cast<byte, ulong>(duplicates));
+        Apply(operation, result[bytes..], value[bytes..], duplicates.IsEmpty ? default : duplicates[bytes..]);
     }
 
-    /// <param name="twice">For <see cref="Combination.One"/>: what more than one value has.</param>
-    private static void Apply<T>(Combination combination, Span<T> result, ReadOnlySpan<T> value, Span<T> twice)
+    /// <summary>Applies one source to the result.</summary>
+    /// <param name="duplicates">For <see cref="BitOperator.One"/>, the bits that are set in more than one source.</param>
+    private static void Apply<T>(BitOperator operation, Span<T> result, ReadOnlySpan<T> value, Span<T> duplicates)
         where T : IBitwiseOperators<T, T, T>
     {
         result = result[..value.Length];
-        switch (combination)
+        switch (operation)
         {
-            case Combination.And:
+            case BitOperator.And:
                 for (var i = 0; i < result.Length; i++) result[i] &= value[i];
                 break;
-            case Combination.Or:
+            case BitOperator.Or:
                 for (var i = 0; i < result.Length; i++) result[i] |= value[i];
                 break;
-            case Combination.Xor:
+            case BitOperator.Xor:
                 for (var i = 0; i < result.Length; i++) result[i] ^= value[i];
                 break;
-            case Combination.AndNot:
+            case BitOperator.AndNot:
                 for (var i = 0; i < result.Length; i++) result[i] &= ~value[i];
                 break;
             default:
                 for (var i = 0; i < result.Length; i++)
                 {
-                    twice[i] |= result[i] & value[i];
+                    duplicates[i] |= result[i] & value[i];
                     result[i] |= value[i];
                 }
 
@@ -153,13 +156,13 @@ internal sealed class BitOp() : Operation(
     {
         var words = MemoryMarshal.Cast<byte, ulong>(result);
         foreach (ref var word in words) word = ~word;
-        foreach (ref var octet in result[(words.Length * sizeof(ulong))..]) octet = (byte)~octet;
+        foreach (ref var current in result[(words.Length * sizeof(ulong))..]) current = (byte)~current;
     }
 
-    /// <summary>How values are combined, one after the other.</summary>
-    /// <param name="Name">The client's word for it.</param>
-    /// <param name="Others">With each but the first.</param>
-    /// <param name="WithFirst">With the first value, whose turn is then the last; null if the others are combined with it.</param>
-    /// <param name="SourcesMin">Values that it takes.</param>
-    private sealed record Rule(string Name, Combination Others, Combination? WithFirst = null, int SourcesMin = 1);
+    /// <summary>Describes how an operator folds its sources.</summary>
+    /// <param name="Name">The operator's name in the request.</param>
+    /// <param name="Others">The operation applied with each source except the first.</param>
+    /// <param name="WithFirst">The operation applied last, with the first source; null if the fold starts from the first source.</param>
+    /// <param name="SourcesMin">The minimum number of sources.</param>
+    private sealed record Rule(string Name, BitOperator Others, BitOperator? WithFirst = null, int SourcesMin = 1);
 }

@@ -2,9 +2,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Strings;
 
-/// <summary>Answers the bit before. The value grows as far as needed, with zeros.</summary>
+/// <summary>Replies with the previous bit. The value is extended with zeros as needed.</summary>
 internal sealed class SetBit() : Operation(
-    70, "bitmap", "SETBIT key offset value", "Sets a bit of a value, counted from the highest of its first byte.",
+    70, "bitmap", "SETBIT key offset value", "Sets or clears the bit at an offset.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Grows, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) =>
@@ -14,8 +14,8 @@ internal sealed class SetBit() : Operation(
     internal override void Run(ref Execution x)
     {
         BitOffset.Read(x[2], out var offset);
-        var place = offset >> 3;
-        if (place >= x.ValueBytesMax)
+        var index = offset >> 3;
+        if (index >= x.ValueBytesMax)
         {
             x.Reply.Error(BitOffset.Error);
             return;
@@ -25,21 +25,22 @@ internal sealed class SetBit() : Operation(
         var bit = (byte)(0x80 >> (int)(offset & 7));
         var old = target.Item is { } item ? item.Value : default;
         var wanted = x[3][0] == '1' ? bit : 0;
-        if (x.RulesLevel >= FeatureLevel.V3 && place < old.Length && (old[(int)place] & bit) == wanted)
+        if (x.RulesLevel >= FeatureLevel.V3 && index < old.Length && (old[(int)index] & bit) == wanted)
         {
-            x.Reply.Integer(wanted == 0 ? 0 : 1); // As in Redis, this is no write for WATCH or notifications.
+            x.Reply.Integer(wanted == 0 ? 0 : 1); // As in Redis, this does not count as a write for WATCH or notifications.
             return;
         }
 
-        var value = x.Edit(target, Math.Max(old.Length, (int)place + 1));
-        ref var octet = ref value[(int)place];
-        x.Reply.Integer((octet & bit) == 0 ? 0 : 1);
-        octet = (byte)((octet & ~bit) | wanted);
+        var value = x.Edit(target, Math.Max(old.Length, (int)index + 1));
+        ref var current = ref value[(int)index];
+        x.Reply.Integer((current & bit) == 0 ? 0 : 1);
+        current = (byte)((current & ~bit) | wanted);
     }
 }
 
 internal sealed class GetBit() : Operation(
-    71, "bitmap", "GETBIT key offset", "Returns a bit of a value.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances,
+    71, "bitmap", "GETBIT key offset", "Returns the bit at an offset.",
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances,
     KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) => BitOffset.Read(arguments[2], out _);
@@ -49,20 +50,21 @@ internal sealed class GetBit() : Operation(
         if (!x.TryFindString(x[1], out var item)) return;
         BitOffset.Read(x[2], out var offset);
         var value = item is null ? default : item.Value;
-        var place = offset >> 3;
-        x.Reply.Integer(place < value.Length && (value[(int)place] & (0x80 >> (int)(offset & 7))) != 0 ? 1 : 0);
+        var index = offset >> 3;
+        x.Reply.Integer(index < value.Length && (value[(int)index] & (0x80 >> (int)(offset & 7))) != 0 ? 1 : 0);
     }
 }
 
-/// <summary>The place of a bit: up to 2^32, like Redis's, whatever length of values is allowed.</summary>
+/// <summary>Parses bit offsets. As in Redis, they are below 2^32, regardless of the maximum value size.</summary>
 internal static class BitOffset
 {
     public const string Error = "ERR bit offset is not an integer or out of range";
 
     private const long Max = uint.MaxValue;
 
-    /// <returns>What is wrong; null when nothing is.</returns>
-    /// <param name="unit">What a place behind <c>#</c> is multiplied with; 0 where none may stand.</param>
+    /// <summary>Parses an offset.</summary>
+    /// <param name="unit">The multiplier for an offset prefixed with <c>#</c>; 0 if the prefix is not allowed.</param>
+    /// <returns>The error reply, or null if the offset is valid.</returns>
     public static string? Read(ReadOnlySpan<byte> text, out long offset, int unit = 0)
     {
         var isInUnits = unit > 0 && text is [(byte)'#', ..];

@@ -3,23 +3,23 @@ using System.Numerics;
 
 namespace AkkaKv.Core.Operations.Strings;
 
-/// <summary>Bytes that two texts have in common, each in one piece.</summary>
-/// <param name="First">Where they begin in the first.</param>
-/// <param name="Second">Where they begin in the second.</param>
-/// <param name="Length">How many there are.</param>
-internal readonly record struct CommonStretch(int First, int Second, int Length);
+/// <summary>A contiguous run of bytes that two strings have in common.</summary>
+/// <param name="First">The offset in the first string.</param>
+/// <param name="Second">The offset in the second string.</param>
+/// <param name="Length">The number of bytes.</param>
+internal readonly record struct CommonRun(int First, int Second, int Length);
 
 /// <summary>
-/// The longest common subsequence of two texts, the same one that Redis finds. Its table has a row for each byte of the longer text and a
-/// column for each of the shorter; a number in it is that to its left, or one more. So one bit is enough for each, zero where the number
-/// grows, and 64 of them are computed at once.
-/// Source: M. Crochemore and others, "A fast and practical bit-vector algorithm for the longest common subsequence problem", 2001.
+/// Finds the same longest common subsequence of two strings as Redis does. The dynamic programming table has a row for each byte of the
+/// longer string and a column for each byte of the shorter one. Each cell equals its left neighbour or exceeds it by one, so it takes one
+/// bit (zero where the count increases), and 64 cells are computed at once. Source: M. Crochemore and others, "A fast and practical
+/// bit-vector algorithm for the longest common subsequence problem", 2001.
 /// </summary>
 internal static class CommonSubsequence
 {
     private const int WordBits = 64;
 
-    /// <summary>What it looks at, in words of the table.</summary>
+    /// <summary>Returns the cost of the computation, in 64-bit words of the table.</summary>
     public static long WorkOf(int firstLength, int secondLength) =>
         (long)Math.Max(firstLength, secondLength) * WordsFor(Math.Min(firstLength, secondLength));
 
@@ -31,8 +31,8 @@ internal static class CommonSubsequence
         return CountIn(row, first.Length);
     }
 
-    /// <summary>The stretches of it, from the last to the first.</summary>
-    public static List<CommonStretch> Find(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
+    /// <summary>Returns the matches that make up the subsequence, from last to first.</summary>
+    public static List<CommonRun> Find(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
     {
         var isSwapped = first.Length > second.Length;
         var shorter = isSwapped ? second : first;
@@ -50,19 +50,20 @@ internal static class CommonSubsequence
         }
     }
 
-    /// <param name="stride">From one row to the next; 0 keeps only the last.</param>
+    /// <summary>Computes the table.</summary>
+    /// <param name="stride">The number of words from one row to the next; 0 retains only the last row.</param>
     private static void Fill(ReadOnlySpan<byte> shorter, ReadOnlySpan<byte> longer, Span<ulong> table, int stride)
     {
         var words = WordsFor(shorter.Length);
         if (words == 0) return;
-        var places = new ulong[(byte.MaxValue + 1) * words];
-        for (var i = 0; i < shorter.Length; i++) places[(shorter[i] * words) + (i / WordBits)] |= 1UL << i;
+        var matchMasks = new ulong[(byte.MaxValue + 1) * words];
+        for (var i = 0; i < shorter.Length; i++) matchMasks[(shorter[i] * words) + (i / WordBits)] |= 1UL << i;
         table[..words].Fill(ulong.MaxValue);
         for (var i = 0; i < longer.Length; i++)
         {
             var before = table.Slice(i * stride, words);
             var after = table.Slice((i + 1) * stride, words);
-            var same = places.AsSpan(longer[i] * words, words);
+            var same = matchMasks.AsSpan(longer[i] * words, words);
             var carry = 0UL;
             for (var word = 0; word < words; word++)
             {
@@ -75,43 +76,43 @@ internal static class CommonSubsequence
         }
     }
 
-    /// <summary>Goes back from the last corner of the table; where two ways are as good, the one that Redis takes.</summary>
-    private static List<CommonStretch> Trace(
+    /// <summary>Backtracks from the last cell of the table, breaking ties as Redis does.</summary>
+    private static List<CommonRun> Trace(
         ReadOnlySpan<byte> shorter, ReadOnlySpan<byte> longer, ReadOnlySpan<ulong> table, int words, bool isSwapped)
     {
-        var stretches = new List<CommonStretch>();
+        var runs = new List<CommonRun>();
         var (column, row) = (shorter.Length, longer.Length);
-        var here = NumberAt(table, words, row, column);
-        var above = NumberAt(table, words, row - 1, column);
+        var cell = CellAt(table, words, row, column);
+        var above = CellAt(table, words, row - 1, column);
         while (column > 0 && row > 0)
         {
-            var left = here - StepAt(table, words, row, column);
+            var left = cell - StepAt(table, words, row, column);
             var aboveLeft = above - StepAt(table, words, row - 1, column);
             var isMatch = shorter[column - 1] == longer[row - 1];
-            if (isMatch) Add(stretches, isSwapped ? row - 1 : column - 1, isSwapped ? column - 1 : row - 1);
+            if (isMatch) Add(runs, isSwapped ? row - 1 : column - 1, isSwapped ? column - 1 : row - 1);
             var goesLeft = isMatch || (isSwapped ? above <= left : left > above);
             var goesUp = isMatch || !goesLeft;
             if (goesLeft) column--;
             if (goesUp) row--;
-            here = isMatch ? aboveLeft : goesLeft ? left : above;
-            above = goesUp ? NumberAt(table, words, row - 1, column) : aboveLeft;
+            cell = isMatch ? aboveLeft : goesLeft ? left : above;
+            above = goesUp ? CellAt(table, words, row - 1, column) : aboveLeft;
         }
 
-        return stretches;
+        return runs;
     }
 
-    private static void Add(List<CommonStretch> stretches, int first, int second)
+    private static void Add(List<CommonRun> runs, int first, int second)
     {
-        if (stretches.Count > 0 && stretches[^1] is var last && last.First == first + 1 && last.Second == second + 1)
-            stretches[^1] = new CommonStretch(first, second, last.Length + 1);
+        if (runs.Count > 0 && runs[^1] is var last && last.First == first + 1 && last.Second == second + 1)
+            runs[^1] = new CommonRun(first, second, last.Length + 1);
         else
-            stretches.Add(new CommonStretch(first, second, 1));
+            runs.Add(new CommonRun(first, second, 1));
     }
 
-    private static int NumberAt(ReadOnlySpan<ulong> table, int words, int row, int column) =>
+    private static int CellAt(ReadOnlySpan<ulong> table, int words, int row, int column) =>
         row <= 0 ? 0 : CountIn(table.Slice(row * words, words), column);
 
-    /// <summary>By how much a number is greater than that to its left.</summary>
+    /// <summary>Returns the difference between a cell and its left neighbour: 0 or 1.</summary>
     private static int StepAt(ReadOnlySpan<ulong> table, int words, int row, int column) =>
         (int)(~table[(row * words) + ((column - 1) / WordBits)] >> (column - 1)) & 1;
 
@@ -119,8 +120,8 @@ internal static class CommonSubsequence
     {
         var count = 0;
         for (var word = 0; word < columns / WordBits; word++) count += BitOperations.PopCount(~row[word]);
-        var rest = columns % WordBits;
-        return rest == 0 ? count : count + BitOperations.PopCount(~row[columns / WordBits] << (WordBits - rest));
+        var remainder = columns % WordBits;
+        return remainder == 0 ? count : count + BitOperations.PopCount(~row[columns / WordBits] << (WordBits - remainder));
     }
 
     private static int WordsFor(int columns) => (columns + WordBits - 1) / WordBits;

@@ -3,17 +3,17 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Strings;
 
-internal sealed class Incr() : CountOperation(3, "INCR key", "Adds one to a number.")
+internal sealed class Incr() : CounterOperation(3, "INCR key", "Increments an integer by one.")
 {
     internal override void Run(ref Execution x) => Add(ref x, 1);
 }
 
-internal sealed class Decr() : CountOperation(5, "DECR key", "Takes one from a number.")
+internal sealed class Decr() : CounterOperation(5, "DECR key", "Decrements an integer by one.")
 {
     internal override void Run(ref Execution x) => Add(ref x, -1);
 }
 
-internal sealed class IncrBy() : CountOperation(4, "INCRBY key increment", "Adds to a number.")
+internal sealed class IncrBy() : CounterOperation(4, "INCRBY key increment", "Increments an integer by a given amount.")
 {
     public override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out _) ? null : Errors.NotAnInteger;
@@ -21,7 +21,7 @@ internal sealed class IncrBy() : CountOperation(4, "INCRBY key increment", "Adds
     internal override void Run(ref Execution x) => Add(ref x, x.Integer(2));
 }
 
-internal sealed class DecrBy() : CountOperation(6, "DECRBY key decrement", "Takes from a number.")
+internal sealed class DecrBy() : CounterOperation(6, "DECRBY key decrement", "Decrements an integer by a given amount.")
 {
     public override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var decrement) ? Errors.NotAnInteger
@@ -31,9 +31,9 @@ internal sealed class DecrBy() : CountOperation(6, "DECRBY key decrement", "Take
     internal override void Run(ref Execution x) => Add(ref x, -x.Integer(2));
 }
 
-/// <summary>An absent key counts as 0; the expiry stays.</summary>
-internal abstract class CountOperation(int code, string line, string summary) : Operation(
-    code, "string", line, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+/// <summary>Base class of the integer counter commands. A missing key counts as 0, and the expiry is preserved.</summary>
+internal abstract class CounterOperation(int code, string syntax, string summary) : Operation(
+    code, "string", syntax, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
 {
     private protected override string EventName => "incrby";
 
@@ -59,9 +59,9 @@ internal abstract class CountOperation(int code, string line, string summary) : 
     }
 }
 
-/// <summary>In decimal arithmetic of 28 digits, so that every replica gets the same bytes.</summary>
+/// <summary>Uses 28-digit decimal arithmetic, so that every replica stores the same bytes.</summary>
 internal sealed class IncrByFloat() : Operation(
-    7, "string", "INCRBYFLOAT key increment", "Adds to a decimal number.",
+    7, "string", "INCRBYFLOAT key increment", "Increments a decimal number by a given amount.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
 {
     public override string? Check(RequestArguments arguments) =>

@@ -5,7 +5,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Strings;
 
-/// <summary>The XXH3 hash in 16 hexadecimal digits, as in Redis: to see whether a long value changed without fetching it.</summary>
+/// <summary>
+/// Replies with the XXH3 hash as 16 hexadecimal digits, as Redis does. A client can detect a change to a large value without fetching it.
+/// </summary>
 internal sealed class Digest() : Operation(
     81, "string", "DIGEST key", "Returns a hash of a value, for IFDEQ and IFDNE.", CommandFlags.ReadOnly | CommandFlags.Fast, KeyPlaces.One)
 {
@@ -18,20 +20,22 @@ internal sealed class Digest() : Operation(
             return;
         }
 
-        Span<byte> text = stackalloc byte[Comparison.DigestDigits];
-        Utf8Formatter.TryFormat(Comparison.DigestOf(ref x, item), text, out _, new('x', Comparison.DigestDigits));
+        Span<byte> text = stackalloc byte[ValueCondition.DigestDigits];
+        Utf8Formatter.TryFormat(ValueCondition.DigestOf(ref x, item), text, out _, new('x', ValueCondition.DigestDigits));
         x.Reply.Bulk(text);
     }
 }
 
-/// <summary>IFEQ, IFNE, IFDEQ and IFDNE: what a value must be for a command to take effect.</summary>
-internal static class Comparison
+/// <summary>The conditions IFEQ, IFNE, IFDEQ and IFDNE, which make a command depend on the current value.</summary>
+internal static class ValueCondition
 {
     public const byte DigestDigits = 16;
 
     public const string InvalidDigest = "ERR must be exactly 16 hexadecimal characters";
 
-    /// <summary>The one that stands at a place; <see cref="SetCondition.Always"/> when none does.</summary>
+    /// <summary>
+    /// Returns the condition named by argument <paramref name="i"/>, or <see cref="SetCondition.Always"/> if it names none.
+    /// </summary>
     public static SetCondition Find(RequestArguments arguments, int i) =>
         arguments.Is(i, "IFEQ"u8) ? SetCondition.IfEqual
         : arguments.Is(i, "IFNE"u8) ? SetCondition.IfNotEqual
@@ -39,13 +43,13 @@ internal static class Comparison
         : arguments.Is(i, "IFDNE"u8) ? SetCondition.IfDigestNotEqual
         : SetCondition.Always;
 
-    /// <summary>What is wrong with the comparand behind it; null when nothing is.</summary>
+    /// <summary>Validates the comparand that follows the condition. Returns the error reply, or null if it is valid.</summary>
     public static string? Check(RequestArguments arguments, int i, SetCondition condition) =>
         i + 1 == arguments.Count ? Errors.Syntax
         : condition < SetCondition.IfDigestEqual || TryParse(arguments[i + 1], out _) ? null
         : InvalidDigest;
 
-    /// <summary>True if a value is as a condition asks; an absent one differs from every other.</summary>
+    /// <summary>Returns true if the item satisfies the condition. A missing item differs from every comparand.</summary>
     public static bool Holds(ref Execution x, SetCondition condition, int comparand, Item? item)
     {
         var isEqual = item is not null && (condition < SetCondition.IfDigestEqual

@@ -12,7 +12,7 @@ internal sealed class Get() : Operation(
 }
 
 internal sealed class GetDel() : Operation(
-    14, "string", "GETDEL key", "Returns a value and removes its key.", CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    14, "string", "GETDEL key", "Returns a value and deletes its key.", CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -26,7 +26,7 @@ internal sealed class GetEx() : Operation(
     15, "string", "GETEX key [" + ExpiryOption.Syntax + "|PERSIST]", "Returns a value and sets its expiry.",
     CommandFlags.Write | CommandFlags.Fast | CommandFlags.PassesOn, KeyPlaces.One)
 {
-    /// <summary>Without an option it is a GET.</summary>
+    /// <summary>Without an option, GETEX is equivalent to GET.</summary>
     public override bool OnlyReads(RequestArguments arguments) => arguments.Count == 2;
 
     public override string? Check(RequestArguments arguments) =>

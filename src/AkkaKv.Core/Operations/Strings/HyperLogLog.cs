@@ -4,12 +4,12 @@ using System.Numerics;
 namespace AkkaKv.Core.Operations.Strings;
 
 /// <summary>
-/// A value that estimates how many different elements it was shown, within 0.81 %, in Redis's format: 16,384 registers, each with the
-/// longest row of zeros that ended the hash of one of its elements.
+/// A cardinality estimator with a standard error of 0.81 %, in Redis's format. Each of its 16,384 registers holds the highest rank
+/// (trailing zeros of the hash, plus one) among the elements that map to it.
 /// <para>
-/// "HYLL", the encoding (0 dense, 1 sparse), three zeros, the last estimate (u64, little-endian, the highest bit says that it is out of
-/// date), the registers. Dense: six bits each, the lowest first. Sparse: <c>00llllll</c> and <c>01llllll llllllll</c> stand for l + 1
-/// registers that are zero, <c>1vvvvvll</c> for l + 1 that are v + 1.
+/// Layout: "HYLL", the encoding (0 dense, 1 sparse), three zero bytes, the cached estimate (u64, little-endian; the highest bit marks it as
+/// stale), and the registers. Dense: six bits per register, least significant first. Sparse: <c>00llllll</c> and <c>01llllll llllllll</c>
+/// encode l + 1 zero registers, and <c>1vvvvvll</c> encodes l + 1 registers with the value v + 1.
 /// </para>
 /// </summary>
 internal static class HyperLogLog
@@ -17,15 +17,15 @@ internal static class HyperLogLog
     public const int Registers = 1 << IndexBits;
     public const int DenseBytes = HeaderBytes + (Registers * RegisterBits / 8);
 
-    /// <summary>What reading all registers counts for, in elements looked at.</summary>
-    public const int Elements = 2048;
+    /// <summary>The cost of reading all registers, in elements.</summary>
+    public const int ReadCost = 2048;
 
     private const int IndexBits = 14;
     private const int RegisterBits = 6;
     private const int RegisterMask = (1 << RegisterBits) - 1;
     private const int HeaderBytes = 16;
 
-    /// <summary>Beyond this the dense encoding is used: Redis's hll-sparse-max-bytes.</summary>
+    /// <summary>The size above which the dense encoding is used, like Redis's hll-sparse-max-bytes.</summary>
     private const int SparseBytesMax = 3000;
     private const int SparseValueMax = 32;
     private const int SparseRunMax = 4;
@@ -33,53 +33,58 @@ internal static class HyperLogLog
 
     private static ReadOnlySpan<byte> Magic => "HYLL"u8;
 
-    /// <summary>True for a value that says that it is one. The registers may be damaged all the same.</summary>
-    public static bool IsOne(ReadOnlySpan<byte> value) => value.Length >= HeaderBytes && value.StartsWith(Magic)
+    /// <summary>Returns true if the value has a HyperLogLog header. Its registers may still be corrupt.</summary>
+    public static bool HasHeader(ReadOnlySpan<byte> value) => value.Length >= HeaderBytes && value.StartsWith(Magic)
         && (value[4] == 1 || IsDense(value));
 
     public static bool IsDense(ReadOnlySpan<byte> value) => value.Length == DenseBytes && value[4] == 0;
 
-    /// <summary>The last estimate, if nothing has changed since.</summary>
+    /// <summary>Reads the cached estimate. Returns false if it is stale.</summary>
     public static bool TryGetEstimate(ReadOnlySpan<byte> value, out long estimate)
     {
         estimate = BinaryPrimitives.ReadInt64LittleEndian(value[8..]);
         return estimate >= 0;
     }
 
-    /// <summary>The register that an element belongs to, and what it shows there.</summary>
-    public static (int Register, byte Rank) Place(ReadOnlySpan<byte> element)
+    /// <summary>Hashes an element to its register and rank.</summary>
+    public static (int Register, byte Rank) Locate(ReadOnlySpan<byte> element)
     {
         var hash = Murmur.Hash(element);
         var rest = (hash >> IndexBits) | (1UL << (64 - IndexBits));
         return ((int)hash & (Registers - 1), (byte)(BitOperations.TrailingZeroCount(rest) + 1));
     }
 
-    /// <summary>One register of a dense value.</summary>
+    /// <summary>Reads one register of a dense value.</summary>
     public static byte Read(ReadOnlySpan<byte> value, int register)
     {
         var shift = (register & 3) * RegisterBits;
-        return (byte)((ReadFour(value[PlaceOf(register)..]) >> shift) & RegisterMask);
+        return (byte)((ReadFour(value[OffsetOf(register)..]) >> shift) & RegisterMask);
     }
 
     /// <summary>Changes one register of a dense value in place.</summary>
     public static void Write(Span<byte> value, int register, byte rank)
     {
         var shift = (register & 3) * RegisterBits;
-        var four = value[PlaceOf(register)..];
+        var four = value[OffsetOf(register)..];
         WriteFour(four, (ReadFour(four) & ~(RegisterMask << shift)) | (rank << shift));
     }
 
-    /// <summary>Marks the estimate as out of date.</summary>
-    public static void Touch(Span<byte> value) => value[15] |= 0x80;
+    /// <summary>Marks the cached estimate as stale.</summary>
+    public static void InvalidateEstimate(Span<byte> value) => value[15] |= 0x80;
 
-    /// <summary>Raises registers to those of a value. False, and some of them raised, if it is damaged.</summary>
+    /// <summary>
+    /// Sets each register to the maximum of itself and the value's register. Returns false, possibly after a partial merge, if the value is
+    /// corrupt.
+    /// </summary>
     public static bool TryMerge(ReadOnlySpan<byte> value, Span<byte> registers)
     {
         var source = value[HeaderBytes..];
         return IsDense(value) ? MergeDense(source, registers) : TryMergeSparse(source, registers);
     }
 
-    /// <summary>Writes registers as a value, sparse if that is short enough, with the header of another one if there is one.</summary>
+    /// <summary>
+    /// Encodes registers as a value, sparse if that is allowed and fits. Copies <paramref name="header"/> unless it is empty.
+    /// </summary>
     public static byte[] Create(ReadOnlySpan<byte> registers, ReadOnlySpan<byte> header, bool isDense)
     {
         Span<byte> sparse = stackalloc byte[SparseBytesMax];
@@ -88,27 +93,27 @@ internal static class HyperLogLog
         if (header.IsEmpty) Magic.CopyTo(value);
         else header[..HeaderBytes].CopyTo(value);
         value[4] = length == 0 ? (byte)0 : (byte)1;
-        Touch(value);
+        InvalidateEstimate(value);
         if (length > 0) sparse.Slice(HeaderBytes, length).CopyTo(value.AsSpan(HeaderBytes));
         for (var i = 0; i < Registers && length == 0; i += 4)
         {
             var four = registers[i] | (registers[i + 1] << 6) | (registers[i + 2] << 12) | (registers[i + 3] << 18);
-            WriteFour(value.AsSpan(PlaceOf(i)), four);
+            WriteFour(value.AsSpan(OffsetOf(i)), four);
         }
 
         return value;
     }
 
     /// <summary>
-    /// How many elements make such registers, most likely.
-    /// Source: O. Ertl, "New cardinality estimation algorithms for HyperLogLog sketches", 2017.
+    /// Estimates the cardinality from the registers. Source: O. Ertl, "New cardinality estimation algorithms for HyperLogLog sketches",
+    /// 2017.
     /// </summary>
     public static long Estimate(ReadOnlySpan<byte> registers)
     {
         const int rankMax = 64 - IndexBits + 1;
         const double alpha = 0.721347520444481703680;
 
-        // Four counts of each rank, or most additions would wait for the one before.
+        // Four separate histograms keep each increment from stalling on the previous one.
         Span<int> counts = stackalloc int[4 * 64];
         counts.Clear();
         for (var i = 0; i < registers.Length; i++) counts[((i & 3) << 6) | (registers[i] & 63)]++;
@@ -126,7 +131,7 @@ internal static class HyperLogLog
         const uint high = 0x80808080;
         for (var i = 0; i < registers.Length; i += 4)
         {
-            // Four registers at once, a byte for each. Six bits leave room for one that says which of two numbers is greater.
+            // Merges four registers at once, one per byte. A register has six bits, so the top bit can hold the result of the comparison.
             var four = (uint)ReadFour(source[(i / 4 * 3)..]);
             var theirs = (four & 0x3F) | ((four & 0xFC0) << 2) | ((four & 0x3F000) << 4) | ((four & 0xFC0000) << 6);
             var ours = BinaryPrimitives.ReadUInt32LittleEndian(registers[i..]);
@@ -137,8 +142,8 @@ internal static class HyperLogLog
         return true;
     }
 
-    /// <summary>Where the three bytes begin in a dense value that hold a register and its neighbours.</summary>
-    private static int PlaceOf(int register) => HeaderBytes + (register / 4 * 3);
+    /// <summary>Returns the offset of the three bytes that hold a register and its three neighbours in a dense value.</summary>
+    private static int OffsetOf(int register) => HeaderBytes + (register / 4 * 3);
 
     private static int ReadFour(ReadOnlySpan<byte> bytes) => bytes[0] | (bytes[1] << 8) | (bytes[2] << 16);
 
@@ -175,7 +180,7 @@ internal static class HyperLogLog
         return registers.IsEmpty;
     }
 
-    /// <returns>The length; 0 if it is too long or has a number that is too high.</returns>
+    /// <summary>Writes the sparse encoding. Returns its length, or 0 if it does not fit or a register is too large for it.</summary>
     private static int WriteSparse(ReadOnlySpan<byte> registers, Span<byte> target)
     {
         var length = 0;

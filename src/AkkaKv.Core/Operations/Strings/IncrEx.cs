@@ -11,7 +11,7 @@ internal sealed class IncrEx() : Operation(
     400, "string",
     "INCREX key [BYFLOAT increment|BYINT increment] [SATURATE] [LBOUND lowerbound] [UBOUND upperbound] [" + ExpiryOption.Syntax
     + "|PERSIST] [ENX]",
-    "Adds to a number within bounds and sets its expiry.", CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast,
+    "Increments a number within bounds and sets its expiry.", CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast,
     KeyPlaces.One)
 {
     public override int Level => FeatureLevel.V3;
@@ -45,7 +45,7 @@ internal sealed class IncrEx() : Operation(
         }
     }
 
-    /// <summary>Returns an error, or null with the value that the key has afterwards.</summary>
+    /// <summary>Computes the new value. Returns the error reply, or null on success.</summary>
     private static string? Calculate(in IncrExOptions options, Item? item, out decimal result, out decimal applied, out bool isRejected)
     {
         (result, applied, isRejected) = (0, 0, false);

@@ -23,7 +23,7 @@ internal struct IncrExOptions
 
     public Expiry Expiry { get; private set; }
 
-    /// <summary>ENX: a key that has an expiry keeps it.</summary>
+    /// <summary>True for ENX: an existing expiry is preserved.</summary>
     public bool IsExpiryOnlyIfNone { get; private set; }
 
     public string? Error { get; private set; }

@@ -4,18 +4,17 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Strings;
 
 /// <summary>
-/// Answers what two values have in common, in their order and with gaps; with LEN how long that is, with IDX the stretches of it from the
-/// last to the first, with their places in both.
+/// Replies with the longest common subsequence; with LEN, its length; with IDX, the ranges that match in both values, from last to first.
 /// </summary>
 internal sealed class Lcs() : Operation(
     77, "string", "LCS key1 key2 [LEN|IDX [MINMATCHLEN min-match-len] [WITHMATCHLEN]]",
     "Finds the longest common subsequence of two values.", CommandFlags.ReadOnly | CommandFlags.TakesLong, KeyPlaces.Two)
 {
-    public override string? Check(RequestArguments arguments) => Options.Read(arguments).Error;
+    public override string? Check(RequestArguments arguments) => LcsOptions.Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {
-        var options = Options.Read(x.Arguments);
+        var options = LcsOptions.Read(x.Arguments);
         var (firstItem, secondItem) = (x.Find(x[1]), x.Find(x[2]));
         if (firstItem is { Type: not ItemType.String } || secondItem is { Type: not ItemType.String })
         {
@@ -32,69 +31,69 @@ internal sealed class Lcs() : Operation(
             return;
         }
 
-        var stretches = CommonSubsequence.Find(first, second);
+        var runs = CommonSubsequence.Find(first, second);
         var length = 0;
-        foreach (var stretch in stretches) length += stretch.Length;
-        if (options.WantsPlaces)
+        foreach (var run in runs) length += run.Length;
+        if (options.WantsIndexes)
         {
-            Answer(x.Reply, stretches, length, options);
+            WriteMatches(x.Reply, runs, length, options);
             return;
         }
 
         var common = new byte[length];
-        foreach (var stretch in stretches)
+        foreach (var run in runs)
         {
-            length -= stretch.Length;
-            first.Slice(stretch.First, stretch.Length).CopyTo(common.AsSpan(length));
+            length -= run.Length;
+            first.Slice(run.First, run.Length).CopyTo(common.AsSpan(length));
         }
 
         x.Reply.Bulk(common);
     }
 
-    private static void Answer(ReplyWriter reply, List<CommonStretch> stretches, int length, Options options)
+    private static void WriteMatches(ReplyWriter reply, List<CommonRun> runs, int length, LcsOptions options)
     {
-        stretches.RemoveAll(stretch => stretch.Length < options.LengthMin);
+        runs.RemoveAll(run => run.Length < options.LengthMin);
         reply.Map(2);
         reply.Bulk("matches"u8);
-        reply.Array(stretches.Count);
-        foreach (var stretch in stretches)
+        reply.Array(runs.Count);
+        foreach (var run in runs)
         {
-            reply.Array(options.WantsLengths ? 3 : 2);
-            foreach (var start in (ReadOnlySpan<int>)[stretch.First, stretch.Second])
+            reply.Array(options.WantsMatchLengths ? 3 : 2);
+            foreach (var start in (ReadOnlySpan<int>)[run.First, run.Second])
             {
                 reply.Array(2);
                 reply.Integer(start);
-                reply.Integer(start + stretch.Length - 1);
+                reply.Integer(start + run.Length - 1);
             }
 
-            if (options.WantsLengths) reply.Integer(stretch.Length);
+            if (options.WantsMatchLengths) reply.Integer(run.Length);
         }
 
         reply.Bulk("len"u8);
         reply.Integer(length);
     }
 
-    private struct Options
+    private struct LcsOptions
     {
         public bool WantsLength;
-        public bool WantsPlaces;
-        public bool WantsLengths;
+        public bool WantsIndexes;
+        public bool WantsMatchLengths;
         public long LengthMin;
         public string? Error;
 
-        public static Options Read(RequestArguments arguments)
+        public static LcsOptions Read(RequestArguments arguments)
         {
-            var options = default(Options);
+            var options = default(LcsOptions);
             for (var i = 3; i < arguments.Count && options.Error is null; i++)
             {
                 if (arguments.Is(i, "LEN"u8)) options.WantsLength = true;
-                else if (arguments.Is(i, "IDX"u8)) options.WantsPlaces = true;
-                else if (arguments.Is(i, "WITHMATCHLEN"u8)) options.WantsLengths = true;
+                else if (arguments.Is(i, "IDX"u8)) options.WantsIndexes = true;
+                else if (arguments.Is(i, "WITHMATCHLEN"u8)) options.WantsMatchLengths = true;
                 else if (!arguments.Is(i, "MINMATCHLEN"u8) || ++i == arguments.Count) options.Error = Errors.Syntax;
                 else if (!RespNumber.TryParse(arguments[i], out options.LengthMin)) options.Error = Errors.NotAnInteger;
             }
 
-            if (options is { WantsLength: true, WantsPlaces: true })
+            if (options is { WantsLength: true, WantsIndexes: true })
                 options.Error ??= "ERR If you want both the length and indexes, please just use IDX.";
             return options;
         }

@@ -3,9 +3,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Strings;
 
-/// <summary>The values of several keys as of one moment; nil for other types.</summary>
+/// <summary>Reads all keys atomically. Replies with nil for a key that is missing or not a string.</summary>
 internal sealed class MGet() : Operation(
-    20, "string", "MGET key [key ...]", "Returns the values of several keys as of one moment.",
+    20, "string", "MGET key [key ...]", "Returns the values of several keys atomically.",
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.PassesOn, KeyPlaces.Every)
 {
     internal override void Run(ref Execution x)
@@ -25,13 +25,13 @@ internal sealed class StrLen() : Operation(
     }
 }
 
-internal sealed class GetRange() : RangeOperation(
-    22, "GETRANGE key start end", "Returns a part of a value; negative places count from the end.");
+internal sealed class GetRange() : SubstringOperation(
+    22, "GETRANGE key start end", "Returns a substring; negative offsets count from the end.");
 
-internal sealed class SubStr() : RangeOperation(23, "SUBSTR key start end", "The old name of GETRANGE.");
+internal sealed class SubStr() : SubstringOperation(23, "SUBSTR key start end", "Deprecated alias of GETRANGE.");
 
-internal abstract class RangeOperation(int code, string line, string summary) : Operation(
-    code, "string", line, summary, CommandFlags.ReadOnly, KeyPlaces.One)
+internal abstract class SubstringOperation(int code, string syntax, string summary) : Operation(
+    code, "string", syntax, summary, CommandFlags.ReadOnly, KeyPlaces.One)
 {
     public sealed override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out _) && RespNumber.TryParse(arguments[3], out _) ? null : Errors.NotAnInteger;

@@ -4,25 +4,25 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Strings;
 
-/// <summary>SET answers OK, or nil if its condition did not hold; with GET the value before.</summary>
+/// <summary>Replies with OK, or nil if the condition does not hold. With GET, replies with the previous value.</summary>
 internal sealed class Set() : SetOperation(
     1, "SET key value [NX|XX|IFEQ value|IFNE value|IFDEQ digest|IFDNE digest] [GET] [" + ExpiryOption.Syntax + "|KEEPTTL]",
     "Sets the value of a key.");
 
-internal sealed class Put() : SetOperation(19, "PUT key value [option ...]", "Another name of SET.");
+internal sealed class Put() : SetOperation(19, "PUT key value [option ...]", "Alias of SET.");
 
-internal abstract class SetOperation(int code, string line, string summary) : Operation(
-    code, "string", line, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
+internal abstract class SetOperation(int code, string syntax, string summary) : Operation(
+    code, "string", syntax, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
 {
     private protected override string EventName => "set";
 
     public sealed override KeyRights RightsIn(RequestArguments arguments) =>
-        arguments.Count == 3 || SetOptions.Read(arguments, 3, Name, forOne: true) is { ReturnsOld: false, LooksAtValue: false }
+        arguments.Count == 3 || SetOptions.Read(arguments, 3, Name, isSingleKey: true) is { ReturnsOld: false, ReadsValue: false }
             ? KeyRights.Write
             : KeyRights.Both;
 
     public sealed override string? Check(RequestArguments arguments) =>
-        arguments.Count == 3 ? null : SetOptions.Read(arguments, 3, Name, forOne: true).Error;
+        arguments.Count == 3 ? null : SetOptions.Read(arguments, 3, Name, isSingleKey: true).Error;
 
     internal sealed override void Run(ref Execution x)
     {
@@ -34,10 +34,10 @@ internal abstract class SetOperation(int code, string line, string summary) : Op
             return;
         }
 
-        var options = SetOptions.Read(x.Arguments, 3, Name, forOne: true);
-        if (options.LooksAtValue && !x.IsString(target.Item)) return;
+        var options = SetOptions.Read(x.Arguments, 3, Name, isSingleKey: true);
+        if (options.ReadsValue && !x.IsString(target.Item)) return;
         if (options.ReturnsOld) x.Value(target.Item);
-        var holds = options.Hold(ref x, target.Item);
+        var holds = options.ConditionHolds(ref x, target.Item);
         if (holds) x.Write(target, x[2], options.Expiry.For(target.Item, x.Now));
         if (options.ReturnsOld) return;
         if (holds) x.Reply.Ok();
@@ -46,7 +46,7 @@ internal abstract class SetOperation(int code, string line, string summary) : Op
 }
 
 internal sealed class SetNx() : Operation(
-    10, "string", "SETNX key value", "Sets the value of a key that does not exist.",
+    10, "string", "SETNX key value", "Sets a key only if it does not exist.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
 {
     private protected override string EventName => "set";
@@ -59,12 +59,12 @@ internal sealed class SetNx() : Operation(
     }
 }
 
-internal sealed class SetEx() : TimedSet(11, "SETEX key seconds value", isSeconds: true);
+internal sealed class SetEx() : SetWithExpiryOperation(11, "SETEX key seconds value", isSeconds: true);
 
-internal sealed class PSetEx() : TimedSet(12, "PSETEX key milliseconds value", isSeconds: false);
+internal sealed class PSetEx() : SetWithExpiryOperation(12, "PSETEX key milliseconds value", isSeconds: false);
 
-internal abstract class TimedSet(int code, string line, bool isSeconds) : Operation(
-    code, "string", line, "Sets a value that expires.", CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
+internal abstract class SetWithExpiryOperation(int code, string syntax, bool isSeconds) : Operation(
+    code, "string", syntax, "Sets a key with a time to live.", CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
 {
     private protected override string EventName => "set";
 
@@ -80,7 +80,7 @@ internal abstract class TimedSet(int code, string line, bool isSeconds) : Operat
 }
 
 internal sealed class GetSet() : Operation(
-    13, "string", "GETSET key value", "Sets a value and returns the one before.",
+    13, "string", "GETSET key value", "Sets a key and returns its previous value.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
 {
     private protected override string EventName => "set";

@@ -3,27 +3,27 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Strings;
 
-/// <summary>When a write takes effect.</summary>
+/// <summary>The condition under which a write takes effect.</summary>
 internal enum SetCondition : byte
 {
     Always = 0,
 
-    /// <summary>NX: only if the key is absent; of several keys, only if all are.</summary>
+    /// <summary>NX: the key does not exist. With several keys, none exists.</summary>
     IfAbsent,
 
-    /// <summary>XX: only if the key is present; of several keys, only if all are.</summary>
+    /// <summary>XX: the key exists. With several keys, all exist.</summary>
     IfPresent,
 
-    /// <summary>IFEQ: only if the key holds exactly the comparand. An absent key does not.</summary>
+    /// <summary>IFEQ: the key exists and its value equals the comparand.</summary>
     IfEqual,
 
-    /// <summary>IFNE: only if the key does not hold exactly the comparand. An absent key does not, and so is created.</summary>
+    /// <summary>IFNE: the value differs from the comparand. A missing key satisfies this and is created.</summary>
     IfNotEqual,
 
-    /// <summary>IFDEQ: the same as IFEQ for the <see cref="Digest"/> of a value.</summary>
+    /// <summary>IFDEQ: the key exists and the <see cref="Digest"/> of its value equals the comparand.</summary>
     IfDigestEqual,
 
-    /// <summary>IFDNE: the same as IFNE for the <see cref="Digest"/> of a value.</summary>
+    /// <summary>IFDNE: the key is missing or the <see cref="Digest"/> of its value differs from the comparand.</summary>
     IfDigestNotEqual,
 }
 
@@ -34,56 +34,56 @@ internal struct SetOptions
 
     public SetCondition Condition { get; private set; }
 
-    /// <summary>Place of what IFEQ and IFNE compare with.</summary>
+    /// <summary>The argument index of the comparand of IFEQ, IFNE, IFDEQ or IFDNE.</summary>
     public int Comparand { get; private set; }
 
     public Expiry Expiry { get; private set; }
 
-    /// <summary>GET: the reply is the value before, whether the write took effect or not.</summary>
+    /// <summary>True for GET: the reply is the previous value, whether or not the write takes effect.</summary>
     public bool ReturnsOld { get; private set; }
 
-    /// <summary>Only a string will do.</summary>
-    public readonly bool LooksAtValue => ReturnsOld || Condition >= SetCondition.IfEqual;
+    /// <summary>True if the command reads the current value, which must then be a string.</summary>
+    public readonly bool ReadsValue => ReturnsOld || Condition >= SetCondition.IfEqual;
 
-    /// <summary>What is wrong; null when nothing is.</summary>
+    /// <summary>The error reply, or null if the options are valid.</summary>
     public string? Error { get; private set; }
 
-    /// <summary>Reads all arguments from a place on.</summary>
-    /// <param name="forOne">The command sets one key: it may compare, and return what was there.</param>
-    public static SetOptions Read(RequestArguments arguments, int start, string command, bool forOne)
+    /// <summary>Parses the arguments from <paramref name="start"/> to the end.</summary>
+    /// <param name="isSingleKey">Whether the command sets a single key, which allows GET and the value conditions.</param>
+    public static SetOptions Read(RequestArguments arguments, int start, string command, bool isSingleKey)
     {
         var options = new SetOptions();
-        for (var i = start; i < arguments.Count && options.Error is null;) i += options.ReadOne(arguments, i, command, forOne);
+        for (var i = start; i < arguments.Count && options.Error is null;) i += options.ReadOne(arguments, i, command, isSingleKey);
         return options;
     }
 
-    /// <summary>True if the write takes effect on a key that holds this.</summary>
-    public readonly bool Hold(ref Execution x, Item? item) => Condition switch
+    /// <summary>Returns true if the condition holds for the item.</summary>
+    public readonly bool ConditionHolds(ref Execution x, Item? item) => Condition switch
     {
         SetCondition.Always => true,
         SetCondition.IfAbsent => item is null,
         SetCondition.IfPresent => item is not null,
-        _ => Comparison.Holds(ref x, Condition, Comparand, item),
+        _ => ValueCondition.Holds(ref x, Condition, Comparand, item),
     };
 
     /// <summary>Reads the option at <paramref name="i"/> and returns how many arguments it takes.</summary>
-    private int ReadOne(RequestArguments arguments, int i, string command, bool forOne)
+    private int ReadOne(RequestArguments arguments, int i, string command, bool isSingleKey)
     {
-        if (forOne && arguments.Is(i, "GET"u8))
+        if (isSingleKey && arguments.Is(i, "GET"u8))
         {
             ReturnsOld = true;
             return 1;
         }
 
-        if (ExpiryOption.TryRead(arguments, i, command, out var expiry, out var error)) return Take(expiry, error, 2);
-        if (arguments.Is(i, "KEEPTTL"u8)) return Take(Expiry.Keep, null, 1);
+        if (ExpiryOption.TryRead(arguments, i, command, out var expiry, out var error)) return SetExpiry(expiry, error, 2);
+        if (arguments.Is(i, "KEEPTTL"u8)) return SetExpiry(Expiry.Keep, null, 1);
         var condition = arguments.Is(i, "NX"u8) ? SetCondition.IfAbsent
             : arguments.Is(i, "XX"u8) ? SetCondition.IfPresent
-            : forOne ? Comparison.Find(arguments, i)
+            : isSingleKey ? ValueCondition.Find(arguments, i)
             : SetCondition.Always;
         var compares = condition >= SetCondition.IfEqual;
         Error = condition == SetCondition.Always || Condition != SetCondition.Always ? Errors.Syntax
-            : compares ? Comparison.Check(arguments, i, condition)
+            : compares ? ValueCondition.Check(arguments, i, condition)
             : null;
         if (Error is not null) return 1;
 
@@ -92,7 +92,7 @@ internal struct SetOptions
         return compares ? 2 : 1;
     }
 
-    private int Take(Expiry expiry, string? error, int arguments)
+    private int SetExpiry(Expiry expiry, string? error, int arguments)
     {
         Error = _hasExpiry ? Errors.Syntax : error;
         Expiry = expiry;

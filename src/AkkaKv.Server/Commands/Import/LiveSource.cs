@@ -90,7 +90,7 @@ internal sealed class LiveSource(SourceConnection source, ImportSink sink)
 
     private bool TryAdd(SourceKey key, ReadOnlySpan<byte> payload)
     {
-        if (!DumpFormat.IsWhole(payload) || DumpFormat.ContentOf(payload, hasType: false) is not [var code, .. var content])
+        if (!DumpFormat.HasValidChecksum(payload) || DumpFormat.ContentOf(payload, hasType: false) is not [var code, .. var content])
             return false;
         var encoding = (DumpType)code;
         var type = encoding == DumpType.String ? ItemType.String : encoding.CollectionOf(DumpFormat.VersionOf(payload));

@@ -25,8 +25,8 @@ internal sealed class PlainKeyReader(SourceConnection source, ReadOnlyMemory<byt
         var exists = type switch
         {
             "string" => ReadString(),
-            "list" => Write(DumpType.List, ReadList(), element => _dump.Text(element.Bytes.Span)),
-            "set" => Write(DumpType.Set, Scan("SSCAN", step: 1), member => _dump.Text(member[0].Bytes.Span)),
+            "list" => Write(DumpType.List, ReadList(), element => _dump.WriteString(element.Bytes.Span)),
+            "set" => Write(DumpType.Set, Scan("SSCAN", step: 1), member => _dump.WriteString(member[0].Bytes.Span)),
             "zset" => Write(DumpType.SortedSet, Scan("ZSCAN", step: 2), WriteScoredMember),
             "hash" => ReadHash(),
             _ => ReadStream(),
@@ -37,8 +37,8 @@ internal sealed class PlainKeyReader(SourceConnection source, ReadOnlyMemory<byt
     private bool ReadString()
     {
         var value = Call("GET");
-        _dump.Type(DumpType.String);
-        _dump.Text(value.Bytes.Span);
+        _dump.WriteType(DumpType.String);
+        _dump.WriteString(value.Bytes.Span);
         return !value.IsNull;
     }
 
@@ -62,14 +62,14 @@ internal sealed class PlainKeyReader(SourceConnection source, ReadOnlyMemory<byt
         }
 
         fields.RemoveAll(static field => field.ExpireAt == -2); // The field has expired since HSCAN.
-        _dump.Type(DumpType.TimesAndHash);
-        _dump.Int64(1); // Times are stored as 1 + their distance from this base, and 0 means none.
-        _dump.Number(fields.Count);
+        _dump.WriteType(DumpType.TimesAndHash);
+        _dump.WriteInt64(1); // Times are stored as 1 + their distance from this base, and 0 means none.
+        _dump.WriteNumber(fields.Count);
         foreach (var (pair, expireAt) in fields)
         {
-            _dump.Number(Math.Max(0, expireAt));
-            _dump.Text(pair[0].Bytes.Span);
-            _dump.Text(pair[1].Bytes.Span);
+            _dump.WriteNumber(Math.Max(0, expireAt));
+            _dump.WriteString(pair[0].Bytes.Span);
+            _dump.WriteString(pair[1].Bytes.Span);
         }
 
         return fields.Count > 0;
@@ -86,14 +86,14 @@ internal sealed class PlainKeyReader(SourceConnection source, ReadOnlyMemory<byt
 
     private void WriteScoredMember(RespValue[] pair)
     {
-        _dump.Text(pair[0].Bytes.Span);
-        _dump.Int64(BitConverter.DoubleToInt64Bits(FloatText.TryParse(pair[1].Bytes.Span, out var score) ? score : double.NaN));
+        _dump.WriteString(pair[0].Bytes.Span);
+        _dump.WriteInt64(BitConverter.DoubleToInt64Bits(FloatText.TryParse(pair[1].Bytes.Span, out var score) ? score : double.NaN));
     }
 
     private bool Write<T>(DumpType type, List<T> elements, Action<T> write)
     {
-        _dump.Type(type);
-        _dump.Number(elements.Count);
+        _dump.WriteType(type);
+        _dump.WriteNumber(elements.Count);
         elements.ForEach(write);
         return elements.Count > 0;
     }

@@ -156,10 +156,10 @@ internal sealed class RdbScanner(InputBuffer input)
     {
         if (encoding is DumpType.TimesAndHash or DumpType.TimesAndHashInListPack)
             ReadInt64();
-        var isOneString = encoding.PackingOf() is not null && encoding is not (DumpType.ListInZipLists or DumpType.ListInPieces);
+        var isOneString = encoding.PackingOf() is not null && encoding is not (DumpType.ListInZipLists or DumpType.ListInListPacks);
         for (var count = isOneString ? 1 : ReadLength(); count > 0; count--)
         {
-            if (encoding is DumpType.ListInPieces or DumpType.TimesAndHash)
+            if (encoding is DumpType.ListInListPacks or DumpType.TimesAndHash)
                 ReadLength();
             SkipString();
             if (type == ItemType.Hash && !isOneString)

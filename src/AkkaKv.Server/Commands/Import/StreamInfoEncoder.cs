@@ -11,15 +11,15 @@ internal sealed class StreamInfoEncoder(DumpWriter dump)
     public void Write(RespValue stream)
     {
         var entries = ListOf(stream, "entries");
-        dump.Type(DumpType.StreamWithReleased);
+        dump.WriteType(DumpType.StreamWithReleased);
         WriteAll(entries, WriteNode);
-        dump.Number(entries.Count);
+        dump.WriteNumber(entries.Count);
         dump.Id(IdOf(Field(stream, "last-generated-id")));
         dump.Id(StreamId.Zero); // The decoder derives the first id.
         dump.Id(IdOf(Field(stream, "max-deleted-entry-id")));
-        dump.Number(Field(stream, "entries-added")?.Integer ?? entries.Count);
+        dump.WriteNumber(Field(stream, "entries-added")?.Integer ?? entries.Count);
         WriteAll(ListOf(stream, "groups"), WriteGroup);
-        dump.Bytes([0, 0, 0, 0, 0]); // No idempotent producers.
+        dump.WriteBytes([0, 0, 0, 0, 0]); // No idempotent producers.
     }
 
     /// <summary>Returns null for a field that is nil, or that the source's version does not report.</summary>
@@ -40,26 +40,26 @@ internal sealed class StreamInfoEncoder(DumpWriter dump)
 
         // One live entry, no deleted ones, no shared field names, a terminator; then the entry's flags and its distance from the node's id.
         foreach (var number in (ReadOnlySpan<long>)[1, 0, 0, 0, 0, 0, 0, fields.Count / 2])
-            pack.Number(number);
+            pack.WriteNumber(number);
         foreach (var field in fields)
-            pack.Text(field.Bytes.Span);
-        pack.Number(fields.Count + 4);
-        dump.Number(StreamId.Bytes);
+            pack.WriteString(field.Bytes.Span);
+        pack.WriteNumber(fields.Count + 4);
+        dump.WriteNumber(StreamId.Bytes);
         dump.RawId(IdOf(At(entry, 0)));
-        dump.Text(pack.Complete());
+        dump.WriteString(pack.Complete());
     }
 
     private void WriteGroup(RespValue group)
     {
         var pending = ListOf(group, "pending");
-        dump.Text(At(group, 1).Bytes.Span);
+        dump.WriteString(At(group, 1).Bytes.Span);
         dump.Id(IdOf(Field(group, "last-delivered-id")));
-        dump.Number(Field(group, "entries-read")?.Integer ?? -1);
+        dump.WriteNumber(Field(group, "entries-read")?.Integer ?? -1);
         WriteAll(pending, entry =>
         {
             WriteId(entry);
-            dump.Int64(At(entry, 2).Integer);
-            dump.Number(At(entry, 3).Integer);
+            dump.WriteInt64(At(entry, 2).Integer);
+            dump.WriteNumber(At(entry, 3).Integer);
         });
         var consumers = ListOf(group, "consumers");
         WriteAll(consumers, WriteConsumer);
@@ -70,9 +70,9 @@ internal sealed class StreamInfoEncoder(DumpWriter dump)
     private void WriteConsumer(RespValue consumer)
     {
         var seen = Field(consumer, "seen-time")?.Integer ?? 0;
-        dump.Text(At(consumer, 1).Bytes.Span);
-        dump.Int64(seen);
-        dump.Int64(Field(consumer, "active-time")?.Integer ?? seen);
+        dump.WriteString(At(consumer, 1).Bytes.Span);
+        dump.WriteInt64(seen);
+        dump.WriteInt64(Field(consumer, "active-time")?.Integer ?? seen);
         WriteAll(ListOf(consumer, "pending"), WriteId);
     }
 
@@ -80,7 +80,7 @@ internal sealed class StreamInfoEncoder(DumpWriter dump)
 
     private void WriteAll(IReadOnlyList<RespValue> items, Action<RespValue> write)
     {
-        dump.Number(items.Count);
+        dump.WriteNumber(items.Count);
         foreach (var item in items)
             write(item);
     }

@@ -4,11 +4,11 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Lists;
 
-internal sealed class LPop() : Pop(274, "LPOP", "Removes the first elements of a list and returns them.", isLeft: true);
+internal sealed class LPop() : ListPopOperation(274, "LPOP", "Pops elements from the head of a list.", isLeft: true);
 
-internal sealed class RPop() : Pop(275, "RPOP", "Removes the last elements of a list and returns them, the last one first.", isLeft: false);
+internal sealed class RPop() : ListPopOperation(275, "RPOP", "Pops elements from the tail of a list.", isLeft: false);
 
-internal abstract class Pop(int code, string name, string summary, bool isLeft) : Operation(
+internal abstract class ListPopOperation(int code, string name, string summary, bool isLeft) : Operation(
     code, "list", name + " key [count]", summary, CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
 {
     public sealed override string? Check(RequestArguments arguments) =>
@@ -29,21 +29,21 @@ internal abstract class Pop(int code, string name, string summary, bool isLeft) 
         }
 
         var count = x.Count == 2 ? 1 : Math.Min(x.Integer(2), list.Count);
-        if (!x.TryTake(list, count, isLeft, out var rest)) return;
+        if (!x.TryTake(list, count, isLeft, out var remaining)) return;
         if (x.Count == 3) x.Reply.Array((int)count);
-        x.Elements(list, count, isLeft);
-        x.Write(target, rest, count);
+        x.WriteElements(list, count, isLeft);
+        x.Write(target, remaining, count);
     }
 }
 
-internal sealed class LMPop() : PopFromFirst(
-    276, "LMPOP numkeys key [key ...] LEFT|RIGHT [COUNT count]", "Removes elements from the first of several lists that has any.",
+internal sealed class LMPop() : ListMultiPopOperation(
+    276, "LMPOP numkeys key [key ...] LEFT|RIGHT [COUNT count]", "Pops elements from the first non-empty list.",
     CommandFlags.None, countAt: 1);
 
-/// <summary>Answers the name of the list as well.</summary>
-/// <param name="countAt">Where the client says how many lists there are.</param>
-internal abstract class PopFromFirst(int code, string line, string summary, CommandFlags flags, int countAt) : Operation(
-    code, "list", line, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeyPlaces(countAt + 1, 0, 1, countAt))
+/// <summary>Base class of LMPOP and BLMPOP. The reply includes the key.</summary>
+/// <param name="countAt">The argument index of numkeys.</param>
+internal abstract class ListMultiPopOperation(int code, string syntax, string summary, CommandFlags flags, int countAt) : Operation(
+    code, "list", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeyPlaces(countAt + 1, 0, 1, countAt))
 {
     public override string? Check(RequestArguments arguments)
     {
@@ -65,13 +65,13 @@ internal abstract class PopFromFirst(int code, string line, string summary, Comm
             if (!x.TryAim<ListValue>(x[i], out var target, out var list)) return;
             if (list.IsEmpty) continue;
             var count = end + 1 == x.Count ? 1 : Math.Min(x.Integer(end + 2), list.Count);
-            if (!x.TryTake(list, count, isLeft, out var rest)) return;
+            if (!x.TryTake(list, count, isLeft, out var remaining)) return;
             x.Reply.Array(2);
             x.Reply.Bulk(x[i]);
             x.Reply.Array((int)count);
-            x.Elements(list, count, isLeft);
+            x.WriteElements(list, count, isLeft);
             x.Event = isLeft ? "lpop" : "rpop";
-            x.Write(target, rest, count);
+            x.Write(target, remaining, count);
             return;
         }
 
@@ -79,23 +79,23 @@ internal abstract class PopFromFirst(int code, string line, string summary, Comm
     }
 }
 
-internal sealed class LMove() : ListMove(
-    277, "LMOVE source destination LEFT|RIGHT LEFT|RIGHT", "Moves an element from an end of one list to an end of another.")
+internal sealed class LMove() : ListMoveOperation(
+    277, "LMOVE source destination LEFT|RIGHT LEFT|RIGHT", "Pops an element from one list and pushes it onto another.")
 {
     public override string? Check(RequestArguments arguments) => ListEnds.Check(arguments, 3) ?? ListEnds.Check(arguments, 4);
 
     internal override void Run(ref Execution x) => Run(ref x, x.IsLeft(3), x.IsLeft(4));
 }
 
-internal sealed class RPopLPush() : ListMove(
-    278, "RPOPLPUSH source destination", "Moves the last element of one list in front of another.")
+internal sealed class RPopLPush() : ListMoveOperation(
+    278, "RPOPLPUSH source destination", "Moves the tail of one list to the head of another.")
 {
     internal override void Run(ref Execution x) => Run(ref x, fromLeft: false, toLeft: true);
 }
 
-/// <summary>Both may be the same list, which is turned then.</summary>
-internal abstract class ListMove(int code, string line, string summary, CommandFlags flags = CommandFlags.None) : Operation(
-    code, "list", line, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory | flags, KeyPlaces.FromAndTo)
+/// <summary>If the source and destination are the same list, it is rotated.</summary>
+internal abstract class ListMoveOperation(int code, string syntax, string summary, CommandFlags flags = CommandFlags.None) : Operation(
+    code, "list", syntax, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory | flags, KeyPlaces.FromAndTo)
 {
     protected static void Run(ref Execution x, bool fromLeft, bool toLeft)
     {
@@ -108,18 +108,18 @@ internal abstract class ListMove(int code, string line, string summary, CommandF
 
         if (!x.TryAim<ListValue>(x[2], out var target, out var to)) return;
         var element = from.Elements.At(fromLeft ? 0 : from.Count - 1);
-        var rest = new ListValue(element.Remove());
-        var isTurned = x[1].SequenceEqual(x[2]);
+        var remaining = new ListValue(element.Remove());
+        var isRotation = x[1].SequenceEqual(x[2]);
         x.Event = toLeft ? "lpush" : "rpush";
-        x.Write(target, (isTurned ? rest : to).Push(element.Value, toLeft), 1);
+        x.Write(target, (isRotation ? remaining : to).Push(element.Value, toLeft), 1);
         x.Event = fromLeft ? "lpop" : "rpop";
-        if (isTurned) x.AlsoTell(x[1], ItemType.List);
-        else x.Write(source, rest, 1);
+        if (isRotation) x.AlsoTell(x[1], ItemType.List);
+        else x.Write(source, remaining, 1);
         x.Reply.Bulk(element.Value);
     }
 }
 
-/// <summary>The ends of lists in requests and replies.</summary>
+/// <summary>Helpers for LEFT and RIGHT arguments and for popping from either end of a list.</summary>
 internal static class ListEnds
 {
     public static string? Check(RequestArguments arguments, int at) =>
@@ -127,23 +127,25 @@ internal static class ListEnds
 
     public static bool IsLeft(this in Execution x, int at) => x.Arguments.Is(at, "LEFT"u8);
 
-    /// <summary>What is left of a list without so many elements at one end. False if they are more than one reply may have.</summary>
-    public static bool TryTake(this ref Execution x, ListValue list, long count, bool isLeft, out ListValue rest)
+    /// <summary>
+    /// Gets the list without <paramref name="count"/> elements at one end. Returns false if removing them exceeds the command's budget.
+    /// </summary>
+    public static bool TryTake(this ref Execution x, ListValue list, long count, bool isLeft, out ListValue remaining)
     {
-        rest = list.Without(count, isLeft);
-        var bytes = list.Elements.Bytes - rest.Elements.Bytes;
+        remaining = list.Without(count, isLeft);
+        var bytes = list.Elements.Bytes - remaining.Elements.Bytes;
         return count <= 1 || x.TryVisit(count + (bytes / Limits.ElementWorkBytes));
     }
 
-    /// <summary>Answers so many elements from one end on.</summary>
-    public static void Elements(this ref Execution x, ListValue list, long count, bool isLeft)
+    /// <summary>Replies with <paramref name="count"/> elements, starting from one end.</summary>
+    public static void WriteElements(this ref Execution x, ListValue list, long count, bool isLeft)
     {
-        var place = list.Elements.At(isLeft ? 0 : list.Count - 1);
+        var cursor = list.Elements.At(isLeft ? 0 : list.Count - 1);
         for (; count > 0; count--)
         {
-            x.Reply.Bulk(place.Value);
-            if (isLeft) place.MoveNext();
-            else place.MovePrevious();
+            x.Reply.Bulk(cursor.Value);
+            if (isLeft) cursor.MoveNext();
+            else cursor.MovePrevious();
         }
     }
 }
