@@ -141,8 +141,8 @@ public sealed class KeyValueActor : ReplicationShell
                 replica.OnLogRead(read.Ticket, read.Previous, read.Entries);
                 return true;
             case Room room:
-                NoticeLog.WriteRoom(Log, before: replica.Room, room.Value);
-                replica.OnRoom(room.Value);
+                NoticeLog.WriteRoom(Log, before: replica.DiskSpace, room.Value);
+                replica.OnDiskSpace(room.Value);
                 _schedule.OnRoom(room.Value);
                 return true;
             case SnapshotTaken taken:
@@ -377,7 +377,7 @@ public sealed class KeyValueActor : ReplicationShell
 
         _stopped = true;
         Options.View.Clear();
-        if (failure is StoreWentBackException back && _store is { } store)
+        if (failure is StoreRolledBackException back && _store is { } store)
             failure = store.MarkDistrusted(back.Message);
         base.Fail(failure);
     }

@@ -87,7 +87,7 @@ public sealed class LeaderActor : ReplicationShell
         NoticeLog.Write(Log, Options.Servers, _leader.Ready.Notices);
         _leader.Ready.Clear();
         TickAt(_leader.NextWake);
-        if (_isMoving || !_leader.IsMisplaced)
+        if (_isMoving || !_leader.ShouldStepDown)
             return;
 
         _isMoving = true;

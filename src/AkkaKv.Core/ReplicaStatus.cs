@@ -87,7 +87,7 @@ public sealed record ReplicaStatus
     public required int ParkedReads { get; init; }
 
     /// <summary>What the data takes in memory, and may take.</summary>
-    public MemoryFigures Memory { get; init; }
+    public MemoryStatus Memory { get; init; }
 
     /// <summary>Commands that need memory are refused, because the data takes what it may (rule R23).</summary>
     public bool IsOutOfMemory { get; init; }

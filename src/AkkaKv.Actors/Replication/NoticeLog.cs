@@ -63,16 +63,16 @@ internal static class NoticeLog
             case Notice.ChecksumsDisputed:
                 log.Error("The servers' data differs and no majority agrees. Nothing is repaired. Start any server that is down");
                 break;
-            case Notice.ClusterFounded n:
+            case Notice.ClusterBootstrapped n:
                 log.Info("A new cluster comes to life: {0}. All servers were empty.", n.Cluster);
                 break;
-            case Notice.OwnStoreBlank n:
+            case Notice.OwnStoreUninitialized n:
                 log.Warning("This server cannot lead: its store {0} is blank and the cluster is not new", n.Store);
                 break;
             case Notice.StoreRejected n:
                 log.Warning("{0} answers from store {1}, the cluster knows {2}: it is not counted", Name(n.Replica), n.Store, n.Known);
                 break;
-            case Notice.LeaderLonely n:
+            case Notice.LeaderLostQuorum n:
                 log.Warning("The leader of {0} has lost touch with a majority or with its own replica and stops leading", n.Epoch);
                 break;
             case Notice.BadRequests n:
@@ -81,7 +81,7 @@ internal static class NoticeLog
             case Notice.HolderSuspended n:
                 log.Warning("{0} keeps writes waiting and gets no read lease for {1} s", Name(n.Replica), n.ReadmitAfter.TotalSeconds);
                 break;
-            case Notice.ClockOff n:
+            case Notice.ClockSkewed n:
                 log.Warning(
                     "The clock of this machine is {0} {1} the cluster's time, which those of most servers decide. No key expires by "
                     + "it, but set it right",
@@ -108,7 +108,7 @@ internal static class NoticeLog
         Notice.SnapshotOrdered n => $"{NameOf(servers, n.Replica)} needs a snapshot; {NameOf(servers, n.Source)} sends it",
         Notice.LevelRaised n => $"All servers know feature level {n.Level}: it holds from now on",
         Notice.ChecksumsAgree => "A majority of the servers agrees on the data again",
-        Notice.ClockRight => "The clock of this machine is right again",
+        Notice.ClockRecovered => "The clock of this machine is right again",
         _ => notice.ToString(),
     };
 

@@ -31,7 +31,7 @@ public static class PeerMessageCodec
     {
         Message.Inspect => MessageKind.Inspect,
         Message.Nominate => MessageKind.Nominate,
-        Message.Found => MessageKind.Found,
+        Message.Promote => MessageKind.Found,
         Message.Prepare => MessageKind.Prepare,
         Message.Replicate => MessageKind.Replicate,
         Message.Advance => MessageKind.Advance,
@@ -44,10 +44,10 @@ public static class PeerMessageCodec
         Message.ReadIndexed => MessageKind.ReadIndexed,
         Message.Inspected => MessageKind.Inspected,
         Message.Nominated => MessageKind.Nominated,
-        Message.Founded => MessageKind.Founded,
+        Message.Promoted => MessageKind.Founded,
         Message.Promised => MessageKind.Promised,
         Message.Refused => MessageKind.Refused,
-        Message.Blank => MessageKind.Blank,
+        Message.Uninitialized => MessageKind.Blank,
         Message.Misconfigured => MessageKind.Misconfigured,
         Message.Acknowledged => MessageKind.Acknowledged,
         Message.Diverged => MessageKind.Diverged,
@@ -58,7 +58,7 @@ public static class PeerMessageCodec
         Message.FetchMissed => MessageKind.FetchMissed,
         Message.Forward => MessageKind.Forward,
         Message.ReadIndex => MessageKind.ReadIndex,
-        Message.AskCommit => MessageKind.AskCommit,
+        Message.RequestCommit => MessageKind.AskCommit,
         Message.SnapshotChunk => MessageKind.SnapshotChunk,
         Message.SnapshotAcknowledged => MessageKind.SnapshotAcknowledged,
         Message.LimitMemory => MessageKind.LimitMemory,
@@ -76,8 +76,9 @@ public static class PeerMessageCodec
         writer.Byte((byte)KindOf(message)).Byte((byte)peer.Sender).Epoch(message.Epoch);
         switch (message)
         {
-            case Message.Inspect or Message.Nominate or Message.Found or Message.Prepare or Message.Inspected
-                or Message.Nominated or Message.Founded or Message.Promised or Message.Refused or Message.Blank or Message.Misconfigured
+            case Message.Inspect or Message.Nominate or Message.Promote or Message.Prepare or Message.Inspected
+                or Message.Nominated or Message.Promoted or Message.Promised or Message.Refused or Message.Uninitialized
+                or Message.Misconfigured
                 or Message.Replaced:
                 WriteTakeover(writer, message);
                 break;
@@ -148,16 +149,16 @@ public static class PeerMessageCodec
     {
         Message.Inspect m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
         Message.Nominate m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
-        Message.Found m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.Proven),
+        Message.Promote m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.Proven),
         Message.Prepare m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
         Message.Inspected m => writer.Byte((byte)m.Mode).Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.HearsLeader),
         Message.Nominated m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
-        Message.Founded m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
-        Message.Promised m => writer.Guid(m.Store.Value).Position(m.Last).Int64(m.LastStamp).Int64(m.SinceAck.Ticks)
+        Message.Promoted m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
+        Message.Promised m => writer.Guid(m.Store.Value).Position(m.Last).Int64(m.LastTimestamp).Int64(m.SinceAck.Ticks)
             .Block(m.Stores.Encode()).Int64(m.Clocks.Cluster).Int64(m.Clocks.Wall)
             .Int32(m.Levels.Known).Int32(m.Levels.Agreed),
         Message.Refused m => writer.Epoch(m.Later),
-        Message.Blank m => writer.Guid(m.Store.Value).Guid(m.Nomination.Value),
+        Message.Uninitialized m => writer.Guid(m.Store.Value).Guid(m.Nomination.Value),
         Message.Misconfigured m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
         Message.Replaced m => writer.Guid(m.Store.Value).Guid(m.Known.Value),
         _ => throw new UnreachableException(),
@@ -167,17 +168,17 @@ public static class PeerMessageCodec
     {
         MessageKind.Inspect => new Message.Inspect(epoch, new ClusterId(reader.Guid()), reader.UInt64()),
         MessageKind.Nominate => new Message.Nominate(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
-        MessageKind.Found => new Message.Found(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool()),
+        MessageKind.Found => new Message.Promote(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool()),
         MessageKind.Prepare => new Message.Prepare(epoch, new ClusterId(reader.Guid()), reader.UInt64()),
         MessageKind.Inspected => new Message.Inspected(
             epoch, ReadMode(ref reader), new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool()),
         MessageKind.Nominated => new Message.Nominated(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
-        MessageKind.Founded => new Message.Founded(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
+        MessageKind.Founded => new Message.Promoted(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Promised => new Message.Promised(
             epoch, new StoreId(reader.Guid()), reader.Position(), reader.Int64(), TimeSpan.FromTicks(reader.Int64()),
             ReadStores(ref reader), new ClockReading(reader.Int64(), reader.Int64()), ReadLevels(ref reader)),
         MessageKind.Refused => new Message.Refused(epoch, reader.Epoch()),
-        MessageKind.Blank => new Message.Blank(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
+        MessageKind.Blank => new Message.Uninitialized(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Replaced => new Message.Replaced(epoch, new StoreId(reader.Guid()), new StoreId(reader.Guid())),
         MessageKind.Misconfigured => new Message.Misconfigured(epoch, new ClusterId(reader.Guid()), reader.UInt64()),
         _ => null,
@@ -204,9 +205,9 @@ public static class PeerMessageCodec
         Message.Leave m => writer.Int64(m.Incarnation),
         Message.Fetched m => WriteEntries(writer.Byte(m.For.Slot).Position(m.Previous), m.Entries),
         Message.FetchMissed m => writer.Byte(m.For.Slot).Index(m.After),
-        Message.Forward m => writer.Block(m.Requests).Bool(m.Again),
+        Message.Forward m => writer.Block(m.Requests).Bool(m.SkipDeduplication),
         Message.ReadIndex m => writer.Int64(m.Id),
-        Message.AskCommit or Message.DeclineLease => writer,
+        Message.RequestCommit or Message.DeclineLease => writer,
         _ => throw new UnreachableException($"{message.GetType()} has no binary form."),
     };
 
@@ -234,7 +235,7 @@ public static class PeerMessageCodec
         MessageKind.FetchMissed => new Message.FetchMissed(epoch, reader.Replica(), reader.Index()),
         MessageKind.Forward => new Message.Forward(epoch, reader.Block(), reader.Bool()),
         MessageKind.ReadIndex => new Message.ReadIndex(epoch, reader.Int64()),
-        MessageKind.AskCommit => new Message.AskCommit(epoch),
+        MessageKind.AskCommit => new Message.RequestCommit(epoch),
         MessageKind.DeclineLease => new Message.DeclineLease(epoch),
         _ => null,
     };
@@ -301,10 +302,10 @@ public static class PeerMessageCodec
 
     private static FeatureLevels ReadLevels(ref WireReader reader) => new(reader.Int32(), reader.Int32());
 
-    private static WireWriter WriteMemory(WireWriter writer, MemoryFigures memory) =>
+    private static WireWriter WriteMemory(WireWriter writer, MemoryStatus memory) =>
         writer.Int64(memory.Bytes).Int64(memory.Max).Bool(memory.Evicts);
 
-    private static MemoryFigures ReadMemory(ref WireReader reader) => new(reader.Int64(), reader.Int64(), reader.Bool());
+    private static MemoryStatus ReadMemory(ref WireReader reader) => new(reader.Int64(), reader.Int64(), reader.Bool());
 
     private static StoreMode ReadMode(ref WireReader reader) => (StoreMode)reader.Byte() switch
     {

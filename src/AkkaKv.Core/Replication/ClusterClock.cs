@@ -15,13 +15,13 @@ internal sealed class ClusterClock(IClock clock)
     /// <summary>
     /// Smaller differences, and all corrections backwards, are slewed by at most the elapsed time divided by this number.
     /// </summary>
-    private const int SlewShare = 100;
+    private const int SlewDivisor = 100;
 
     /// <summary>Two clocks may drift apart by the elapsed time divided by this number.</summary>
-    private const int DriftShare = 5;
+    private const int DriftDivisor = 5;
 
     /// <summary>The most that one heartbeat sets the time back. The heartbeat may only have been delayed.</summary>
-    private const long FallMax = 100_000;
+    private const long BackwardStepMax = 100_000;
 
     /// <summary>The longest plausible delay. A time that is earlier than expected by more than this comes from a different clock.</summary>
     private const long DelayMax = 60_000_000;
@@ -30,13 +30,13 @@ internal sealed class ClusterClock(IClock clock)
 
     private static readonly TimeSpan StepAfter = TimeSpan.FromSeconds(1);
 
-    private long _ahead = Unknown;
-    private long _told;
+    private long _offset = Unknown;
+    private long _lastAnnounced;
     private Instant _setAt;
     private Instant _notAheadAt;
 
     /// <summary>Cluster time, or this server's wall clock until cluster time is known.</summary>
-    public long Now => Volatile.Read(ref _ahead) is var ahead && ahead != Unknown ? ahead + Local(clock.Now) : Wall;
+    public long Now => Volatile.Read(ref _offset) is var ahead && ahead != Unknown ? ahead + Local(clock.Now) : Wall;
 
     /// <summary>Cluster time in milliseconds, the unit of entry timestamps.</summary>
     public long NowMilliseconds => Now / 1000;
@@ -45,7 +45,7 @@ internal sealed class ClusterClock(IClock clock)
     public long Wall => clock.UnixMilliseconds * 1000;
 
     /// <summary>The reading that a promise carries to a new leader.</summary>
-    public ClockReading Reading => new(_ahead == Unknown ? 0 : Now, Wall);
+    public ClockReading Reading => new(_offset == Unknown ? 0 : Now, Wall);
 
     /// <summary>
     /// Returns the time at which a new leader starts. If any replica knows cluster time, the latest reading wins: a reading may be late,
@@ -54,11 +54,11 @@ internal sealed class ClusterClock(IClock clock)
     /// </summary>
     /// <param name="readings">The readings of a majority.</param>
     /// <param name="replicas">The number of configured servers.</param>
-    /// <param name="lastStamp">The last timestamp in the log, in milliseconds. The result is never earlier.</param>
+    /// <param name="lastTimestamp">The last timestamp in the log, in milliseconds. The result is never earlier.</param>
     /// <param name="isCertain">False if more readings might change the result.</param>
-    public static long Begin(ReadOnlySpan<ClockReading> readings, int replicas, long lastStamp, out bool isCertain)
+    public static long ChooseInitialTime(ReadOnlySpan<ClockReading> readings, int replicas, long lastTimestamp, out bool isCertain)
     {
-        var (known, earliest) = (0L, lastStamp * 1000);
+        var (known, earliest) = (0L, lastTimestamp * 1000);
         var clocks = new List<long>();
         foreach (var reading in readings)
         {
@@ -71,34 +71,34 @@ internal sealed class ClusterClock(IClock clock)
             // The replicas that know cluster time may have received it late, or may have been paused.
             Span<long> votes = stackalloc long[replicas];
             for (var i = 0; i < readings.Length; i++) votes[i] = readings[i].Wall - known;
-            known += Median(votes) is var off && off > Tolerance ? off : 0;
+            known += Median(votes) is var skew && skew > Tolerance ? skew : 0;
         }
 
         clocks.Sort();
         isCertain = known > 0 || (clocks.Count == readings.Length && clocks[^1] - clocks[0] <= Tolerance);
-        var told = clocks.Count > 0 ? clocks[(clocks.Count - 1) / 2] : earliest;
-        return Math.Max(earliest, known > 0 ? known : told);
+        var fromWallClocks = clocks.Count > 0 ? clocks[(clocks.Count - 1) / 2] : earliest;
+        return Math.Max(earliest, known > 0 ? known : fromWallClocks);
     }
 
     /// <summary>Sets the time when a leader term begins.</summary>
     public void Set(long time)
     {
         _setAt = _notAheadAt = clock.Now;
-        Volatile.Write(ref _ahead, time - Local(_setAt));
+        Volatile.Write(ref _offset, time - Local(_setAt));
     }
 
     /// <summary>Adopts the time at which a heartbeat was sent.</summary>
     public void Follow(long time)
     {
         var now = clock.Now;
-        var ahead = time - Local(now);
+        var offset = time - Local(now);
 
         // A heartbeat that was queued while this server was paused is late by the length of the pause, so it must not set the time back by
         // that much.
-        if (_ahead != Unknown && _told - time < DelayMax)
-            ahead = Math.Max(ahead, _ahead - Math.Min(Microseconds(now - _setAt) / DriftShare, FallMax));
-        (_setAt, _told) = (now, time);
-        Volatile.Write(ref _ahead, ahead);
+        if (_offset != Unknown && _lastAnnounced - time < DelayMax)
+            offset = Math.Max(offset, _offset - Math.Min(Microseconds(now - _setAt) / DriftDivisor, BackwardStepMax));
+        (_setAt, _lastAnnounced) = (now, time);
+        Volatile.Write(ref _offset, offset);
     }
 
     /// <summary>Moves the leader's time towards the median of all servers' wall clocks.</summary>
@@ -108,12 +108,12 @@ internal sealed class ClusterClock(IClock clock)
     /// <returns>The adjustment that was made.</returns>
     public long Steer(Span<long> votes)
     {
-        var (off, now) = (Median(votes), clock.Now);
-        var slew = Microseconds(now - _setAt) / SlewShare;
+        var (skew, now) = (Median(votes), clock.Now);
+        var slew = Microseconds(now - _setAt) / SlewDivisor;
         _setAt = now;
-        if (off <= Tolerance) _notAheadAt = now;
-        var change = now < _notAheadAt + StepAfter ? Math.Clamp(off, -slew, slew) : off;
-        Volatile.Write(ref _ahead, _ahead + change);
+        if (skew <= Tolerance) _notAheadAt = now;
+        var change = now < _notAheadAt + StepAfter ? Math.Clamp(skew, -slew, slew) : skew;
+        Volatile.Write(ref _offset, _offset + change);
         return change;
     }
 

@@ -16,7 +16,7 @@ internal sealed class EntryTail
     /// <summary>Larger payloads are retained without copying, because the garbage collector does not move arrays of that size.</summary>
     private const int CopiedBytesMax = 80_000;
 
-    private readonly NumberedRing<Place> _places = new();
+    private readonly NumberedRing<Location> _locations = new();
     private readonly NumberedRing<byte[]> _blocks = new();
     private readonly Stack<byte[]> _spares = new();
 
@@ -28,10 +28,10 @@ internal sealed class EntryTail
     {
         get
         {
-            var place = _places[index.Value];
-            if (place.Large is { } entry) return entry;
-            var bytes = new byte[place.Length];
-            Copy(place.Offset, bytes);
+            var location = _locations[index.Value];
+            if (location.Large is { } entry) return entry;
+            var bytes = new byte[location.Length];
+            Copy(location.Offset, bytes);
             Invariant.Holds(EntryCodec.TryRead(bytes.AsMemory(), Limits.EntryBytesMax, out entry, out _) == OperationStatus.Done);
             return entry!;
         }
@@ -39,20 +39,20 @@ internal sealed class EntryTail
 
     public LogPosition PositionOf(LogIndex index)
     {
-        var place = _places[index.Value];
-        if (place.Large is { } entry) return entry.Position;
+        var location = _locations[index.Value];
+        if (location.Large is { } entry) return entry.Position;
         Span<byte> header = stackalloc byte[EntryCodec.HeaderBytes];
-        Copy(place.Offset, header);
+        Copy(location.Offset, header);
         return EntryCodec.ReadPosition(header);
     }
 
-    public int LengthOf(LogIndex index) => _places[index.Value].Length;
+    public int LengthOf(LogIndex index) => _locations[index.Value].Length;
 
     public void Add(Entry entry)
     {
-        Invariant.Holds(entry.Index == new LogIndex(_places.Next));
+        Invariant.Holds(entry.Index == new LogIndex(_locations.Next));
         var isLarge = entry.Payload.Length > CopiedBytesMax;
-        _places.Add(new Place(_end, entry.EncodedLength, isLarge ? entry : null));
+        _locations.Add(new Location(_end, entry.EncodedLength, isLarge ? entry : null));
         if (isLarge) return;
         Span<byte> header = stackalloc byte[EntryCodec.HeaderBytes];
         EntryCodec.WriteHeader(entry, header);
@@ -63,8 +63,8 @@ internal sealed class EntryTail
     /// <summary>Removes the oldest entry.</summary>
     public void DropFirst()
     {
-        _places.TakeFirst();
-        var begin = _places.Count == 0 ? _end : _places[_places.First].Offset;
+        _locations.TakeFirst();
+        var begin = _locations.Count == 0 ? _end : _locations[_locations.First].Offset;
         while (_blocks.Count > 0 && (_blocks.First + 1) * BlockBytes <= begin)
         {
             var block = _blocks.TakeFirst();
@@ -75,8 +75,8 @@ internal sealed class EntryTail
     /// <summary>Removes all entries. The next entry has the index <paramref name="next"/>.</summary>
     public void Restart(LogIndex next)
     {
-        while (_places.Count > 0) DropFirst();
-        _places.Restart(next.Value);
+        while (_locations.Count > 0) DropFirst();
+        _locations.Restart(next.Value);
     }
 
     private void Append(ReadOnlySpan<byte> bytes)
@@ -84,9 +84,9 @@ internal sealed class EntryTail
         while (!bytes.IsEmpty)
         {
             if (_end == _blocks.Next * BlockBytes) _blocks.Add(_spares.TryPop(out var spare) ? spare : new byte[BlockBytes]);
-            var room = BlockOf(_end);
-            var length = Math.Min(room.Length, bytes.Length);
-            bytes[..length].CopyTo(room);
+            var free = BlockOf(_end);
+            var length = Math.Min(free.Length, bytes.Length);
+            bytes[..length].CopyTo(free);
             bytes = bytes[length..];
             _end += length;
         }
@@ -108,5 +108,5 @@ internal sealed class EntryTail
     private Span<byte> BlockOf(long offset) => _blocks[offset / BlockBytes].AsSpan((int)(offset % BlockBytes));
 
     /// <summary>An entry's bytes in the blocks or, if it is large, the entry itself.</summary>
-    private readonly record struct Place(long Offset, int Length, Entry? Large);
+    private readonly record struct Location(long Offset, int Length, Entry? Large);
 }

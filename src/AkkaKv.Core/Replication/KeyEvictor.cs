@@ -10,10 +10,10 @@ namespace AkkaKv.Core.Replication;
 internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
 {
     /// <summary>The average number of keys sampled for each key to evict.</summary>
-    private const int LooksPerKey = 8;
+    private const int SamplesPerKey = 8;
 
     /// <summary>At most one of this many sampled keys is evicted, plus one, however small the keys are.</summary>
-    private const int LooksPerKeyMin = 4;
+    private const int SamplesPerKeyMin = 4;
 
     private const int SampleMin = 32;
 
@@ -29,15 +29,15 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
     {
         var database = ChooseDatabase(state);
         var average = state.MemoryBytes / Math.Max(1, state.Count);
-        Sample(state, database, (int)Math.Clamp(LooksPerKey * bytes / average, SampleMin, SampleMax));
+        Sample(state, database, (int)Math.Clamp(SamplesPerKey * bytes / average, SampleMin, SampleMax));
 
         // Other threads update usage concurrently, so the scores are copied before sorting.
         var clock = state.UsageClock;
-        var worths = new ulong[_sample.Count];
-        for (var i = 0; i < worths.Length; i++) worths[i] = WorthOf(_sample[i], clock);
+        var scores = new ulong[_sample.Count];
+        for (var i = 0; i < scores.Length; i++) scores[i] = ScoreOf(_sample[i], clock);
         var items = CollectionsMarshal.AsSpan(_sample);
-        worths.AsSpan().Sort(items);
-        for (var i = 0; i <= items.Length / LooksPerKeyMin && i < items.Length && bytes > 0; i++)
+        scores.AsSpan().Sort(items);
+        for (var i = 0; i <= items.Length / SamplesPerKeyMin && i < items.Length && bytes > 0; i++)
         {
             into.Add(items[i]);
             bytes -= items[i].MemoryBytes;
@@ -64,9 +64,9 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
     /// <summary>Returns a random database, weighted by its number of candidates.</summary>
     private int ChooseDatabase(KeyValueState state)
     {
-        var place = (long)NextRandom() % CandidatesIn(state);
+        var position = (long)NextRandom() % CandidatesIn(state);
         var database = 0;
-        while ((place -= CandidatesIn(state, database)) >= 0) database++;
+        while ((position -= CandidatesIn(state, database)) >= 0) database++;
         return database;
     }
 
@@ -90,7 +90,7 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
     }
 
     /// <summary>Returns an item's score; the lowest is evicted first. Items with equal recency are ordered by their last write.</summary>
-    private ulong WorthOf(Item item, uint clock)
+    private ulong ScoreOf(Item item, uint clock)
     {
         var usage = item.Usage;
         var recency = ((ulong)usage.RecencyAt(clock) << 32) | (uint)item.Version.Value;

@@ -15,19 +15,19 @@ public sealed class LeaderInstance
     private readonly IClock _clock;
     private readonly ulong _nonce;
     private readonly ClusterId _proposal;
-    private readonly Refusals _refusals = new();
+    private readonly ConfigurationMismatchLog _mismatches = new();
 
     private ulong _round;
     private Epoch _epoch;
     private ClusterId _cluster;
-    private Genesis? _genesis;
+    private Bootstrap? _bootstrap;
     private Takeover? _takeover;
-    private Reign? _reign;
-    private BlankStores _blank = BlankStores.None;
+    private LeaderTerm? _term;
+    private UninitializedStores _uninitialized = UninitializedStores.None;
     private Instant _deadline;
-    private Instant _repeatAt;
+    private Instant _retryAt;
     private Instant _rejoinAt;
-    private Instant _reignedFrom;
+    private Instant _termStartedAt;
     private bool _yields;
     private TimeSpan _backOff;
     private ulong _random;
@@ -51,8 +51,8 @@ public sealed class LeaderInstance
         _nonce = _random = nonce;
         _proposal = newCluster;
         _backOff = settings.HeartbeatInterval;
-        _rejoinAt = Reign.LongAgo;
-        _deadline = Reign.LongAgo;
+        _rejoinAt = LeaderTerm.LongAgo;
+        _deadline = LeaderTerm.LongAgo;
     }
 
     /// <summary>The work for the host, which clears it afterwards.</summary>
@@ -67,16 +67,16 @@ public sealed class LeaderInstance
     /// Whether the host should move the leader to another server: this server's store is uninitialized, its disk is full while others
     /// continue, or its state stays diverged.
     /// </summary>
-    public bool IsMisplaced => Phase == LeaderPhase.Blocked || _reign is { IsMisplaced: true };
+    public bool ShouldStepDown => Phase == LeaderPhase.Blocked || _term is { ShouldStepDown: true };
 
     /// <summary>The commit index of the current term; zero until its first commit.</summary>
-    public LogIndex CommitIndex => _reign?.CommitIndex ?? LogIndex.Zero;
+    public LogIndex CommitIndex => _term?.CommitIndex ?? LogIndex.Zero;
 
     /// <summary>The time at which <see cref="Tick"/> is due.</summary>
     public Instant NextWake { get; private set; }
 
     /// <summary>The entry that the leader appended last, for the simulation's checkers; null before the barrier.</summary>
-    internal (LogPosition Position, long Stamp)? LastMade => _reign is { IsAdopted: true } ? (_reign.Last, _reign.LastStamp) : null;
+    internal (LogPosition Position, long Stamp)? LastAppended => _term is { IsAdopted: true } ? (_term.Last, _term.LastTimestamp) : null;
 
     /// <summary>Processes a message.</summary>
     public void Step(ReplicaId from, Message message)
@@ -85,25 +85,25 @@ public sealed class LeaderInstance
         if (Phase is LeaderPhase.Stopped or LeaderPhase.BackingOff) return;
         switch (message)
         {
-            case Message.Acknowledged acknowledged: _reign?.OnAcknowledged(from, acknowledged); break;
-            case Message.Forward forward: _reign?.OnForward(from, forward); break;
-            case Message.HeartbeatAcknowledged acknowledged: _reign?.OnHeartbeatAcknowledged(from, acknowledged); break;
-            case Message.DeclineLease: _reign?.OnDeclineLease(from); break;
-            case Message.MemoryMeasured measured: _reign?.OnMemoryMeasured(from, measured); break;
-            case Message.ReadIndex question: _reign?.OnReadIndex(from, question); break;
-            case Message.AskCommit: _reign?.OnAskCommit(from); break;
-            case Message.Diverged diverged: _reign?.OnDiverged(from, diverged); break;
-            case Message.Fetched fetched: _reign?.OnFetched(fetched); break;
-            case Message.FetchMissed missed: _reign?.OnFetchMissed(missed); break;
-            case Message.Revoked revoked: _reign?.OnRevoked(from, revoked); break;
-            case Message.Leave leave: _reign?.OnLeave(from, leave); break;
+            case Message.Acknowledged acknowledged: _term?.OnAcknowledged(from, acknowledged); break;
+            case Message.Forward forward: _term?.OnForward(from, forward); break;
+            case Message.HeartbeatAcknowledged acknowledged: _term?.OnHeartbeatAcknowledged(from, acknowledged); break;
+            case Message.DeclineLease: _term?.OnDeclineLease(from); break;
+            case Message.MemoryMeasured measured: _term?.OnMemoryMeasured(from, measured); break;
+            case Message.ReadIndex request: _term?.OnReadIndex(from, request); break;
+            case Message.RequestCommit: _term?.OnRequestCommit(from); break;
+            case Message.Diverged diverged: _term?.OnDiverged(from, diverged); break;
+            case Message.Fetched fetched: _term?.OnFetched(fetched); break;
+            case Message.FetchMissed missed: _term?.OnFetchMissed(missed); break;
+            case Message.Revoked revoked: _term?.OnRevoked(from, revoked); break;
+            case Message.Leave leave: _term?.OnLeave(from, leave); break;
             case Message.Promised promised: OnPromised(from, promised); break;
-            case Message.Blank blank: OnBlank(from, blank); break;
+            case Message.Uninitialized uninitialized: OnUninitialized(from, uninitialized); break;
             case Message.Refused refused: OnRefused(refused); break;
             case Message.Misconfigured misconfigured: OnMisconfigured(from, misconfigured); break;
             case Message.Inspected inspected: OnInspected(from, inspected); break;
-            case Message.Nominated nominated: _genesis?.OnNominated(from, nominated); break;
-            case Message.Founded founded: OnFounded(from, founded); break;
+            case Message.Nominated nominated: _bootstrap?.OnNominated(from, nominated); break;
+            case Message.Promoted promoted: OnPromoted(from, promoted); break;
             default: throw new UnreachableException($"{message.GetType().Name} is not for a leader.");
         }
     }
@@ -113,15 +113,15 @@ public sealed class LeaderInstance
     {
         if (Phase == LeaderPhase.Stopped) return;
         var now = _clock.Now;
-        if (_reign is { } reign)
+        if (_term is { } term)
         {
-            reign.Flush(now);
-            if (reign.IsAdopted) Phase = LeaderPhase.Leading;
-            NextWake = Instant.Max(reign.NextWake(now), now + (_settings.HeartbeatInterval / 50));
+            term.Flush(now);
+            if (term.IsAdopted) Phase = LeaderPhase.Leading;
+            NextWake = Instant.Max(term.NextWake(now), now + (_settings.HeartbeatInterval / 50));
         }
         else
         {
-            NextWake = Phase == LeaderPhase.BackingOff ? _deadline : Instant.Min(_deadline, _repeatAt);
+            NextWake = Phase == LeaderPhase.BackingOff ? _deadline : Instant.Min(_deadline, _retryAt);
         }
     }
 
@@ -135,15 +135,15 @@ public sealed class LeaderInstance
                 if (_deadline <= now) Inspect(now);
                 break;
             case LeaderPhase.Inspecting or LeaderPhase.Blocked:
-                if (_repeatAt <= now) RepeatInspection(now);
+                if (_retryAt <= now) RepeatInspection(now);
                 break;
             case LeaderPhase.Preparing:
                 if (_deadline <= now) BackOff(now);
-                else if (_repeatAt <= now && !TryBeginReign(now)) AskForPromises(now);
+                else if (_retryAt <= now && !TryBeginTerm(now)) RequestPromises(now);
                 break;
             case LeaderPhase.Adopting or LeaderPhase.Leading:
-                _reign!.Tick(now);
-                WatchReign(_reign, now);
+                _term!.Tick(now);
+                SuperviseTerm(_term, now);
                 break;
             case LeaderPhase.Stopped:
                 break;
@@ -158,8 +158,8 @@ public sealed class LeaderInstance
     /// </summary>
     public void StandDown()
     {
-        _reign?.StandDown();
-        _reign = null;
+        _term?.StandDown();
+        _term = null;
         Phase = LeaderPhase.Stopped;
         NextWake = Instant.Never;
     }
@@ -174,9 +174,9 @@ public sealed class LeaderInstance
 
     private void NewEpoch()
     {
-        _reign = null;
+        _term = null;
         _takeover = null;
-        _genesis = null;
+        _bootstrap = null;
         _epoch = new Epoch(++_round, _settings.Self.Slot, _nonce);
     }
 
@@ -184,45 +184,45 @@ public sealed class LeaderInstance
     {
         NewEpoch();
         Phase = LeaderPhase.Preparing;
-        _takeover = new Takeover(_settings, _rules, _epoch, _blank);
+        _takeover = new Takeover(_settings, _rules, _epoch, _uninitialized);
         _deadline = now + _settings.TakeoverTimeout + (_settings.TakeoverTimeout * (0.5 * NextRandom()));
         Ready.Notices.Add(new Notice.TakeoverStarted(_epoch));
-        AskForPromises(now);
+        RequestPromises(now);
     }
 
     /// <summary>R2: the own replica promises durably before any other replica is asked.</summary>
-    private void AskForPromises(Instant now)
+    private void RequestPromises(Instant now)
     {
-        _repeatAt = now + _settings.RetryInterval;
+        _retryAt = now + _settings.RetryInterval;
         var prepare = new Message.Prepare(_epoch, _cluster, _settings.Configuration);
-        IEnumerable<ReplicaId> asked = _takeover!.HasPromised(_settings.Self) ? _settings.Replicas : [_settings.Self];
-        foreach (var replica in asked.Where(replica => !_takeover.HasPromised(replica))) Ready.ToReplica(replica, prepare);
+        IEnumerable<ReplicaId> recipients = _takeover!.HasPromised(_settings.Self) ? _settings.Replicas : [_settings.Self];
+        foreach (var replica in recipients.Where(replica => !_takeover.HasPromised(replica))) Ready.ToReplica(replica, prepare);
     }
 
     private void OnPromised(ReplicaId from, Message.Promised promised)
     {
         var now = _clock.Now;
-        if (_reign is not null)
+        if (_term is not null)
         {
-            _reign.OnPromised(from, promised);
+            _term.OnPromised(from, promised);
             return;
         }
 
         if (Phase != LeaderPhase.Preparing) return;
         var isOwn = from == _settings.Self && !_takeover!.HasPromised(from);
         _takeover!.OnPromised(from, promised, now);
-        if (isOwn) AskForPromises(now);
-        if (!TryBeginReign(now) && isOwn && _takeover.IsOwnRejected) Block(now);
+        if (isOwn) RequestPromises(now);
+        if (!TryBeginTerm(now) && isOwn && _takeover.IsOwnRejected) Block(now);
     }
 
-    private bool TryBeginReign(Instant now)
+    private bool TryBeginTerm(Instant now)
     {
         if (!_takeover!.IsComplete(now, Ready.Notices)) return false;
         Phase = LeaderPhase.Adopting;
         _deadline = now + (_settings.TakeoverTimeout * 5);
-        _reignedFrom = now;
-        _reign = new Reign(_settings, _rules, _clock, Ready, _cluster, _takeover);
-        _reign.Begin();
+        _termStartedAt = now;
+        _term = new LeaderTerm(_settings, _rules, _clock, Ready, _cluster, _takeover);
+        _term.Begin();
         return true;
     }
 
@@ -232,15 +232,15 @@ public sealed class LeaderInstance
         NewEpoch();
         Phase = LeaderPhase.Blocked;
         _deadline = Instant.Never;
-        _repeatAt = now + _settings.RetryInterval;
+        _retryAt = now + _settings.RetryInterval;
     }
 
-    private void OnBlank(ReplicaId from, Message.Blank blank)
+    private void OnUninitialized(ReplicaId from, Message.Uninitialized uninitialized)
     {
-        if (blank.Nomination != ClusterId.None && _cluster != ClusterId.None && from != _settings.Self)
+        if (uninitialized.Nomination != ClusterId.None && _cluster != ClusterId.None && from != _settings.Self)
         {
             // The store was nominated during this cluster's bootstrap, but missed its promotion.
-            Ready.ToReplica(from, new Message.Found(_epoch, blank.Store, _cluster, Proven: true));
+            Ready.ToReplica(from, new Message.Promote(_epoch, uninitialized.Store, _cluster, Proven: true));
             return;
         }
 
@@ -251,8 +251,8 @@ public sealed class LeaderInstance
             return;
         }
 
-        _takeover?.OnBlank(from, blank.Store);
-        _reign?.OnBlank(from, blank);
+        _takeover?.OnUninitialized(from, uninitialized.Store);
+        _term?.OnUninitialized(from, uninitialized);
     }
 
     private void OnInspected(ReplicaId from, Message.Inspected inspected)
@@ -267,43 +267,43 @@ public sealed class LeaderInstance
             return;
         }
 
-        if (from == _settings.Self && _genesis is null)
+        if (from == _settings.Self && _bootstrap is null)
         {
-            _genesis = new Genesis(_settings, _epoch, _proposal, Ready, seen: []);
-            _genesis.OnInspected(from, inspected);
+            _bootstrap = new Bootstrap(_settings, _epoch, _proposal, Ready, seen: []);
+            _bootstrap.OnInspected(from, inspected);
             RepeatInspection(now);
         }
         else
         {
-            _genesis?.OnInspected(from, inspected);
+            _bootstrap?.OnInspected(from, inspected);
             ReportBlocked();
         }
 
-        if (_genesis?.Unconfirmed is not { } stores) return;
+        if (_bootstrap?.Unconfirmed is not { } stores) return;
         NewEpoch();
-        _genesis = new Genesis(_settings, _epoch, _proposal, Ready, stores);
+        _bootstrap = new Bootstrap(_settings, _epoch, _proposal, Ready, stores);
         RepeatInspection(now);
     }
 
     private void RepeatInspection(Instant now)
     {
-        _repeatAt = now + _settings.RetryInterval;
-        if (_genesis is null) Ready.ToReplica(_settings.Self, new Message.Inspect(_epoch, ClusterId.None, _settings.Configuration));
-        else _genesis.Tick();
+        _retryAt = now + _settings.RetryInterval;
+        if (_bootstrap is null) Ready.ToReplica(_settings.Self, new Message.Inspect(_epoch, ClusterId.None, _settings.Configuration));
+        else _bootstrap.Tick();
     }
 
     private void ReportBlocked()
     {
-        if (_genesis is null || _genesis.IsBlocked == (Phase == LeaderPhase.Blocked)) return;
-        Phase = _genesis.IsBlocked ? LeaderPhase.Blocked : LeaderPhase.Inspecting;
-        if (_genesis.IsBlocked) Ready.Notices.Add(new Notice.OwnStoreBlank(_genesis.OwnStore));
+        if (_bootstrap is null || _bootstrap.IsBlocked == (Phase == LeaderPhase.Blocked)) return;
+        Phase = _bootstrap.IsBlocked ? LeaderPhase.Blocked : LeaderPhase.Inspecting;
+        if (_bootstrap.IsBlocked) Ready.Notices.Add(new Notice.OwnStoreUninitialized(_bootstrap.OwnStore));
     }
 
-    private void OnFounded(ReplicaId from, Message.Founded founded)
+    private void OnPromoted(ReplicaId from, Message.Promoted promoted)
     {
         if (from == _settings.Self)
         {
-            if (Phase is LeaderPhase.Inspecting or LeaderPhase.Blocked) BeginAsVoter(founded.Cluster, _clock.Now);
+            if (Phase is LeaderPhase.Inspecting or LeaderPhase.Blocked) BeginAsVoter(promoted.Cluster, _clock.Now);
         }
         else if (_takeover?.HasPromised(_settings.Self) == true)
         {
@@ -330,30 +330,30 @@ public sealed class LeaderInstance
         else BackOff(now);
     }
 
-    private void OnMisconfigured(ReplicaId from, Message.Misconfigured other) => _refusals.Tell(
+    private void OnMisconfigured(ReplicaId from, Message.Misconfigured other) => _mismatches.Report(
         Ready.Notices,
         new Notice.ConfigurationRefused(from, _cluster, other.Cluster, _settings.Configuration, other.Configuration),
         _clock.Now);
 
-    private void WatchReign(Reign reign, Instant now)
+    private void SuperviseTerm(LeaderTerm term, Instant now)
     {
-        if (!reign.IsAdopted)
+        if (!term.IsAdopted)
         {
             if (_deadline <= now) BackOff(now);
             return;
         }
 
-        if (reign.IsBarrierCommitted && _reignedFrom + (_settings.TakeoverTimeout * 5) <= now) _backOff = _settings.HeartbeatInterval;
-        if (reign.UsefulUntil + _settings.LeaderSilence <= now)
+        if (term.IsBarrierCommitted && _termStartedAt + (_settings.TakeoverTimeout * 5) <= now) _backOff = _settings.HeartbeatInterval;
+        if (term.LastQuorumContact + _settings.LeaderSilence <= now)
         {
-            Ready.Notices.Add(new Notice.LeaderLonely(_epoch));
-            reign.StandDown();
+            Ready.Notices.Add(new Notice.LeaderLostQuorum(_epoch));
+            term.StandDown();
             BackOff(now);
         }
-        else if (_rejoinAt <= now && reign.RejoinCandidate is { } candidate)
+        else if (_rejoinAt <= now && term.RejoinCandidate is { } candidate)
         {
             _rejoinAt = now + (_settings.TakeoverTimeout * 5);
-            _blank = reign.BlankStores;
+            _uninitialized = term.UninitializedStores;
             Ready.Notices.Add(new Notice.RejoinStarted(candidate.Id, candidate.Store));
             StartRound(now);
         }
@@ -361,7 +361,7 @@ public sealed class LeaderInstance
 
     private void BackOff(Instant now)
     {
-        _reign = null;
+        _term = null;
         _takeover = null;
         _yields = true;
         Phase = LeaderPhase.BackingOff;

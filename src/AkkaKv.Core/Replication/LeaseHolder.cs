@@ -20,7 +20,7 @@ internal sealed class LeaseHolder(ProtocolRules rules, TimeSpan length, long inc
     private readonly (ulong Sequence, Instant Seen)[] _anchors = new (ulong, Instant)[AnchorCount];
     private ulong _highestSeen;
     private long _tenure;
-    private bool _barred;
+    private bool _isRevokedForEpoch;
     private bool _closed;
     private volatile Lease? _current;
 
@@ -35,7 +35,7 @@ internal sealed class LeaseHolder(ProtocolRules rules, TimeSpan length, long inc
         if (rules.PromiseEndsLease) _current = null;
         Array.Clear(_anchors);
         _highestSeen = 0;
-        _barred = false;
+        _isRevokedForEpoch = false;
     }
 
     /// <summary>Drops the lease and the anchors (R10).</summary>
@@ -46,10 +46,10 @@ internal sealed class LeaseHolder(ProtocolRules rules, TimeSpan length, long inc
     }
 
     /// <summary>Drops the lease and accepts no other in this epoch, because its leader stops (R16).</summary>
-    public void Bar()
+    public void RevokeForEpoch()
     {
         Revoke();
-        _barred = true;
+        _isRevokedForEpoch = true;
     }
 
     /// <summary>Drops the lease and accepts no other in any epoch, because this replica stops (R16).</summary>
@@ -72,7 +72,7 @@ internal sealed class LeaseHolder(ProtocolRules rules, TimeSpan length, long inc
     /// <summary>Starts or extends the lease if the grant names a known anchor of this incarnation.</summary>
     public void Accept(LeaseGrant grant, Instant now)
     {
-        if (_barred || _closed || grant.Sequence == 0 || !rules.IsOwnGrant(grant, incarnation)) return;
+        if (_isRevokedForEpoch || _closed || grant.Sequence == 0 || !rules.IsOwnGrant(grant, incarnation)) return;
         var (sequence, seen) = _anchors[grant.Sequence % AnchorCount];
         if (sequence != grant.Sequence) return;
 

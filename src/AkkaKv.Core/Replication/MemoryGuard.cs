@@ -12,28 +12,28 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     private const long EvictionLagBytesMax = 64 * 1024 * 1024;
 
     private readonly KeyEvictor _evictor = new(settings.EvictionPolicy, seed);
-    private MemoryFigures _told;
-    private Instant _toldUntil = new(long.MinValue);
+    private MemoryStatus _announced;
+    private Instant _announcedUntil = new(long.MinValue);
 
     /// <summary>Records the size and the limit that the leader announced.</summary>
-    public void OnLimit(MemoryFigures memory, Instant now)
+    public void OnLimit(MemoryStatus memory, Instant now)
     {
-        _told = memory;
-        _toldUntil = now + (settings.Lease * 2);
+        _announced = memory;
+        _announcedUntil = now + (settings.Lease * 2);
     }
 
     /// <summary>Returns the smallest limit of this server and of the servers that respond to the leader; 0 for none.</summary>
-    public long MaxAt(Instant now) => MemoryFigures.SmallerMax(settings.MemoryBytesMax, now < _toldUntil ? _told.Max : 0);
+    public long MaxAt(Instant now) => MemoryStatus.SmallerMax(settings.MemoryBytesMax, now < _announcedUntil ? _announced.Max : 0);
 
     /// <summary>The largest size measured, in bytes.</summary>
     public long Peak { get; private set; }
 
     /// <summary>Returns this server's memory use and its configured limit.</summary>
-    public MemoryFigures Measure(KeyValueState state)
+    public MemoryStatus Measure(KeyValueState state)
     {
         var bytes = state.MemoryBytes;
         Peak = Math.Max(Peak, bytes);
-        return new MemoryFigures(bytes, settings.MemoryBytesMax, Evicts(state));
+        return new MemoryStatus(bytes, settings.MemoryBytesMax, Evicts(state));
     }
 
     /// <summary>Appends the keys to evict so that the data fits again, or some of them. Only the leader's server calls it.</summary>
@@ -59,18 +59,18 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <param name="logged">The bytes of entries that are not applied yet.</param>
     /// <param name="waiting">The bytes of this server's requests in flight.</param>
     /// <param name="now">The current time.</param>
-    public bool IsUsedUp(KeyValueState state, long logged, long waiting, Instant now)
+    public bool IsExhausted(KeyValueState state, long logged, long waiting, Instant now)
     {
         var max = MaxAt(now);
         if (max == 0) return false;
 
         // A replica that lags learns the current size from the leader.
-        var isTold = now < _toldUntil;
-        var used = isTold ? Math.Max(state.MemoryBytes, _told.Bytes) : state.MemoryBytes;
+        var isAnnounced = now < _announcedUntil;
+        var used = isAnnounced ? Math.Max(state.MemoryBytes, _announced.Bytes) : state.MemoryBytes;
 
         // Other servers' clients may be writing as much concurrently. A single request may always exceed what is left.
         var left = max - used - logged;
-        var evicts = isTold ? _told.Evicts : Evicts(state);
+        var evicts = isAnnounced ? _announced.Evicts : Evicts(state);
         return evicts
             ? left + Math.Max(EvictionLagBytesMax, max / 8) <= 0
             : left <= 0 || waiting > left / settings.ReplicaCount;

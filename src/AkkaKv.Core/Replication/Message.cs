@@ -29,7 +29,7 @@ public abstract record Message(Epoch Epoch)
     /// Whether the cluster already has a voter, so that no other cluster can be bootstrapped. If not, the store must still be nominated for
     /// this cluster.
     /// </param>
-    public sealed record Found(Epoch Epoch, StoreId Store, ClusterId Cluster, bool Proven) : Message(Epoch);
+    public sealed record Promote(Epoch Epoch, StoreId Store, ClusterId Cluster, bool Proven) : Message(Epoch);
 
     /// <summary>Requests a promise to reject leaders of older epochs (rule R1).</summary>
     public sealed record Prepare(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch);
@@ -69,7 +69,7 @@ public abstract record Message(Epoch Epoch)
     /// <summary>Announces the memory limit (rule R23). It follows every heartbeat while there is a limit.</summary>
     /// <param name="Epoch">The sender's epoch.</param>
     /// <param name="Memory">The size of the data at the leader's server, and the smallest limit of all servers.</param>
-    public sealed record LimitMemory(Epoch Epoch, MemoryFigures Memory) : Message(Epoch);
+    public sealed record LimitMemory(Epoch Epoch, MemoryStatus Memory) : Message(Epoch);
 
     /// <summary>Orders the replica to drop its lease and its anchors, and to reply with <see cref="Revoked"/> (rule R10).</summary>
     public sealed record Revoke(Epoch Epoch, long Revocation) : Message(Epoch);
@@ -112,26 +112,26 @@ public abstract record Message(Epoch Epoch)
     public sealed record Nominated(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);
 
     /// <summary>Confirms that the store is durably a voter of the cluster.</summary>
-    public sealed record Founded(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);
+    public sealed record Promoted(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);
 
     /// <summary>Confirms a durable promise, and reports the end of the log (rule R1).</summary>
     /// <param name="Epoch">The promised epoch.</param>
     /// <param name="Store">The store that promises.</param>
     /// <param name="Last">The epoch and index of the last entry.</param>
-    /// <param name="LastStamp">The timestamp of the last entry, which is a lower bound for the next one.</param>
+    /// <param name="LastTimestamp">The timestamp of the last entry, which is a lower bound for the next one.</param>
     /// <param name="SinceAck">The time since the replica last acknowledged any heartbeat, or since it started.</param>
     /// <param name="Stores">The store of each slot according to the newest barrier in the log.</param>
     /// <param name="Clocks">The replica's current clocks (rule R14).</param>
     /// <param name="Levels">The replica's feature levels (rule R22).</param>
     public sealed record Promised(
-        Epoch Epoch, StoreId Store, LogPosition Last, long LastStamp, TimeSpan SinceAck, StoreRegistry Stores, ClockReading Clocks,
+        Epoch Epoch, StoreId Store, LogPosition Last, long LastTimestamp, TimeSpan SinceAck, StoreRegistry Stores, ClockReading Clocks,
         FeatureLevels Levels) : Message(Epoch);
 
     /// <summary>Rejects a message because the replica has promised a later epoch.</summary>
     public sealed record Refused(Epoch Epoch, Epoch Later) : Message(Epoch);
 
     /// <summary>Reports that the store is uninitialized, so it promises and acknowledges nothing (rule R12).</summary>
-    public sealed record Blank(Epoch Epoch, StoreId Store, ClusterId Nomination) : Message(Epoch);
+    public sealed record Uninitialized(Epoch Epoch, StoreId Store, ClusterId Nomination) : Message(Epoch);
 
     /// <summary>Rejects a leader with a different configuration or cluster id (rule R17).</summary>
     public sealed record Misconfigured(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch);
@@ -172,7 +172,7 @@ public abstract record Message(Epoch Epoch)
     public sealed record DeclineLease(Epoch Epoch) : Message(Epoch);
 
     /// <summary>Reports the replica's memory use and limit (rule R23).</summary>
-    public sealed record MemoryMeasured(Epoch Epoch, MemoryFigures Memory) : Message(Epoch);
+    public sealed record MemoryMeasured(Epoch Epoch, MemoryStatus Memory) : Message(Epoch);
 
     /// <summary>Confirms that the replica holds no lease (rule R10).</summary>
     public sealed record Revoked(Epoch Epoch, long Revocation) : Message(Epoch);
@@ -189,8 +189,10 @@ public abstract record Message(Epoch Epoch)
     /// <summary>Forwards client requests (rule R9).</summary>
     /// <param name="Epoch">The leader's epoch.</param>
     /// <param name="Requests">The requests, encoded by <c>RequestCodec</c>.</param>
-    /// <param name="Again">Whether to log even requests that the leader has already seen, because their origin missed the results.</param>
-    public sealed record Forward(Epoch Epoch, ReadOnlyMemory<byte> Requests, bool Again) : Message(Epoch);
+    /// <param name="SkipDeduplication">
+    /// Whether to log even requests that the leader has already seen, because their origin missed the results.
+    /// </param>
+    public sealed record Forward(Epoch Epoch, ReadOnlyMemory<byte> Requests, bool SkipDeduplication) : Message(Epoch);
 
     /// <summary>Requests an index that covers every entry that is visible now (rule R8).</summary>
     /// <param name="Epoch">The leader's epoch.</param>
@@ -198,7 +200,7 @@ public abstract record Message(Epoch Epoch)
     public sealed record ReadIndex(Epoch Epoch, long Id) : Message(Epoch);
 
     /// <summary>Requests the commit index, because a read is waiting for it.</summary>
-    public sealed record AskCommit(Epoch Epoch) : Message(Epoch);
+    public sealed record RequestCommit(Epoch Epoch) : Message(Epoch);
 
     // Replica to replica.
 

@@ -8,7 +8,7 @@ public abstract record Notice
         ReplicaId Other, ClusterId OurCluster, ClusterId TheirCluster, ulong OurConfiguration, ulong TheirConfiguration) : Notice;
 
     /// <summary>This server's store has become a voter of a new cluster (rule R15).</summary>
-    public sealed record ClusterFounded(ClusterId Cluster) : Notice;
+    public sealed record ClusterBootstrapped(ClusterId Cluster) : Notice;
 
     /// <summary>This server's uninitialized store was seeded from a snapshot and is now a voter (rule R12).</summary>
     public sealed record StoreSeeded(LogPosition Position) : Notice;
@@ -35,7 +35,7 @@ public abstract record Notice
     public sealed record Deposed(Epoch Epoch, Epoch By) : Notice;
 
     /// <summary>The leader cannot lead, because its own store is uninitialized and the cluster already exists.</summary>
-    public sealed record OwnStoreBlank(StoreId Store) : Notice;
+    public sealed record OwnStoreUninitialized(StoreId Store) : Notice;
 
     /// <summary>The leader starts a new epoch so that an uninitialized store can be seeded (rule R12).</summary>
     public sealed record RejoinStarted(ReplicaId Replica, StoreId Store) : Notice;
@@ -53,17 +53,17 @@ public abstract record Notice
     public sealed record SnapshotOrdered(ReplicaId Replica, ReplicaId Source) : Notice;
 
     /// <summary>The leader has lost contact with its own replica or with a majority, and has stopped leading (rule R13).</summary>
-    public sealed record LeaderLonely(Epoch Epoch) : Notice;
+    public sealed record LeaderLostQuorum(Epoch Epoch) : Notice;
 
     /// <summary>All servers support this feature level, and its commands are now accepted (rule R22).</summary>
     public sealed record LevelRaised(int Level) : Notice;
 
     /// <summary>This server's wall clock differs from cluster time (rule R14).</summary>
     /// <param name="Ahead">How far it is ahead; negative if it is behind.</param>
-    public sealed record ClockOff(TimeSpan Ahead) : Notice;
+    public sealed record ClockSkewed(TimeSpan Ahead) : Notice;
 
     /// <summary>This server's wall clock agrees with cluster time again.</summary>
-    public sealed record ClockRight : Notice;
+    public sealed record ClockRecovered : Notice;
 
     /// <summary>This server's state differs from the majority's, and it has stopped serving clients (rule R25).</summary>
     public sealed record StateDiverged(ChecksumMismatch Mismatch) : Notice;

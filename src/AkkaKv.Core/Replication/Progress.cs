@@ -26,7 +26,7 @@ internal sealed class Progress(ReplicaId id)
     public StoreId Store { get; set; }
 
     /// <summary>Whether the replica reported an uninitialized store and has not promised since.</summary>
-    public bool IsBlank { get; set; }
+    public bool IsUninitialized { get; set; }
 
     /// <summary>
     /// The last entry that is durable at the replica and matches the leader's log. It decreases only if the disk is lost.
@@ -49,7 +49,7 @@ internal sealed class Progress(ReplicaId id)
     /// <summary>The feature level that the replica's build supports (R22); 0 until it is reported.</summary>
     public int Level { get; set; }
 
-    public MemoryFigures Memory { get; set; }
+    public MemoryStatus Memory { get; set; }
 
     // Log replication.
 
@@ -65,13 +65,13 @@ internal sealed class Progress(ReplicaId id)
     public bool Fetching { get; set; }
 
     /// <summary>Throttles the entries while the replica is far behind.</summary>
-    public CatchUpPace Pace { get; } = new();
+    public CatchUpThrottle Throttle { get; } = new();
 
     /// <summary>The last entry of the catch-up batch in flight; null if there is none.</summary>
-    public LogIndex? PieceEnd { get; set; }
+    public LogIndex? BatchEnd { get; set; }
 
     /// <summary>The start of the retransmission timer: the last progress, or the last send while nothing was in flight.</summary>
-    public Instant MovedAt { get; set; }
+    public Instant LastProgressAt { get; set; }
 
     /// <summary>The number of retransmissions since the last progress.</summary>
     public int Retries { get; set; }
@@ -93,15 +93,15 @@ internal sealed class Progress(ReplicaId id)
     /// <summary>The highest heartbeat that the replica has acknowledged.</summary>
     public ulong AckSequence { get; set; }
 
-    public Instant AckedAt { get; set; } = Reign.LongAgo;
+    public Instant AckedAt { get; set; } = LeaderTerm.LongAgo;
 
     /// <summary>How far the replica's wall clock was last ahead of cluster time, in microseconds (R14).</summary>
-    public long ClockOff { get; set; }
+    public long ClockSkew { get; set; }
 
     public Candidate? Candidate { get; set; }
 
     /// <summary>The time on the leader's clock until which the replica may hold a lease.</summary>
-    public Instant Until { get; set; } = Reign.LongAgo;
+    public Instant LeaseUntil { get; set; } = LeaderTerm.LongAgo;
 
     public bool IsSuspended { get; set; }
 
@@ -111,10 +111,10 @@ internal sealed class Progress(ReplicaId id)
     public TimeSpan ReadmitAfter { get; set; }
 
     /// <summary>The time since which a suspended replica has kept up.</summary>
-    public Instant? KeepsUpSince { get; set; }
+    public Instant? CaughtUpSince { get; set; }
 
     /// <summary>Records that the entries up to <paramref name="last"/> were sent.</summary>
-    public void Sent(LogIndex last, int bytes)
+    public void OnSent(LogIndex last, int bytes)
     {
         Next = last.Next;
         _inFlight.Enqueue((last, bytes));
@@ -122,7 +122,7 @@ internal sealed class Progress(ReplicaId id)
     }
 
     /// <summary>Records that the replica has the entries up to <paramref name="upTo"/>.</summary>
-    public void Answered(LogIndex upTo)
+    public void OnAcknowledged(LogIndex upTo)
     {
         while (_inFlight.TryPeek(out var sent) && sent.Last <= upTo) BytesInFlight -= _inFlight.Dequeue().Bytes;
     }
@@ -134,7 +134,7 @@ internal sealed class Progress(ReplicaId id)
         Mode = ProgressMode.Probe;
         Probing = null;
         Fetching = false;
-        PieceEnd = null;
+        BatchEnd = null;
         _inFlight.Clear();
         BytesInFlight = 0;
     }

@@ -45,7 +45,7 @@ internal class ProtocolRules
     /// R8: each incarnation starts its read ids at a random number. Otherwise a late reply to an earlier incarnation could pass for a reply
     /// to this one, with an index that is too old.
     /// </summary>
-    public virtual long QuestionsFrom(long nonce) => nonce;
+    public virtual long FirstReadId(long nonce) => nonce;
 
     /// <summary>R7: a read waits for every entry in the log that touches its key.</summary>
     public virtual LogIndex ReadIndexOf(LogIndex pending) => pending;
@@ -62,10 +62,10 @@ internal class ProtocolRules
     /// R3: when all replicas have promised, no lease of an older epoch remains. A store that was known to be uninitialized before the epoch
     /// (R12) holds none.
     /// </summary>
-    public virtual bool AllPromised(int promisedOrBlank, int replicas) => promisedOrBlank == replicas;
+    public virtual bool AllPromised(int promisedOrUninitialized, int replicas) => promisedOrUninitialized == replicas;
 
     /// <summary>R14: entries carry cluster time, so that no single wall clock decides what expires.</summary>
-    public virtual long StampOf(long time, long wall) => time;
+    public virtual long TimestampOf(long time, long wall) => time;
 
     /// <summary>
     /// R5: entries of older epochs commit only through a later entry of this epoch, never by counting replicas (Raft, 5.4.2).
@@ -83,7 +83,7 @@ internal class ProtocolRules
     public virtual bool IsCaughtUp(LogIndex held, LogIndex commit, LogIndex barrier) => commit <= held && barrier <= commit;
 
     /// <summary>R6: the leader assumes a lease until W after the acknowledgement, which is later than the holder's anchor.</summary>
-    public virtual Instant ReckonUntil(Instant acknowledged, TimeSpan wait) => acknowledged + wait;
+    public virtual Instant AssumeLeaseUntil(Instant acknowledged, TimeSpan wait) => acknowledged + wait;
 
     /// <summary>R8: before its barrier is committed, a leader does not know what is visible.</summary>
     public virtual bool KnowsCommit(LogIndex commit, LogIndex barrier) => barrier <= commit;
@@ -94,8 +94,8 @@ internal class ProtocolRules
     /// <summary>
     /// R12: an uninitialized store is seeded only in an epoch that every other store promised after it was known to be uninitialized.
     /// </summary>
-    public virtual bool MaySeed(bool knownBlankBefore, int promised, int blank, int replicas) =>
-        knownBlankBefore && promised + blank == replicas;
+    public virtual bool MaySeed(bool knownUninitializedBefore, int promised, int uninitialized, int replicas) =>
+        knownUninitializedBefore && promised + uninitialized == replicas;
 
     /// <summary>R25: a checksum counts as correct only if a majority of the configured servers reports it.</summary>
     public virtual bool IsChecksumAgreed(int votes, int replicas) => votes >= Quorum.Size(replicas);

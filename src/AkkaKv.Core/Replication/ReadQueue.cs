@@ -13,21 +13,21 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     private readonly Queue<PendingRead> _byDeadline = new();
     private readonly List<PendingRead> _waiting = [];
 
-    private long _question = rules.QuestionsFrom(nonce);
+    private long _requestId = rules.FirstReadId(nonce);
     private int _covered;
-    private Instant _askedAt;
-    private Instant _commitAskedAt;
+    private Instant _requestedAt;
+    private Instant _commitRequestedAt;
 
     /// <summary>The number of unanswered reads.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Returns the time at which <see cref="Expire"/> or, if a leader is known, <see cref="Ask"/> is due.</summary>
+    /// <summary>Returns the time at which <see cref="Expire"/> or, if a leader is known, <see cref="SendRequests"/> is due.</summary>
     public Instant NextWake(bool leaderHeard)
     {
         var wake = _byDeadline.TryPeek(out var oldest) ? oldest.Deadline : Instant.Never;
         if (!leaderHeard) return wake;
-        if (_waiting.Count > 0) wake = Instant.Min(wake, _askedAt + settings.RetryInterval);
-        if (_parked.Count > 0) wake = Instant.Min(wake, _commitAskedAt + settings.ParkedReadPatience);
+        if (_waiting.Count > 0) wake = Instant.Min(wake, _requestedAt + settings.RetryInterval);
+        if (_parked.Count > 0) wake = Instant.Min(wake, _commitRequestedAt + settings.CommitRequestDelay);
         return wake;
     }
 
@@ -51,16 +51,16 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     public void OnLease(KeyValueState state, Instant now)
     {
         if (_waiting.Count == 0) return;
-        foreach (var read in _waiting) Settle(read, IndexOf(read.Read, state), state, now);
+        foreach (var read in _waiting) ServeOrPark(read, IndexOf(read.Read, state), state, now);
         _waiting.Clear();
         _covered = 0;
     }
 
     /// <summary>Processes the leader's read index (R8).</summary>
-    public void OnReadIndexed(long question, LogIndex index, KeyValueState state, Instant now)
+    public void OnReadIndexed(long requestId, LogIndex index, KeyValueState state, Instant now)
     {
-        if (question != _question || _covered == 0) return; // The request was superseded.
-        for (var i = 0; i < _covered; i++) Settle(_waiting[i], index, state, now);
+        if (requestId != _requestId || _covered == 0) return; // The request was superseded.
+        for (var i = 0; i < _covered; i++) ServeOrPark(_waiting[i], index, state, now);
         _waiting.RemoveRange(0, _covered);
         _covered = 0;
     }
@@ -87,21 +87,21 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     }
 
     /// <summary>Requests a read index for the waiting reads, and the commit index for reads that have been parked too long.</summary>
-    public void Ask(Epoch epoch, Ready ready, Instant now)
+    public void SendRequests(Epoch epoch, Ready ready, Instant now)
     {
-        if (_waiting.Count > 0 && (_covered == 0 || _askedAt + settings.RetryInterval <= now))
+        if (_waiting.Count > 0 && (_covered == 0 || _requestedAt + settings.RetryInterval <= now))
         {
             // Every request has a new id, because a reply to an earlier request proves nothing about later reads.
-            _question++;
+            _requestId++;
             _covered = _waiting.Count;
-            _askedAt = now;
-            ready.ToLeader(epoch.Leader, new Message.ReadIndex(epoch, _question));
+            _requestedAt = now;
+            ready.ToLeader(epoch.Leader, new Message.ReadIndex(epoch, _requestId));
         }
 
-        if (_parked.Count > 0 && _commitAskedAt + settings.ParkedReadPatience <= now)
+        if (_parked.Count > 0 && _commitRequestedAt + settings.CommitRequestDelay <= now)
         {
-            _commitAskedAt = now;
-            ready.ToLeader(epoch.Leader, new Message.AskCommit(epoch));
+            _commitRequestedAt = now;
+            ready.ToLeader(epoch.Leader, new Message.RequestCommit(epoch));
         }
     }
 
@@ -137,7 +137,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     private LogIndex IndexOf(ClientRead read, KeyValueState state) =>
         rules.ReadIndexOf(read.Scope == ReadScope.Key ? state.PendingOf(read.Key.Span) : state.LastLogIndex);
 
-    private void Settle(PendingRead read, LogIndex index, KeyValueState state, Instant now)
+    private void ServeOrPark(PendingRead read, LogIndex index, KeyValueState state, Instant now)
     {
         if (index <= state.AppliedIndex) Serve(read, state);
         else Park(read, index, now);
@@ -157,7 +157,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
 
     private void Park(PendingRead read, LogIndex index, Instant now)
     {
-        if (_parked.Count == 0) _commitAskedAt = now;
+        if (_parked.Count == 0) _commitRequestedAt = now;
         _parked.Enqueue(read, index.Value);
     }
 

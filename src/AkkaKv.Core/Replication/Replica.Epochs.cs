@@ -5,8 +5,8 @@ namespace AkkaKv.Core.Replication;
 /// <content>How an epoch begins: promises (R1), blank stores (R12), genesis (R15), identity (R17).</content>
 public sealed partial class Replica
 {
-    private readonly Queue<HeldAnswer> _held = new();
-    private readonly Refusals _refusals = new();
+    private readonly Queue<HeldReply> _held = new();
+    private readonly ConfigurationMismatchLog _mismatches = new();
 
     /// <summary>The ticket of the newest promise or identity record.</summary>
     private long _settlesAt;
@@ -18,7 +18,7 @@ public sealed partial class Replica
     {
         Promised,
         Nominated,
-        Founded,
+        Promoted,
         Acknowledged,
     }
 
@@ -37,7 +37,7 @@ public sealed partial class Replica
     private void OnPrepare(Message.Prepare prepare)
     {
         if (RefuseIdentity(prepare.Epoch, prepare.Cluster, prepare.Configuration)) return;
-        if (AnswerBlank(prepare.Epoch)) return;
+        if (RejectIfUninitialized(prepare.Epoch)) return;
         if (prepare.Epoch < _promised)
         {
             Ready.ToLeader(prepare.Epoch.Leader, new Message.Refused(prepare.Epoch, _promised));
@@ -45,7 +45,7 @@ public sealed partial class Replica
         }
 
         if (prepare.Epoch > _promised) Promise(prepare.Epoch);
-        else if (IsSettled) AnswerPromised();
+        else if (IsSettled) SendPromised();
     }
 
     /// <summary>
@@ -54,7 +54,7 @@ public sealed partial class Replica
     private void OnReplaced(Message.Replaced replaced)
     {
         if (_mode != StoreMode.Voter || replaced.Store != _store || replaced.Epoch != _promised) return;
-        throw new StoreWentBackException(
+        throw new StoreRolledBackException(
             $"The leader of {replaced.Epoch} knows the store {replaced.Known} of this server, which took the place of {_store}: "
             + "an older copy of its files was put back");
     }
@@ -73,21 +73,22 @@ public sealed partial class Replica
         Invariant.Holds(_promised < epoch);
         _promised = epoch;
         _leases.Reset();
-        _verified = _received = _announced = Commit;
+        _verified = _received = _announced = Applied;
         _areDisksFull = null;
         _peers = [];
-        _leaderIsFollowed = true;
-        _isOpen = false;
+        _leaderHasQuorum = true;
+        _isBarrierCommitted = false;
         _reads.OnEpoch();
         _sender.CloseAll();
     }
 
-    private void AnswerPromised()
+    private void SendPromised()
     {
         var sinceAck = _rules.SinceAck(_clock.Now, _lastAck);
-        var stamp = Math.Max(_log.LastStamp, _state.Stamp);
+        var timestamp = Math.Max(_log.LastTimestamp, _state.Stamp);
         Ready.ToLeader(
-            _promised.Leader, new Message.Promised(_promised, _store, _log.Last, stamp, sinceAck, NewestStores(), _time.Reading, Levels));
+            _promised.Leader,
+            new Message.Promised(_promised, _store, _log.Last, timestamp, sinceAck, NewestStores(), _time.Reading, Levels));
     }
 
     private FeatureLevels Levels => new(_settings.Operations.Level, _state.Level);
@@ -95,7 +96,7 @@ public sealed partial class Replica
     /// <summary>Returns the store registry of the newest barrier in the log, committed or not.</summary>
     private StoreRegistry NewestStores()
     {
-        for (var index = _log.Last.Index; Commit < index; index = index.Previous)
+        for (var index = _log.Last.Index; Applied < index; index = index.Previous)
         {
             var entry = _log[index];
             if (entry.Kind == EntryKind.Barrier && StoreRegistry.TryDecode(entry.Payload.Span, out var stores)) return stores;
@@ -126,19 +127,19 @@ public sealed partial class Replica
         Hold(HeldKind.Nominated, nominate.Epoch, default);
     }
 
-    private void OnFound(Message.Found found)
+    private void OnPromote(Message.Promote promote)
     {
-        if (found.Store != _store || _cluster == ClusterId.None) return;
-        if (_mode == StoreMode.Blank && (found.Proven || found.Cluster == _cluster))
+        if (promote.Store != _store || _cluster == ClusterId.None) return;
+        if (_mode == StoreMode.Blank && (promote.Proven || promote.Cluster == _cluster))
         {
             _mode = StoreMode.Voter;
-            _cluster = found.Cluster;
+            _cluster = promote.Cluster;
             _settlesAt = PersistIdentity();
             ReplaceState(new KeyValueState(_cluster));
-            Ready.Notices.Add(new Notice.ClusterFounded(_cluster));
+            Ready.Notices.Add(new Notice.ClusterBootstrapped(_cluster));
         }
 
-        if (_mode == StoreMode.Voter) Hold(HeldKind.Founded, found.Epoch, default);
+        if (_mode == StoreMode.Voter) Hold(HeldKind.Promoted, promote.Epoch, default);
     }
 
     private long PersistIdentity() =>
@@ -164,7 +165,7 @@ public sealed partial class Replica
         var otherCluster = _mode == StoreMode.Voter && cluster != ClusterId.None && cluster != _cluster;
         if (!otherCluster && configuration == _settings.Configuration) return false;
         Ready.ToLeader(epoch.Leader, new Message.Misconfigured(epoch, _cluster, _settings.Configuration));
-        _refusals.Tell(
+        _mismatches.Report(
             Ready.Notices,
             new Notice.ConfigurationRefused(epoch.Leader, _cluster, cluster, _settings.Configuration, configuration),
             _clock.Now);
@@ -172,16 +173,16 @@ public sealed partial class Replica
     }
 
     /// <summary>Returns true, and notifies the leader, if this store may not vote (rule R12).</summary>
-    private bool AnswerBlank(Epoch epoch)
+    private bool RejectIfUninitialized(Epoch epoch)
     {
         if (_rules.MayVote(_mode)) return false;
-        if (IsSettled) Ready.ToLeader(epoch.Leader, new Message.Blank(epoch, _store, _cluster));
+        if (IsSettled) Ready.ToLeader(epoch.Leader, new Message.Uninitialized(epoch, _store, _cluster));
         return true;
     }
 
     private void Hold(HeldKind kind, Epoch epoch, LogIndex upTo)
     {
-        _held.Enqueue(new HeldAnswer(_ticket, kind, epoch, upTo));
+        _held.Enqueue(new HeldReply(_ticket, kind, epoch, upTo));
         Release();
     }
 
@@ -200,15 +201,15 @@ public sealed partial class Replica
                 case HeldKind.Nominated:
                     Ready.ToLeader(held.Epoch.Leader, new Message.Nominated(held.Epoch, _store, _cluster));
                     break;
-                case HeldKind.Founded:
-                    Ready.ToLeader(held.Epoch.Leader, new Message.Founded(held.Epoch, _store, _cluster));
+                case HeldKind.Promoted:
+                    Ready.ToLeader(held.Epoch.Leader, new Message.Promoted(held.Epoch, _store, _cluster));
                     break;
                 case HeldKind.Promised when held.Epoch == _promised:
-                    AnswerPromised();
+                    SendPromised();
                     break;
                 case HeldKind.Acknowledged when held.Epoch == _promised:
                     _verified = LogIndex.Max(_verified, held.UpTo);
-                    _trail.OnDurable(_verified);
+                    _tracer.OnDurable(_verified);
                     acknowledge = true;
                     break;
                 default:
@@ -221,5 +222,5 @@ public sealed partial class Replica
         AdvanceCommit();
     }
 
-    private readonly record struct HeldAnswer(long Ticket, HeldKind Kind, Epoch Epoch, LogIndex UpTo);
+    private readonly record struct HeldReply(long Ticket, HeldKind Kind, Epoch Epoch, LogIndex UpTo);
 }

@@ -10,7 +10,7 @@ public sealed partial class Replica
     /// A replica retains this fraction of the leader's log tail. It is asked for entries only when the leader's tail is too short, mainly
     /// after a failover, when followers lack what was in flight.
     /// </summary>
-    private const int TailShare = 8;
+    private const int TailDivisor = 8;
 
     /// <summary>The last durable entry that is known to match the log of this epoch's leader.</summary>
     private LogIndex _verified;
@@ -22,13 +22,13 @@ public sealed partial class Replica
     private LogIndex _announced;
 
     /// <summary>Whether any leader has announced a commit index since this replica started.</summary>
-    private bool _knowsOld;
+    private bool _hasLearnedCommit;
 
     /// <summary>Whether this epoch's leader has committed its barrier, and so can commit client writes.</summary>
-    private bool _isOpen;
+    private bool _isBarrierCommitted;
 
-    private readonly CatchUpPace _pace = new();
-    private readonly ClockWatch _clockWatch = new();
+    private readonly CatchUpThrottle _throttle = new();
+    private readonly ClockSkewMonitor _clockSkew = new();
     private Epoch _heardEpoch;
     private Instant _heardAt;
 
@@ -40,7 +40,7 @@ public sealed partial class Replica
     /// <summary>
     /// Whether a majority responds to this epoch's leader, according to its heartbeats. Before the first one, its promises imply it.
     /// </summary>
-    private bool _leaderIsFollowed = true;
+    private bool _leaderHasQuorum = true;
 
     private readonly SortedDictionary<long, Message.Fetch> _fetches = [];
     private long _fetchTicket;
@@ -52,16 +52,16 @@ public sealed partial class Replica
     public void OnLogRead(long ticket, LogPosition previous, ImmutableArray<Entry> entries)
     {
         if (!_fetches.Remove(ticket, out var fetch) || fetch.Epoch != _promised) return;
-        if (entries.IsEmpty || previous.Index != fetch.After) AnswerMissed(fetch);
-        else AnswerFetch(fetch, previous, entries);
+        if (entries.IsEmpty || previous.Index != fetch.After) SendFetchMissed(fetch);
+        else SendFetched(fetch, previous, entries);
     }
 
     private void OnReplicate(Message.Replicate replicate)
     {
-        if (!Obeys(replicate) || !IsWellFormed(replicate)) return;
-        Hear(replicate.Epoch);
+        if (!Accepts(replicate) || !IsWellFormed(replicate)) return;
+        RecordLeaderContact(replicate.Epoch);
         var last = replicate.Previous.Index + replicate.Entries.Length;
-        if (_log.Last.Index < last && !TakesEntries) return;
+        if (_log.Last.Index < last && !AcceptsEntries) return;
         if (!Matches(replicate.Previous))
         {
             var hint = HintFor(replicate.Previous);
@@ -70,15 +70,15 @@ public sealed partial class Replica
         }
 
         foreach (var entry in replicate.Entries) Append(entry);
-        Verify(LogIndex.Max(last, Commit));
-        Learn(replicate.Commit);
+        Verify(LogIndex.Max(last, Applied));
+        LearnCommit(replicate.Commit);
         AdvanceCommit();
     }
 
     /// <summary>
     /// R19: while a majority continues without this disk, its remaining space is reserved for when it is needed for a quorum.
     /// </summary>
-    private bool TakesEntries => Room >= DiskRoom.Low || (Room == DiskRoom.Short && _areDisksFull != false);
+    private bool AcceptsEntries => DiskSpace >= DiskRoom.Low || (DiskSpace == DiskRoom.Short && _areDisksFull != false);
 
     private bool RefusesGrowth => _areDisksFull == true && LeaderHeard;
 
@@ -90,11 +90,11 @@ public sealed partial class Replica
         if (_log.KnowsPosition(previous.Index))
         {
             var matches = _log.PositionOf(previous.Index) == previous;
-            Invariant.Holds(matches || Commit < previous.Index);
+            Invariant.Holds(matches || Applied < previous.Index);
             return matches;
         }
 
-        return previous.Index <= Commit;
+        return previous.Index <= Applied;
     }
 
     /// <summary>
@@ -105,13 +105,13 @@ public sealed partial class Replica
         if (_log.Last.Index < previous.Index) return _log.Last.Index;
         var index = previous.Index;
         var epoch = _log.PositionOf(index).Epoch;
-        while (Commit < index && _log.PositionOf(index).Epoch == epoch) index = index.Previous;
+        while (Applied < index && _log.PositionOf(index).Epoch == epoch) index = index.Previous;
         return index;
     }
 
     private void Append(Entry entry)
     {
-        if (entry.Index <= Commit) return;
+        if (entry.Index <= Applied) return;
         if (entry.Index <= _log.Last.Index)
         {
             if (_log.PositionOf(entry.Index) == entry.Position) return;
@@ -119,18 +119,18 @@ public sealed partial class Replica
         }
 
         _log.Append(entry);
-        _trail.OnReceived(entry.Index);
+        _tracer.OnReceived(entry.Index);
         _state.MarkPending(entry);
         Persist(new DurableRecord { Kind = DurableRecordKind.Append, Ticket = ++_ticket, Entry = entry });
     }
 
     private void Truncate(LogIndex from)
     {
-        Invariant.Holds(Commit < from);
+        Invariant.Holds(Applied < from);
         Invariant.Holds(_received < from);
         Ready.Notices.Add(new Notice.LogTruncated(from, _log.Last.Index));
         _log.TruncateFrom(from);
-        _state.TruncateAfter(from.Previous, Math.Max(_log.LastStamp, _state.Stamp));
+        _state.TruncateAfter(from.Previous, Math.Max(_log.LastTimestamp, _state.Stamp));
         Persist(new DurableRecord { Kind = DurableRecordKind.Truncate, Ticket = ++_ticket, From = from });
     }
 
@@ -147,19 +147,19 @@ public sealed partial class Replica
     private void Acknowledge() =>
         Ready.ToLeader(_promised.Leader, new Message.Acknowledged(_promised, _verified, _received, _incarnation));
 
-    private void Learn(LogIndex commit)
+    private void LearnCommit(LogIndex commit)
     {
         _announced = LogIndex.Max(_announced, commit);
         if (commit == LogIndex.Zero) return; // The leader has not committed its barrier yet.
-        _isOpen = true;
-        if (!_knowsOld) _state.OldUpTo = LogIndex.Max(_state.OldUpTo, commit);
-        _knowsOld = true;
+        _isBarrierCommitted = true;
+        if (!_hasLearnedCommit) _state.OldUpTo = LogIndex.Max(_state.OldUpTo, commit);
+        _hasLearnedCommit = true;
     }
 
     private void OnAdvance(Message.Advance advance)
     {
-        if (!Obeys(advance)) return;
-        Learn(advance.Commit);
+        if (!Accepts(advance)) return;
+        LearnCommit(advance.Commit);
         AdvanceCommit();
     }
 
@@ -169,19 +169,19 @@ public sealed partial class Replica
     /// </summary>
     private void AdvanceCommit()
     {
-        var (commit, before) = (Committed, Commit);
+        var (commit, before) = (Committed, Applied);
         if (commit <= before) return;
         var isFarBehind = _settings.IsFarBehind(_log, before);
-        if (!isFarBehind) _pace.Reset();
-        else if (IsResting) return;
-        else _pace.Begin(_clock.Now, before, _announced);
+        if (!isFarBehind) _throttle.Reset();
+        else if (IsApplyPaused) return;
+        else _throttle.BeginBatch(_clock.Now, before, _announced);
 
-        var bytesMax = _settings.BytesAtOnce(_pace);
+        var bytesMax = _settings.BatchBytes(_throttle);
         var (bytes, workMax, began) = (0L, _state.WorkDone + Limits.EntryWorkBytesMax, _clock.Now);
-        for (var index = Commit.Next; index <= commit && bytes < bytesMax && _state.WorkDone < workMax; index = index.Next)
+        for (var index = Applied.Next; index <= commit && bytes < bytesMax && _state.WorkDone < workMax; index = index.Next)
         {
             var entry = _log[index];
-            _trail.OnApplying(index, began);
+            _tracer.OnApplying(index, began);
             _state.Apply(entry, _forwarder);
             _divergence.OnApplied(_state);
             StopServingIfDiverged();
@@ -190,40 +190,40 @@ public sealed partial class Replica
 
         var now = _clock.Now;
         _settings.Times.Apply.Add(began, now);
-        if (PatientRequests.LongTime <= now - began) _forwarder.Rest(now, now - began);
-        _log.Trim(Commit, _settings.LogTailBytes / TailShare);
-        if (isFarBehind) _pace.Done(_clock.Now, Commit, _announced);
+        if (LargeRequestQueue.SlowThreshold <= now - began) _forwarder.PauseLargeRequests(now, now - began);
+        _log.Trim(Applied, _settings.LogTailBytes / TailDivisor);
+        if (isFarBehind) _throttle.EndBatch(_clock.Now, Applied, _announced);
         _reads.OnApplied(_state);
     }
 
-    private bool IsMapFarBehind => _state.IsHollow || _settings.IsFarBehind(_log, Commit);
+    private bool IsStateFarBehind => _state.IsHollow || _settings.IsFarBehind(_log, Applied);
 
     private void OnHeartbeat(Message.Heartbeat heartbeat)
     {
         if (RefuseIdentity(heartbeat.Epoch, heartbeat.Cluster, heartbeat.Configuration)) return;
-        CheckStoreWentNotBack(heartbeat);
-        if (!Obeys(heartbeat)) return;
+        ThrowIfStoreRolledBack(heartbeat);
+        if (!Accepts(heartbeat)) return;
         var now = _clock.Now;
-        Learn(heartbeat.Commit);
+        LearnCommit(heartbeat.Commit);
         if (_leases.Observe(heartbeat.Sequence, now))
         {
             _lastAck = now;
             _time.Follow(heartbeat.Time);
-            _clockWatch.Look(_time, now, Ready.Notices);
+            _clockSkew.Check(_time, now, Ready.Notices);
             if (heartbeat.DiskFull && _areDisksFull != true) _forwarder.RefuseUnsent(CommandFlags.DenyOutOfMemory, ReplyStatus.DiskFull);
             _areDisksFull = heartbeat.DiskFull;
             _peers = heartbeat.Peers;
-            _leaderIsFollowed = _peers.Count(static peer => peer.Reachable) >= _settings.Majority;
-            Hear(heartbeat.Epoch);
+            _leaderHasQuorum = _peers.Count(static peer => peer.Reachable) >= _settings.Majority;
+            RecordLeaderContact(heartbeat.Epoch);
             if (heartbeat.Checksums is { } round) CompareChecksums(round, now);
             AdvanceCommit();
             if (_settings.Reads == ReadMode.Lease && !_state.IsHollow && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
             Ready.ToLeader(_promised.Leader, new Message.HeartbeatAcknowledged(
-                _promised, heartbeat.Sequence, _verified, _received, _incarnation, Room <= DiskRoom.Short, _time.Wall, Levels)
+                _promised, heartbeat.Sequence, _verified, _received, _incarnation, DiskSpace <= DiskRoom.Short, _time.Wall, Levels)
             {
                 Checksum = _divergence.Report(heartbeat.Checksums),
             });
-            if ((IsMapFarBehind || IsDiverged) && !_leases.IsValid(now))
+            if ((IsStateFarBehind || IsDiverged) && !_leases.IsValid(now))
                 Ready.ToLeader(_promised.Leader, new Message.DeclineLease(_promised));
             if (_memory.MaxAt(now) > 0) Ready.ToLeader(_promised.Leader, new Message.MemoryMeasured(_promised, _memory.Measure(_state)));
             if (_statusDue <= now) Publish(now);
@@ -241,9 +241,9 @@ public sealed partial class Replica
         StopServingIfDiverged();
         if (!IsDiverged) return;
         if (_divergence.TryClearAlarm(_snapshot, _persisted)) Publish(now);
-        if (_divergence.Repair.Advance(round, _peers, _log.BytesAfter(Commit), now) is not { } source) return;
-        Ready.ToReplica(source, new Message.RequestSnapshot(_promised, Commit.Next));
-        if (_log.Last.Index == Commit) _forwarder.ProposeNoOp(_promised, Ready, now);
+        if (_divergence.Repair.Advance(round, _peers, _log.BytesAfter(Applied), now) is not { } source) return;
+        Ready.ToReplica(source, new Message.RequestSnapshot(_promised, Applied.Next));
+        if (_log.Last.Index == Applied) _forwarder.ProposeNoOp(_promised, Ready, now);
     }
 
     /// <summary>
@@ -251,12 +251,12 @@ public sealed partial class Replica
     /// report each replica's match index. Both were durable before the leader learned of them, and nothing acknowledged is truncated within
     /// an epoch. A lost disk is uninitialized, and votes only in a later epoch. So a voter that lacks either was rolled back.
     /// </summary>
-    private void CheckStoreWentNotBack(Message.Heartbeat heartbeat)
+    private void ThrowIfStoreRolledBack(Message.Heartbeat heartbeat)
     {
         if (_mode != StoreMode.Voter || heartbeat.Epoch < _promised) return;
         if (_promised < heartbeat.Epoch)
         {
-            throw new StoreWentBackException(
+            throw new StoreRolledBackException(
                 $"The store {_store} promised {heartbeat.Epoch} to its leader, and now knows of no promise after {_promised}: "
                 + "an older copy of its files was put back");
         }
@@ -265,7 +265,7 @@ public sealed partial class Replica
         {
             if (peer.Id != _settings.Self) continue;
             if (peer.Match <= _log.Last.Index) continue;
-            throw new StoreWentBackException(
+            throw new StoreRolledBackException(
                 $"The store {_store} acknowledged entries up to {peer.Match} to the leader of {heartbeat.Epoch}, and now its log ends at "
                 + $"{_log.Last}: an older copy of its files was put back");
         }
@@ -273,35 +273,35 @@ public sealed partial class Replica
 
     private void OnLimitMemory(Message.LimitMemory limit)
     {
-        if (Obeys(limit)) _memory.OnLimit(limit.Memory, _clock.Now);
+        if (Accepts(limit)) _memory.OnLimit(limit.Memory, _clock.Now);
     }
 
     private void OnRevoke(Message.Revoke revoke)
     {
-        if (!Obeys(revoke)) return;
+        if (!Accepts(revoke)) return;
         _leases.Revoke();
         Ready.ToLeader(_promised.Leader, new Message.Revoked(_promised, revoke.Revocation));
     }
 
     private void OnStandDown(Message.StandDown standDown)
     {
-        if (!Obeys(standDown)) return;
-        _leases.Bar();
+        if (!Accepts(standDown)) return;
+        _leases.RevokeForEpoch();
         _heardEpoch = Epoch.None;
     }
 
     private void OnReadIndexed(Message.ReadIndexed indexed)
     {
-        if (Obeys(indexed)) _reads.OnReadIndexed(indexed.Id, indexed.Index, _state, _clock.Now);
+        if (Accepts(indexed)) _reads.OnReadIndexed(indexed.Id, indexed.Index, _state, _clock.Now);
     }
 
     private void OnFetch(Message.Fetch fetch)
     {
-        if (!Obeys(fetch)) return;
+        if (!Accepts(fetch)) return;
         var bytesMax = Math.Min(fetch.BytesMax, _settings.MessageBytes);
         if (_log.Base.Index <= fetch.After && fetch.After < _log.Last.Index)
         {
-            AnswerFetch(fetch, _log.PositionOf(fetch.After), _log.Read(fetch.After, bytesMax));
+            SendFetched(fetch, _log.PositionOf(fetch.After), _log.Read(fetch.After, bytesMax));
         }
         else if (fetch.After < _log.Last.Index)
         {
@@ -310,28 +310,28 @@ public sealed partial class Replica
         }
     }
 
-    private void AnswerFetch(Message.Fetch fetch, LogPosition previous, ImmutableArray<Entry> entries)
+    private void SendFetched(Message.Fetch fetch, LogPosition previous, ImmutableArray<Entry> entries)
     {
         var known = (int)Math.Clamp(fetch.UpTo - fetch.After, 0, entries.Length);
         Ready.ToLeader(fetch.Epoch.Leader, new Message.Fetched(fetch.Epoch, fetch.For, previous, entries[..known]));
     }
 
-    private void AnswerMissed(Message.Fetch fetch) =>
+    private void SendFetchMissed(Message.Fetch fetch) =>
         Ready.ToLeader(fetch.Epoch.Leader, new Message.FetchMissed(fetch.Epoch, fetch.For, fetch.After));
 
     /// <summary>
     /// R4: returns true if the message's epoch is the durably promised one. A later epoch must be promised first, and an earlier one is
     /// refused.
     /// </summary>
-    private bool Obeys(Message message)
+    private bool Accepts(Message message)
     {
-        if (AnswerBlank(message.Epoch)) return false;
+        if (RejectIfUninitialized(message.Epoch)) return false;
         if (message.Epoch == _promised) return IsSettled;
         if (message.Epoch < _promised) Ready.ToLeader(message.Epoch.Leader, new Message.Refused(message.Epoch, _promised));
         return false;
     }
 
-    private void Hear(Epoch epoch)
+    private void RecordLeaderContact(Epoch epoch)
     {
         _heardEpoch = epoch;
         _heardAt = _clock.Now;

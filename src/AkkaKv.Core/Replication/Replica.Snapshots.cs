@@ -55,7 +55,7 @@ public sealed partial class Replica
     public void OnSnapshotLoaded(KeyValueState state)
     {
         if (_stopped || state.Applied != _state.Applied) return; // Another snapshot was installed since.
-        for (var index = Commit.Next; index <= _log.Last.Index; index = index.Next) state.MarkPending(_log[index]);
+        for (var index = Applied.Next; index <= _log.Last.Index; index = index.Next) state.MarkPending(_log[index]);
         ReplaceState(state);
         StopServingIfDiverged();
         AdvanceCommit();
@@ -66,12 +66,12 @@ public sealed partial class Replica
 
     private void OnSendSnapshot(Message.SendSnapshot order)
     {
-        if (Obeys(order) && !IsDiverged) _sender.OnOrder(order, _cluster, _snapshot, _clock.Now);
+        if (Accepts(order) && !IsDiverged) _sender.OnOrder(order, _cluster, _snapshot, _clock.Now);
     }
 
     private void OnRequestSnapshot(ReplicaId from, Message.RequestSnapshot request)
     {
-        if (request.Epoch != _promised || _mode != StoreMode.Voter || IsDiverged || Commit < request.AtLeast) return;
+        if (request.Epoch != _promised || _mode != StoreMode.Voter || IsDiverged || Applied < request.AtLeast) return;
         _sender.OnRequest(from, _promised, _cluster, LogIndex.Max(_snapshot, request.AtLeast), _clock.Now);
     }
 
@@ -85,7 +85,7 @@ public sealed partial class Replica
         {
             // The entries arrived first. Notify the sender and the leader.
             Ready.ToReplica(from, new Message.SnapshotAcknowledged(chunk.Epoch, chunk.Transfer, 0, Done: true));
-            Verify(LogIndex.Max(chunk.Position.Index, Commit));
+            Verify(LogIndex.Max(chunk.Position.Index, Applied));
             return;
         }
 
@@ -110,8 +110,8 @@ public sealed partial class Replica
     }
 
     /// <summary>A snapshot is needed if the log lacks its position, or if it can replace a diverged state (R25).</summary>
-    private bool Needs(LogPosition snapshot) => !HasPosition(snapshot) || (_divergence.Repair.IsFetching && Commit < snapshot.Index);
+    private bool Needs(LogPosition snapshot) => !HasPosition(snapshot) || (_divergence.Repair.IsFetching && Applied < snapshot.Index);
 
     private bool HasPosition(LogPosition position) =>
-        position.Index <= Commit || (_log.KnowsPosition(position.Index) && _log.PositionOf(position.Index) == position);
+        position.Index <= Applied || (_log.KnowsPosition(position.Index) && _log.PositionOf(position.Index) == position);
 }

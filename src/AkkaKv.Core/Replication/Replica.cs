@@ -27,7 +27,7 @@ public sealed partial class Replica : IReplicaView
     private readonly LeaseHolder _leases;
     private readonly LocalReads _localReads;
     private readonly ReadQueue _reads;
-    private readonly EntryTrail _trail;
+    private readonly EntryTracer _tracer;
     private readonly RequestForwarder _forwarder;
     private readonly SnapshotSender _sender;
     private readonly SnapshotReceiver _receiver;
@@ -90,8 +90,8 @@ public sealed partial class Replica : IReplicaView
         _leases = new LeaseHolder(rules, settings.Lease, _incarnation);
         _localReads = new LocalReads(_leases, clock, _state);
         _reads = new ReadQueue(settings, rules, nonce);
-        _trail = new EntryTrail(settings.Times, clock);
-        _forwarder = new RequestForwarder(settings, nonce, _trail);
+        _tracer = new EntryTracer(settings.Times, clock);
+        _forwarder = new RequestForwarder(settings, nonce, _tracer);
         _memory = new MemoryGuard(settings, nonce);
         _sender = new SnapshotSender(settings, Ready);
         _receiver = new SnapshotReceiver(settings, Ready);
@@ -141,12 +141,12 @@ public sealed partial class Replica : IReplicaView
     public Instant NextWake { get; private set; }
 
     /// <summary>The free disk space, as last reported by the host.</summary>
-    public DiskRoom Room { get; private set; } = DiskRoom.Enough;
+    public DiskRoom DiskSpace { get; private set; } = DiskRoom.Enough;
 
     /// <summary>
     /// Whether committed entries remain to be applied. The host calls <see cref="Flush"/> again after the input that is queued by then.
     /// </summary>
-    public bool MustFlushAgain => !_stopped && Commit < Committed && !IsResting;
+    public bool MustFlushAgain => !_stopped && Applied < Committed && !IsApplyPaused;
 
     /// <summary>
     /// Whether <see cref="Stop"/> has completed. The host processes <see cref="Ready"/> once more and makes no further call.
@@ -157,17 +157,17 @@ public sealed partial class Replica : IReplicaView
     internal bool HoldsLease => _leases.IsValid(_clock.Now);
 
     /// <summary>The last applied entry.</summary>
-    private LogIndex Commit => _state.AppliedIndex;
+    private LogIndex Applied => _state.AppliedIndex;
 
     /// <summary>The last entry that may be applied now.</summary>
-    private LogIndex Committed => _state.IsHollow || _divergence.Repair.IsFetching ? Commit
+    private LogIndex Committed => _state.IsHollow || _divergence.Repair.IsFetching ? Applied
         : LogIndex.Min(_rules.CommitUpTo(_announced, _settings.CountReceived ? _received : _verified), _log.Last.Index);
 
     /// <summary>R25: whether the state is diverged. Nothing is then served from it or derived from it for other servers.</summary>
     private bool IsDiverged => _divergence.Repair.IsDiverged;
 
     /// <summary>Whether the catch-up throttle delays applying. A lease holder never pauses, because its clients may be waiting.</summary>
-    private bool IsResting => _pace.RestsUntil is not null && _pace.Rests(_clock.Now) && !_leases.IsValid(_clock.Now);
+    private bool IsApplyPaused => _throttle.PausedUntil is not null && _throttle.IsPaused(_clock.Now) && !_leases.IsValid(_clock.Now);
 
     private bool LeaderHeard => _heardEpoch == _promised && _promised != Epoch.None && _clock.Now < _heardAt + _settings.Lease;
 
@@ -175,7 +175,7 @@ public sealed partial class Replica : IReplicaView
     /// Whether the replica hears from a leader that has a quorum. A replica always hears a leader on its own server, even an isolated one.
     /// Requests are not sent to such a leader, so they are known not to have been executed.
     /// </summary>
-    private bool IsLed => LeaderHeard && _leaderIsFollowed;
+    private bool HasServingLeader => LeaderHeard && _leaderHasQuorum;
 
     /// <summary>Processes a message. Messages from unknown slots are ignored.</summary>
     public void Step(ReplicaId from, Message message)
@@ -199,7 +199,7 @@ public sealed partial class Replica : IReplicaView
             case Message.SnapshotAcknowledged acknowledged: _sender.OnAcknowledged(from, acknowledged, _clock.Now); break;
             case Message.Inspect inspect: OnInspect(inspect); break;
             case Message.Nominate nominate: OnNominate(nominate); break;
-            case Message.Found found: OnFound(found); break;
+            case Message.Promote promote: OnPromote(promote); break;
             default: throw new UnreachableException($"{message.GetType().Name} is not for a replica.");
         }
     }
@@ -207,7 +207,7 @@ public sealed partial class Replica : IReplicaView
     /// <summary>Submits a client's commands. The sink is called exactly once, now or later.</summary>
     public void Submit(ClientRequest request)
     {
-        if (RefusalOf() is { } refusal) request.Sink.OnReply(new ClientReply(refusal, default));
+        if (CurrentRefusal() is { } refusal) request.Sink.OnReply(new ClientReply(refusal, default));
         else if (RefusesGrowth && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
             request.Sink.OnReply(new ClientReply(ReplyStatus.DiskFull, default));
         else if ((IsOutOfMemory() || IsStagingOutOfMemory(request)) && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
@@ -226,7 +226,7 @@ public sealed partial class Replica : IReplicaView
     public void Read(ClientRead read)
     {
         var now = _clock.Now;
-        if (RefusalOf() is { } refusal) read.Sink.OnRefused(refusal);
+        if (CurrentRefusal() is { } refusal) read.Sink.OnRefused(refusal);
         else _reads.Add(read, _state, _leases.IsValid(now), now);
     }
 
@@ -241,8 +241,8 @@ public sealed partial class Replica : IReplicaView
         if (LeaderHeard)
         {
             ProposeRemovals(now);
-            if (_leaderIsFollowed) _forwarder.Send(_promised, Ready, now);
-            _reads.Ask(_promised, Ready, now);
+            if (_leaderHasQuorum) _forwarder.Send(_promised, Ready, now);
+            _reads.SendRequests(_promised, Ready, now);
         }
 
         var reachable = _reachable >= _settings.Majority;
@@ -264,7 +264,7 @@ public sealed partial class Replica : IReplicaView
     public void OnReachable(int servers) => _reachable = servers;
 
     /// <summary>Records a change in free disk space (rule R19).</summary>
-    public void OnRoom(DiskRoom room) => Room = room;
+    public void OnDiskSpace(DiskRoom space) => DiskSpace = space;
 
     /// <summary>Records that a snapshot of this replica's own state is durable, so the log on disk may now begin after it.</summary>
     public void OnSnapshotTaken(LogPosition position) => _snapshot = LogIndex.Max(_snapshot, position.Index);
@@ -279,10 +279,10 @@ public sealed partial class Replica : IReplicaView
     {
         if (_leavesBy is not null) return;
         var now = _clock.Now;
-        var isMissed = _rules.MayVote(_mode) && _settings.ReplicaCount > 1;
-        _leavesBy = isMissed ? _lastAck + _settings.LeaseWait : now;
+        var isPromiseNeeded = _rules.MayVote(_mode) && _settings.ReplicaCount > 1;
+        _leavesBy = isPromiseNeeded ? _lastAck + _settings.LeaseWait : now;
         _leases.Close();
-        _forwarder.GiveUp(_reachable >= _settings.Majority);
+        _forwarder.FailAll(_reachable >= _settings.Majority);
         _reads.RefuseAll(ReplyStatus.TryAgain);
         NextWake = Instant.Min(NextWake, _leavesBy.Value);
         TryLeave(now);
@@ -304,24 +304,24 @@ public sealed partial class Replica : IReplicaView
         if (!_divergence.TryRaiseAlarm()) return;
         _leases.Revoke();
         _reads.RefuseAll(ReplyStatus.Diverged);
-        _forwarder.GiveUp(_reachable >= _settings.Majority);
+        _forwarder.FailAll(_reachable >= _settings.Majority);
         _sender.CloseAll();
         _state.Feed = null;
         Publish(_clock.Now);
         Changes.TellOfReplacement(); // Clients drop what they have cached from this state.
     }
 
-    private ReplyStatus? RefusalOf() => IsDiverged ? ReplyStatus.Diverged
+    private ReplyStatus? CurrentRefusal() => IsDiverged ? ReplyStatus.Diverged
         : _leavesBy is not null || !_rules.MayVote(_mode) || _state.IsHollow ? ReplyStatus.Loading : null;
 
     private ReplyStatus RefusalOfRead(bool majorityReachable)
     {
-        if (IsLed) return ReplyStatus.Loading;
+        if (HasServingLeader) return ReplyStatus.Loading;
         return majorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas;
     }
 
     /// <summary>R23: requests in flight and unapplied entries count as data.</summary>
-    private bool IsOutOfMemory() => _memory.IsUsedUp(_state, _log.BytesAfter(Commit), _forwarder.Bytes, _clock.Now);
+    private bool IsOutOfMemory() => _memory.IsExhausted(_state, _log.BytesAfter(Applied), _forwarder.Bytes, _clock.Now);
 
     private bool IsStagingOutOfMemory(ClientRequest request) =>
         _memory.IsFullForStaging(_state, _clock.Now) && _commands.AnyIs(request.Commands.Span, CommandFlags.Staging);
@@ -332,7 +332,7 @@ public sealed partial class Replica : IReplicaView
         _expired.Clear();
         _evicted.Clear();
         _forwarder.Remove<ExpireIfUnchanged>(_expired, _state.CollectExpired(_time.NowMilliseconds, Limits.ExpiriesPerRound, _expired));
-        _forwarder.Remove<EvictIfUnchanged>(_evicted, _memory.ChooseEvictions(_state, _log.BytesAfter(Commit), now, _evicted));
+        _forwarder.Remove<EvictIfUnchanged>(_evicted, _memory.ChooseEvictions(_state, _log.BytesAfter(Applied), now, _evicted));
         if (_state.Staging.Deadline <= _time.NowMilliseconds) _forwarder.ExpireStaging();
         _forwarder.Propose(_promised, Ready, now);
     }
@@ -346,10 +346,10 @@ public sealed partial class Replica : IReplicaView
     private Instant Wake(Instant now)
     {
         if (MustFlushAgain) return now;
-        var wake = Instant.Min(_forwarder.NextWake(IsLed), _reads.NextWake(LeaderHeard));
+        var wake = Instant.Min(_forwarder.NextWake(HasServingLeader), _reads.NextWake(LeaderHeard));
         wake = Instant.Min(wake, _sender.NextWake);
         if (_leavesBy is { } by) wake = Instant.Min(wake, by);
-        if (Commit < Committed && _pace.RestsUntil is { } rested) wake = Instant.Min(wake, rested);
+        if (Applied < Committed && _throttle.PausedUntil is { } resumeAt) wake = Instant.Min(wake, resumeAt);
         if (_promised.Leader == _settings.Self && !IsDiverged && _state.SoonestExpiry != Item.NoExpiry)
         {
             var untilExpiry = Math.Clamp(_state.SoonestExpiry - _time.NowMilliseconds, 0, 60_000);
@@ -380,16 +380,16 @@ public sealed partial class Replica : IReplicaView
             Epoch = _promised,
             EpochSince = _status is { } before && before.Epoch == _promised ? before.EpochSince : _time.Now,
             Leader = heard ? _promised.Leader : null,
-            Commit = Commit,
+            Commit = Applied,
             Last = _log.Last,
             Snapshot = _snapshot,
             LeaseValid = _leases.IsValid(now),
-            Ready = IsLed && _isOpen && !_state.IsHollow && !IsDiverged && _mode == StoreMode.Voter
-                && _announced - Commit <= _settings.EntriesInFlightMax,
+            Ready = HasServingLeader && _isBarrierCommitted && !_state.IsHollow && !IsDiverged && _mode == StoreMode.Voter
+                && _announced - Applied <= _settings.EntriesInFlightMax,
             Divergence = _divergence.Repair.Divergence,
             DivergedPeers = _divergence.DivergedPeers,
             IsChecksumDisputed = _divergence.IsDisputed,
-            Room = Room,
+            Room = DiskSpace,
             RefusesGrowth = RefusesGrowth,
             PendingRequests = _forwarder.Count,
             ParkedReads = _reads.Count,

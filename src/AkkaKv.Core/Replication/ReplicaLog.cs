@@ -18,7 +18,7 @@ internal sealed class ReplicaLog
     private readonly NumberedRing<long> _ends = new();
 
     private LogPosition _lastSettled;
-    private long _lastSettledStamp;
+    private long _lastSettledTimestamp;
     private long _begin;
     private long _end;
 
@@ -37,7 +37,7 @@ internal sealed class ReplicaLog
     public LogPosition Last => _entries.Count > 0 ? _entries[_entries.Next - 1].Position : _lastSettled;
 
     /// <summary>The timestamp of the last entry; 0 if there has been none since the last restart.</summary>
-    public long LastStamp => _entries.Count > 0 ? _entries[_entries.Next - 1].Stamp : _lastSettledStamp;
+    public long LastTimestamp => _entries.Count > 0 ? _entries[_entries.Next - 1].Stamp : _lastSettledTimestamp;
 
     /// <summary>Returns an entry in memory. A settled entry is decoded on each call.</summary>
     public Entry this[LogIndex index] => IsSettled(index) ? _settled[index] : _entries[index.Value];
@@ -76,7 +76,7 @@ internal sealed class ReplicaLog
         _entries.Restart(start.Index.Next.Value);
         _settled.Restart(start.Index.Next);
         _ends.Restart(start.Index.Next.Value);
-        _lastSettledStamp = 0;
+        _lastSettledTimestamp = 0;
         _end = _begin = 0;
         Base = _lastSettled = start;
     }
@@ -92,7 +92,7 @@ internal sealed class ReplicaLog
             var entry = _entries.TakeFirst();
             _settled.Add(entry);
             _lastSettled = entry.Position;
-            _lastSettledStamp = entry.Stamp;
+            _lastSettledTimestamp = entry.Stamp;
         }
     }
 
@@ -136,7 +136,7 @@ internal sealed class ReplicaLog
             return;
         }
 
-        _lastSettledStamp = _entries.TakeFirst().Stamp;
+        _lastSettledTimestamp = _entries.TakeFirst().Stamp;
         _lastSettled = Base;
         _settled.Restart(first.Next);
     }

@@ -84,7 +84,7 @@ public sealed record ReplicationSettings
     public TimeSpan ReadmitAfterMax { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>A parked read requests the commit index from the leader after this delay (hazard H29).</summary>
-    public TimeSpan ParkedReadPatience { get; init; } = TimeSpan.FromMilliseconds(20);
+    public TimeSpan CommitRequestDelay { get; init; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>A leader stops leading after this long without a reply from its own replica or from a majority (rule R13).</summary>
     public TimeSpan LeaderSilence { get; init; } = TimeSpan.FromSeconds(2);
@@ -134,7 +134,7 @@ public sealed record ReplicationSettings
         log.Last.Index - after > 8 * EntriesInFlightMax && log.BytesAfter(after) > MessageBytes;
 
     /// <summary>Returns the size of the next batch of entries, which is at least 1 byte.</summary>
-    internal int BytesAtOnce(CatchUpPace pace) => pace.IsUnderWay ? Math.Max(1, MessageBytes / pace.Share) : MessageBytes;
+    internal int BatchBytes(CatchUpThrottle throttle) => throttle.IsActive ? Math.Max(1, MessageBytes / throttle.Divisor) : MessageBytes;
 
     /// <summary>The size of a majority of the configured servers.</summary>
     public int Majority => Quorum.Size(ReplicaCount);

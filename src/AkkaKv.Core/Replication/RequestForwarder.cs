@@ -11,7 +11,7 @@ namespace AkkaKv.Core.Replication;
 /// this replica applies it. It resends a request under the same number after a leader change or a timeout; a request that is logged twice
 /// takes effect once.
 /// </summary>
-internal sealed class RequestForwarder(ReplicationSettings settings, long sessionNonce, EntryTrail trail) : IResultSink
+internal sealed class RequestForwarder(ReplicationSettings settings, long sessionNonce, EntryTracer tracer) : IResultSink
 {
     /// <summary>The most requests in flight. The leader remembers as many to detect duplicates.</summary>
     public const int WindowMax = Limits.PendingRequestsMax;
@@ -20,19 +20,19 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
 
     private readonly PendingWindow<PendingRequest> _pending = new(WindowMax);
 
-    private readonly PatientRequests _patient = new();
+    private readonly LargeRequestQueue _large = new();
     private readonly OperationWriter _commands = new();
 
     /// <summary>Requests that were not executed because earlier requests in their entry exhausted its budget (rule R18).</summary>
-    private readonly List<long> _crowdedOut = [];
+    private readonly List<long> _displaced = [];
 
     private long _session;
     private Instant _opened = LongAgo;
     private long _pendingBytes;
 
     /// <summary>The bytes of short requests in flight.</summary>
-    private long _bytesUnderWay;
-    private int _turn = 1;
+    private long _bytesInFlight;
+    private int _sendRound = 1;
     private Epoch _epoch;
     private long _cursor = 1;
     private Instant _sweptAt;
@@ -41,7 +41,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     private Instant _proposedAt;
     private long _proposal = 1;
 
-    public int Count => _pending.Count + _patient.Count;
+    public int Count => _pending.Count + _large.Count;
 
     /// <summary>The bytes of all unanswered requests.</summary>
     public long Bytes => _pendingBytes;
@@ -50,10 +50,10 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     public Instant NextWake(bool leaderHeard)
     {
         if (Count == 0) return Instant.Never;
-        var deadline = _patient.NextDeadline;
+        var deadline = _large.NextDeadline;
         if (_pending.Count > 0) deadline = Instant.Min(deadline, _pending[_pending.Low]!.Deadline);
         if (!leaderHeard) return deadline;
-        deadline = Instant.Min(deadline, _patient.NextTurn);
+        deadline = Instant.Min(deadline, _large.NextStart);
         return Instant.Min(deadline, (_session == 0 ? _opened : _sweptAt) + settings.RetryInterval);
     }
 
@@ -64,7 +64,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     public void Add(ClientRequest request, Instant now)
     {
         var pending = new PendingRequest(request, now + settings.RequestTimeout);
-        var bytesMax = Limits.PendingRequestBytesMax + (pending.IsPatient ? 0 : Limits.ShortRequestsReserveBytes);
+        var bytesMax = Limits.PendingRequestBytesMax + (pending.IsLarge ? 0 : Limits.ShortRequestsReserveBytes);
 
         // A single request always fits, because the largest value with its key exceeds the limit.
         var isTooMuch = Count > 0 && _pendingBytes + request.Commands.Length > bytesMax;
@@ -75,7 +75,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         }
 
         _pendingBytes += request.Commands.Length;
-        if (pending.IsPatient) _patient.Add(pending);
+        if (pending.IsLarge) _large.Add(pending);
         else _pending.Add(pending);
     }
 
@@ -85,14 +85,14 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         if (epoch != _epoch)
         {
             _epoch = epoch;
-            StartOver();
+            ResendAll();
             _sweptAt = now;
             _opened = LongAgo;
             _proposing = false;
         }
 
-        SubmitAnew(now);
-        while (!_pending.IsFull && _patient.TryBegin(now, out var next)) _pending.Add(next);
+        ResubmitDisplaced(now);
+        while (!_pending.IsFull && _large.TryBegin(now, out var next)) _pending.Add(next);
 
         if (_pending.Count == 0) return;
         if (_session == 0)
@@ -102,21 +102,21 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         }
 
         _cursor = Math.Max(_cursor, _pending.Low);
-        while (_cursor < _pending.Next && _bytesUnderWay < Limits.ForwardedBytesInFlightMax) Forward(ready, now);
-        if (_sweptAt + settings.RetryInterval <= now) Repeat(ready, now);
+        while (_cursor < _pending.Next && _bytesInFlight < Limits.ForwardedBytesInFlightMax) Forward(ready, now);
+        if (_sweptAt + settings.RetryInterval <= now) Retransmit(ready, now);
     }
 
     /// <summary>
     /// Delays the next large request by as long as the last entries took to apply. Otherwise a client that repeats expensive requests would
     /// take nearly all the time of every server.
     /// </summary>
-    public void Rest(Instant now, TimeSpan took) => _patient.Rest(now + took);
+    public void PauseLargeRequests(Instant now, TimeSpan took) => _large.Pause(now + took);
 
     /// <summary>Resends all pending requests, because a snapshot has replaced entries whose results this replica never saw.</summary>
     public void OnOutcomesMissed()
     {
         _missedBefore = _pending.Next;
-        StartOver();
+        ResendAll();
     }
 
     /// <summary>Adds the removal of keys in one database to the next proposal.</summary>
@@ -161,16 +161,16 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
             return;
         }
 
-        if (sessionId != _session || _pending[sequence] is { IsPatient: false }) _patient.OnOtherWrite();
+        if (sessionId != _session || _pending[sequence] is { IsLarge: false }) _large.OnOtherWrite();
         if (sessionId != _session) return;
         switch (outcome)
         {
             case RequestOutcome.Executed or RequestOutcome.Repeated when results.IsEmpty && _pending[sequence] is { Request.Count: > 0 }:
-                _crowdedOut.Add(sequence);
+                _displaced.Add(sequence);
                 break;
             case RequestOutcome.Executed or RequestOutcome.Repeated:
                 var tookLong = work >= Limits.EntryWorkBytesMax;
-                Complete(sequence, new ClientReply(ReplyStatus.Committed, results, trail.OfApplied, tookLong));
+                Complete(sequence, new ClientReply(ReplyStatus.Committed, results, tracer.AppliedTimes, tookLong));
                 break;
             case RequestOutcome.UnknownSession:
                 LoseSession();
@@ -191,8 +191,11 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
             Complete(_pending.Low, new ClientReply(StatusOf(oldest, majorityReachable), default));
         }
 
-        if (_patient.NextDeadline > now) return;
-        foreach (var waiting in _patient.TakeOut(waiting => waiting.Deadline <= now)) Refuse(waiting, StatusOf(waiting, majorityReachable));
+        if (_large.NextDeadline > now) return;
+        foreach (var waiting in _large.RemoveWhere(waiting => waiting.Deadline <= now))
+        {
+            Refuse(waiting, StatusOf(waiting, majorityReachable));
+        }
     }
 
     /// <summary>Refuses the unsent requests that contain a command with one of the flags.</summary>
@@ -215,7 +218,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
             Complete(sequence, new ClientReply(status, default));
         }
 
-        foreach (var waiting in _patient.TakeOut(waiting => reader.AnyIs(waiting.Request.Commands.Span, flags)))
+        foreach (var waiting in _large.RemoveWhere(waiting => reader.AnyIs(waiting.Request.Commands.Span, flags)))
         {
             refused++;
             Refuse(waiting, status);
@@ -225,14 +228,14 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     }
 
     /// <summary>Fails all requests, because the replica stops serving.</summary>
-    public void GiveUp(bool majorityReachable)
+    public void FailAll(bool majorityReachable)
     {
         while (_pending.Count > 0)
         {
             Complete(_pending.Low, new ClientReply(StatusOf(_pending[_pending.Low]!, majorityReachable), default));
         }
 
-        foreach (var waiting in _patient.TakeOut(static _ => true)) Refuse(waiting, StatusOf(waiting, majorityReachable));
+        foreach (var waiting in _large.RemoveWhere(static _ => true)) Refuse(waiting, StatusOf(waiting, majorityReachable));
     }
 
     private static ReplyStatus StatusOf(PendingRequest request, bool majorityReachable)
@@ -246,30 +249,30 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         if (sequence == -_proposal) _proposing = false;
         if (sequence != sessionNonce || _session != 0) return;
         if (!results.IsEmpty && RespNumber.TryParse(results.Span[1..^2], out var opened)) _session = opened; // Empty if deferred.
-        StartOver();
+        ResendAll();
     }
 
     /// <summary>
     /// Resubmits displaced requests before the rest of the request that exhausted the budget. If clients resubmitted them, that request's
     /// client would learn its result first and be ahead every time.
     /// </summary>
-    private void SubmitAnew(Instant now)
+    private void ResubmitDisplaced(Instant now)
     {
-        foreach (var sequence in _crowdedOut)
+        foreach (var sequence in _displaced)
         {
             if (_pending.IsFull) Complete(sequence, new ClientReply(ReplyStatus.Committed, default)); // The client resubmits it.
             else if (Take(sequence) is { } request) Add(request.Request, now);
         }
 
-        _crowdedOut.Clear();
+        _displaced.Clear();
     }
 
     /// <summary>Marks all pending requests to be sent again.</summary>
-    private void StartOver()
+    private void ResendAll()
     {
         _cursor = 0;
-        _turn++;
-        _bytesUnderWay = 0;
+        _sendRound++;
+        _bytesInFlight = 0;
     }
 
     private void OpenSession(Ready ready, Instant now)
@@ -285,7 +288,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         var buffer = new ArrayBufferWriter<byte>(RequestCodec.HeaderBytes + _commands.Length);
         RequestCodec.Write(buffer, 0, sequence, 0, _commands.Count, _commands.Written);
         _commands.Reset();
-        ready.ToLeader(epoch.Leader, new Message.Forward(epoch, buffer.WrittenMemory, Again: true));
+        ready.ToLeader(epoch.Leader, new Message.Forward(epoch, buffer.WrittenMemory, SkipDeduplication: true));
     }
 
     /// <summary>Sends the requests from the cursor on that fit in one message. A large request is sent alone.</summary>
@@ -297,54 +300,57 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         {
             if (_pending[end] is not { } request) continue;
             var length = RequestCodec.HeaderBytes + request.Length;
-            if (bytes > 0 && (request.IsPatient || bytes + length > Limits.EntryBytesTarget)) break;
+            if (bytes > 0 && (request.IsLarge || bytes + length > Limits.EntryBytesTarget)) break;
             bytes += length;
-            isAlone = request.IsPatient;
+            isAlone = request.IsLarge;
         }
 
         var frame = bytes > 0 && _pending[end - 1] is { } last && last.Request.Frame.Length == bytes ? last.Request.Frame : default;
         var requests = frame.IsEmpty ? new byte[bytes] : frame;
-        var room = requests.Span;
-        var again = _cursor < _missedBefore;
-        var underWay = _bytesUnderWay + _patient.Bytes + bytes;
+        var destination = requests.Span;
+        var skipDeduplication = _cursor < _missedBefore;
+        var inFlight = _bytesInFlight + _large.Bytes + bytes;
         for (; _cursor < end; _cursor++)
         {
             if (_pending[_cursor] is not { } request) continue;
-            request.BytesUnderWay = underWay;
+            request.BytesInFlight = inFlight;
             request.Retries = 0;
-            room = room[Write(room, _cursor, request, now)..];
+            destination = destination[Write(destination, _cursor, request, now)..];
         }
 
-        if (bytes > 0) ready.ToLeader(_epoch.Leader, new Message.Forward(_epoch, requests, again));
+        if (bytes > 0) ready.ToLeader(_epoch.Leader, new Message.Forward(_epoch, requests, skipDeduplication));
     }
 
-    private void Repeat(Ready ready, Instant now)
+    private void Retransmit(Ready ready, Instant now)
     {
         _sweptAt = now;
         var buffer = new ArrayBufferWriter<byte>();
         for (var sequence = _pending.Low; sequence < _cursor && buffer.WrittenCount < Limits.EntryBytesTarget; sequence++)
         {
             if (_pending[sequence] is not { } request) continue;
-            if (request.SentAt + settings.RetryAfter(request.BytesUnderWay, request.Retries) > now) continue;
+            if (request.SentAt + settings.RetryAfter(request.BytesInFlight, request.Retries) > now) continue;
             request.Retries++;
             buffer.Advance(Write(buffer.GetSpan(RequestCodec.HeaderBytes + request.Length), sequence, request, now));
         }
 
-        if (buffer.WrittenCount > 0) ready.ToLeader(_epoch.Leader, new Message.Forward(_epoch, buffer.WrittenMemory, Again: false));
+        if (buffer.WrittenCount > 0)
+        {
+            ready.ToLeader(_epoch.Leader, new Message.Forward(_epoch, buffer.WrittenMemory, SkipDeduplication: false));
+        }
     }
 
     /// <summary>Encodes a request and marks it as sent.</summary>
     /// <returns>The number of bytes written.</returns>
-    private int Write(Span<byte> room, long sequence, PendingRequest request, Instant now)
+    private int Write(Span<byte> destination, long sequence, PendingRequest request, Instant now)
     {
         var commands = request.Request.Commands.Span;
-        RequestCodec.WriteHeader(room, _session, sequence, _pending.Low, request.Request.Count, commands.Length);
-        if (!commands.Overlaps(room)) commands.CopyTo(room[RequestCodec.HeaderBytes..]);
+        RequestCodec.WriteHeader(destination, _session, sequence, _pending.Low, request.Request.Count, commands.Length);
+        if (!commands.Overlaps(destination)) commands.CopyTo(destination[RequestCodec.HeaderBytes..]);
         request.Request.Frame = default;
         request.Sent = true;
         request.SentAt = now;
-        if (request.Turn != _turn && !request.IsPatient) _bytesUnderWay += request.Length;
-        request.Turn = _turn;
+        if (request.SendRound != _sendRound && !request.IsLarge) _bytesInFlight += request.Length;
+        request.SendRound = _sendRound;
         return RequestCodec.HeaderBytes + commands.Length;
     }
 
@@ -360,8 +366,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     {
         if (_pending.Take(sequence) is not { } request) return null;
         _pendingBytes -= request.Length;
-        if (request.IsPatient) _patient.End(request);
-        else if (request.Turn == _turn) _bytesUnderWay -= request.Length;
+        if (request.IsLarge) _large.End(request);
+        else if (request.SendRound == _sendRound) _bytesInFlight -= request.Length;
         return request;
     }
 

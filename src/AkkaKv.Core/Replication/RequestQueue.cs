@@ -9,16 +9,16 @@ namespace AkkaKv.Core.Replication;
 /// </summary>
 internal sealed class RequestQueue(int replicas, OperationSet known)
 {
-    private readonly Queue<ReadOnlyMemory<byte>> _pieces = new();
+    private readonly Queue<ReadOnlyMemory<byte>> _short = new();
     private readonly Queue<ReadOnlyMemory<byte>> _long = new();
     private readonly SeenRequests[] _seen = [.. Enumerable.Range(0, replicas).Select(static _ => new SeenRequests())];
     private readonly OperationReader _reader = new(known);
-    private bool _isTurnOfLong;
+    private bool _isLongNext;
 
     /// <summary>The cluster's feature level. Commands of a higher level are rejected (rule R22).</summary>
     public int Level { get; set; } = 1;
 
-    public bool IsEmpty => _pieces.Count == 0 && _long.Count == 0;
+    public bool IsEmpty => _short.Count == 0 && _long.Count == 0;
 
     /// <summary>The bytes of all queued requests.</summary>
     public long Bytes { get; private set; }
@@ -38,7 +38,7 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         {
             var isNew = request.SessionId == 0 || _seen[from.Slot].TryAdd(request.SessionId, request.Sequence, request.Low);
             var next = requests.Length - rest.Length;
-            if (!isNew && !forward.Again)
+            if (!isNew && !forward.SkipDeduplication)
             {
                 Add(requests[start..end]);
                 start = next;
@@ -56,24 +56,24 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
     /// <returns>The payload; empty if no request is eligible.</returns>
     public ReadOnlyMemory<byte> Take(bool mayBeLong)
     {
-        var isLong = mayBeLong && _long.Count > 0 && (_isTurnOfLong || _pieces.Count == 0);
-        _isTurnOfLong = !isLong;
-        if (!isLong) return _pieces.Count > 0 ? TakePieces() : default;
+        var isLong = mayBeLong && _long.Count > 0 && (_isLongNext || _short.Count == 0);
+        _isLongNext = !isLong;
+        if (!isLong) return _short.Count > 0 ? TakeShort() : default;
         var request = _long.Dequeue();
         Bytes -= request.Length;
         return request;
     }
 
-    private ReadOnlyMemory<byte> TakePieces()
+    private ReadOnlyMemory<byte> TakeShort()
     {
-        var first = _pieces.Dequeue();
+        var first = _short.Dequeue();
         Bytes -= first.Length;
         var length = first.Length;
         var count = 0;
-        foreach (var piece in _pieces)
+        foreach (var requests in _short)
         {
-            if (length + piece.Length > Limits.EntryBytesTarget) break;
-            length += piece.Length;
+            if (length + requests.Length > Limits.EntryBytesTarget) break;
+            length += requests.Length;
             count++;
         }
 
@@ -83,21 +83,21 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         var at = first.Length;
         for (; count > 0; count--)
         {
-            var piece = _pieces.Dequeue();
-            Bytes -= piece.Length;
-            piece.CopyTo(payload.AsMemory(at));
-            at += piece.Length;
+            var requests = _short.Dequeue();
+            Bytes -= requests.Length;
+            requests.CopyTo(payload.AsMemory(at));
+            at += requests.Length;
         }
 
         return payload;
     }
 
     /// <summary>Queues valid requests without further checks.</summary>
-    public void Add(ReadOnlyMemory<byte> piece)
+    public void Add(ReadOnlyMemory<byte> requests)
     {
-        if (piece.IsEmpty) return;
-        (piece.Length > Limits.ShortRequestBytesMax ? _long : _pieces).Enqueue(piece);
-        Bytes += piece.Length;
+        if (requests.IsEmpty) return;
+        (requests.Length > Limits.ShortRequestBytesMax ? _long : _short).Enqueue(requests);
+        Bytes += requests.Length;
     }
 
     /// <summary>

@@ -6,10 +6,10 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
     private SnapshotTransfer _transfer;
     private LogPosition _position;
     private long _length;
-    private long _handed;
+    private long _submitted;
     private long _written;
     private bool _installing;
-    private Instant _movedAt;
+    private Instant _lastProgressAt;
 
     /// <summary>The transfer in progress; null if there is none.</summary>
     public SnapshotTransfer? Transfer => _length > 0 ? _transfer : null;
@@ -33,15 +33,15 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
             _transfer = transfer;
             _position = chunk.Position;
             _length = chunk.Length;
-            _handed = _written = 0;
+            _submitted = _written = 0;
             Seed = (chunk.Seed, chunk.Cluster);
         }
 
-        if (chunk.Offset == _handed && !_installing && chunk.Bytes.Length > 0 && chunk.Bytes.Length <= _length - _handed)
+        if (chunk.Offset == _submitted && !_installing && chunk.Bytes.Length > 0 && chunk.Bytes.Length <= _length - _submitted)
         {
             ready.Effects.Add(new Effect.WriteSnapshot(_transfer, Seed.Cluster, _position, chunk.Offset, chunk.Bytes));
-            _handed += chunk.Bytes.Length;
-            _movedAt = now;
+            _submitted += chunk.Bytes.Length;
+            _lastProgressAt = now;
         }
         else
         {
@@ -52,7 +52,7 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
     /// <summary>Acknowledges the bytes that the host has written, and installs the snapshot when it is complete.</summary>
     public void OnWritten(SnapshotTransfer transfer, long written)
     {
-        if (Transfer != transfer || written <= _written || _handed < written) return;
+        if (Transfer != transfer || written <= _written || _submitted < written) return;
         _written = written;
         Acknowledge(done: false);
         if (_written < _length) return;
@@ -77,7 +77,7 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
     /// </summary>
     private bool MayBegin(SnapshotTransfer transfer, Instant now) =>
         !_installing && (Transfer is not { } current || transfer.Peer == current.Peer || transfer.Epoch > current.Epoch
-            || _movedAt + settings.TakeoverTimeout <= now);
+            || _lastProgressAt + settings.TakeoverTimeout <= now);
 
     private void Acknowledge(bool done) =>
         ready.ToReplica(_transfer.Peer, new Message.SnapshotAcknowledged(_transfer.Epoch, _transfer.Number, _written, done));

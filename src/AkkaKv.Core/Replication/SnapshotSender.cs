@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Replication;
 /// </summary>
 internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
 {
-    private readonly List<Sending> _sendings = [];
+    private readonly List<OutgoingTransfer> _transfers = [];
 
     /// <summary>The number of the last requested transfer. These are negative, to differ from those that the leader orders.</summary>
     private long _requested;
@@ -16,7 +16,7 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
         get
         {
             var wake = Instant.Never;
-            foreach (var sending in _sendings) wake = Instant.Min(wake, sending.MovedAt + settings.RetryInterval);
+            foreach (var outgoing in _transfers) wake = Instant.Min(wake, outgoing.LastProgressAt + settings.RetryInterval);
             return wake;
         }
     }
@@ -26,101 +26,101 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
     {
         var transfer = new SnapshotTransfer(order.Epoch, order.Transfer, order.To);
         if (Find(transfer) is not null) return;
-        if (_sendings.Find(sending => sending.Transfer.Peer == order.To) is { } older) Close(older);
-        _sendings.Add(new Sending(transfer, order.Seed, cluster, now));
+        if (_transfers.Find(outgoing => outgoing.Transfer.Peer == order.To) is { } older) Close(older);
+        _transfers.Add(new OutgoingTransfer(transfer, order.Seed, cluster, now));
         ready.Effects.Add(new Effect.OpenSnapshot(transfer, atLeast));
     }
 
     /// <summary>A diverged replica requests a snapshot (rule R25). A transfer to it that is in progress finishes first.</summary>
     public void OnRequest(ReplicaId from, Epoch epoch, ClusterId cluster, LogIndex atLeast, Instant now)
     {
-        if (_sendings.Exists(sending => sending.Transfer.Peer == from)) return;
+        if (_transfers.Exists(outgoing => outgoing.Transfer.Peer == from)) return;
         OnOrder(new Message.SendSnapshot(epoch, from, --_requested, StoreId.None), cluster, atLeast, now);
     }
 
     public void OnOpened(SnapshotTransfer transfer, LogPosition position, long length, Instant now)
     {
-        if (Find(transfer) is not { Length: 0 } sending)
+        if (Find(transfer) is not { Length: 0 } outgoing)
         {
             ready.Effects.Add(new Effect.CloseSnapshot(transfer)); // The transfer was cancelled.
             return;
         }
 
         Invariant.Holds(length > 0);
-        sending.Position = position;
-        sending.Length = length;
-        sending.MovedAt = now;
-        Pump(sending);
+        outgoing.Position = position;
+        outgoing.Length = length;
+        outgoing.LastProgressAt = now;
+        ReadChunks(outgoing);
     }
 
     public void OnRead(SnapshotTransfer transfer, long offset, ReadOnlyMemory<byte> bytes)
     {
-        if (Find(transfer) is not { } sending) return;
+        if (Find(transfer) is not { } outgoing) return;
         ready.ToReplica(transfer.Peer, new Message.SnapshotChunk(
-            transfer.Epoch, transfer.Number, sending.Position, sending.Length, offset, bytes, sending.Seed, sending.Cluster));
+            transfer.Epoch, transfer.Number, outgoing.Position, outgoing.Length, offset, bytes, outgoing.Seed, outgoing.Cluster));
     }
 
     public void OnAcknowledged(ReplicaId from, Message.SnapshotAcknowledged acknowledged, Instant now)
     {
-        if (Find(new SnapshotTransfer(acknowledged.Epoch, acknowledged.Transfer, from)) is not { } sending) return;
+        if (Find(new SnapshotTransfer(acknowledged.Epoch, acknowledged.Transfer, from)) is not { } outgoing) return;
         if (acknowledged.Done)
         {
-            Close(sending);
+            Close(outgoing);
             return;
         }
 
-        if (acknowledged.Offset > sending.Length) return;
-        sending.Reported = acknowledged.Offset;
-        if (acknowledged.Offset <= sending.Acknowledged) return;
-        sending.Acknowledged = acknowledged.Offset;
-        sending.Next = Math.Max(sending.Next, acknowledged.Offset);
-        sending.MovedAt = now;
-        Pump(sending);
+        if (acknowledged.Offset > outgoing.Length) return;
+        outgoing.Reported = acknowledged.Offset;
+        if (acknowledged.Offset <= outgoing.Acknowledged) return;
+        outgoing.Acknowledged = acknowledged.Offset;
+        outgoing.Next = Math.Max(outgoing.Next, acknowledged.Offset);
+        outgoing.LastProgressAt = now;
+        ReadChunks(outgoing);
     }
 
     public void Tick(Instant now)
     {
-        foreach (var sending in _sendings)
+        foreach (var outgoing in _transfers)
         {
-            if (sending.Length == 0 || now < sending.MovedAt + settings.RetryInterval) continue;
-            sending.MovedAt = now;
+            if (outgoing.Length == 0 || now < outgoing.LastProgressAt + settings.RetryInterval) continue;
+            outgoing.LastProgressAt = now;
 
             // A receiver that reports less than before has restarted or ran out of disk space, so the transfer goes back too.
-            sending.Acknowledged = Math.Min(sending.Acknowledged, sending.Reported);
+            outgoing.Acknowledged = Math.Min(outgoing.Acknowledged, outgoing.Reported);
 
             // If the snapshot is complete but not installed yet, resending the last byte polls the receiver.
-            var repeat = sending.Acknowledged == sending.Length ? Math.Max(0, sending.Length - 1) : sending.Acknowledged;
-            sending.Next = repeat;
-            Pump(sending);
+            var repeat = outgoing.Acknowledged == outgoing.Length ? Math.Max(0, outgoing.Length - 1) : outgoing.Acknowledged;
+            outgoing.Next = repeat;
+            ReadChunks(outgoing);
         }
     }
 
     public void CloseAll()
     {
-        foreach (var sending in _sendings) ready.Effects.Add(new Effect.CloseSnapshot(sending.Transfer));
-        _sendings.Clear();
+        foreach (var outgoing in _transfers) ready.Effects.Add(new Effect.CloseSnapshot(outgoing.Transfer));
+        _transfers.Clear();
     }
 
-    private void Pump(Sending sending)
+    private void ReadChunks(OutgoingTransfer outgoing)
     {
         var window = (long)settings.SnapshotChunkBytes * Limits.SnapshotChunksInFlightMax;
-        while (sending.Next < sending.Length && sending.Next - sending.Acknowledged < window)
+        while (outgoing.Next < outgoing.Length && outgoing.Next - outgoing.Acknowledged < window)
         {
-            var length = (int)Math.Min(settings.SnapshotChunkBytes, sending.Length - sending.Next);
-            ready.Effects.Add(new Effect.ReadSnapshot(sending.Transfer, sending.Next, length));
-            sending.Next += length;
+            var length = (int)Math.Min(settings.SnapshotChunkBytes, outgoing.Length - outgoing.Next);
+            ready.Effects.Add(new Effect.ReadSnapshot(outgoing.Transfer, outgoing.Next, length));
+            outgoing.Next += length;
         }
     }
 
-    private void Close(Sending sending)
+    private void Close(OutgoingTransfer outgoing)
     {
-        _sendings.Remove(sending);
-        ready.Effects.Add(new Effect.CloseSnapshot(sending.Transfer));
+        _transfers.Remove(outgoing);
+        ready.Effects.Add(new Effect.CloseSnapshot(outgoing.Transfer));
     }
 
-    private Sending? Find(SnapshotTransfer transfer) => _sendings.Find(sending => sending.Transfer == transfer);
+    private OutgoingTransfer? Find(SnapshotTransfer transfer) => _transfers.Find(outgoing => outgoing.Transfer == transfer);
 
-    private sealed class Sending(SnapshotTransfer transfer, StoreId seed, ClusterId cluster, Instant now)
+    private sealed class OutgoingTransfer(SnapshotTransfer transfer, StoreId seed, ClusterId cluster, Instant now)
     {
         public SnapshotTransfer Transfer { get; } = transfer;
 
@@ -140,6 +140,6 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
 
         public long Next { get; set; }
 
-        public Instant MovedAt { get; set; } = now;
+        public Instant LastProgressAt { get; set; } = now;
     }
 }

@@ -11,8 +11,8 @@ internal sealed class Takeover
     private readonly ReplicationSettings _settings;
     private readonly ProtocolRules _rules;
     private readonly Message.Promised?[] _promises;
-    private readonly StoreId[] _blank;
-    private readonly Epoch _blankIn;
+    private readonly StoreId[] _uninitialized;
+    private readonly Epoch _uninitializedIn;
     private readonly Instant[] _leasesEnd;
     private readonly Instant[] _heardAt;
     private Instant? _heardMajorityAt;
@@ -21,8 +21,10 @@ internal sealed class Takeover
     /// <param name="settings">The replication settings.</param>
     /// <param name="rules">The protocol rules.</param>
     /// <param name="epoch">The epoch to acquire.</param>
-    /// <param name="knownBlank">The stores that were known to be uninitialized before any replica could learn of this epoch.</param>
-    public Takeover(ReplicationSettings settings, ProtocolRules rules, Epoch epoch, BlankStores knownBlank)
+    /// <param name="knownUninitialized">
+    /// The stores that were known to be uninitialized before any replica could learn of this epoch.
+    /// </param>
+    public Takeover(ReplicationSettings settings, ProtocolRules rules, Epoch epoch, UninitializedStores knownUninitialized)
     {
         _settings = settings;
         _rules = rules;
@@ -30,16 +32,16 @@ internal sealed class Takeover
         _promises = new Message.Promised?[settings.ReplicaCount];
         _leasesEnd = new Instant[settings.ReplicaCount];
         _heardAt = new Instant[settings.ReplicaCount];
-        _blank = new StoreId[settings.ReplicaCount];
-        knownBlank.BySlot.CopyTo(_blank);
-        _blankIn = knownBlank.In;
-        KnownBlank = [.. _blank.Select(static store => store != StoreId.None)];
+        _uninitialized = new StoreId[settings.ReplicaCount];
+        knownUninitialized.BySlot.CopyTo(_uninitialized);
+        _uninitializedIn = knownUninitialized.In;
+        KnownUninitialized = [.. _uninitialized.Select(static store => store != StoreId.None)];
     }
 
     public Epoch Epoch { get; }
 
     /// <summary>For each slot, whether its store was known to be uninitialized before this epoch began.</summary>
-    public bool[] KnownBlank { get; }
+    public bool[] KnownUninitialized { get; }
 
     /// <summary>The time on the leader's clock by which all leases of older epochs have expired.</summary>
     public Instant LeasesEnd { get; private set; }
@@ -63,10 +65,10 @@ internal sealed class Takeover
 
     public bool HasPromised(ReplicaId replica) => _promises[replica.Slot] is not null;
 
-    public bool IsBlank(ReplicaId replica) => _blank[replica.Slot] != StoreId.None && !HasPromised(replica);
+    public bool IsUninitialized(ReplicaId replica) => _uninitialized[replica.Slot] != StoreId.None && !HasPromised(replica);
 
     /// <summary>Returns the store that promised or reported that it is uninitialized.</summary>
-    public StoreId StoreOf(ReplicaId replica) => _promises[replica.Slot]?.Store ?? _blank[replica.Slot];
+    public StoreId StoreOf(ReplicaId replica) => _promises[replica.Slot]?.Store ?? _uninitialized[replica.Slot];
 
     public void OnPromised(ReplicaId from, Message.Promised promised, Instant now)
     {
@@ -76,11 +78,11 @@ internal sealed class Takeover
         _leasesEnd[from.Slot] = _rules.LeasesEnd(now, promised.SinceAck, _settings.LeaseWait);
     }
 
-    public void OnBlank(ReplicaId from, StoreId store)
+    public void OnUninitialized(ReplicaId from, StoreId store)
     {
-        if (_blank[from.Slot] == store) return;
-        KnownBlank[from.Slot] = false;
-        _blank[from.Slot] = store;
+        if (_uninitialized[from.Slot] == store) return;
+        KnownUninitialized[from.Slot] = false;
+        _uninitialized[from.Slot] = store;
     }
 
     /// <summary>
@@ -106,10 +108,10 @@ internal sealed class Takeover
         if (_promises[_settings.Self.Slot] is null || count < _settings.Majority) return false;
         _heardMajorityAt ??= now;
         if (!FindTime(now) && count < _settings.ReplicaCount && now < _heardMajorityAt + _settings.RetryInterval) return false;
-        if (Best.Last.Epoch != _blankIn) ForgetBlank();
+        if (Best.Last.Epoch != _uninitializedIn) ForgetUninitialized();
         LeasesEnd = now;
-        var blank = KnownBlank.Where((isKnown, slot) => isKnown && _promises[slot] is null).Count();
-        if (_rules.AllPromised(count + blank, _settings.ReplicaCount)) return true;
+        var uninitialized = KnownUninitialized.Where((isKnown, slot) => isKnown && _promises[slot] is null).Count();
+        if (_rules.AllPromised(count + uninitialized, _settings.ReplicaCount)) return true;
         for (var slot = 0; slot < _promises.Length; slot++)
         {
             if (_promises[slot] is not null) LeasesEnd = Instant.Max(LeasesEnd, _leasesEnd[slot]);
@@ -126,15 +128,15 @@ internal sealed class Takeover
             if (_promises[slot] is { } promise) readings.Add(promise.Clocks.After(now - _heardAt[slot]));
         }
 
-        Time = ClusterClock.Begin(CollectionsMarshal.AsSpan(readings), _promises.Length, Best.LastStamp, out var isCertain);
+        Time = ClusterClock.ChooseInitialTime(CollectionsMarshal.AsSpan(readings), _promises.Length, Best.LastTimestamp, out var isCertain);
         return isCertain;
     }
 
     /// <summary>Forgets the uninitialized stores, because another leader has led since. They may have been seeded and lost again.</summary>
-    private void ForgetBlank()
+    private void ForgetUninitialized()
     {
-        Array.Clear(_blank);
-        Array.Clear(KnownBlank);
+        Array.Clear(_uninitialized);
+        Array.Clear(KnownUninitialized);
     }
 
     private void FindBest()
@@ -155,7 +157,7 @@ internal sealed class Takeover
 /// <summary>The uninitialized stores that a leader found.</summary>
 /// <param name="In">The epoch in which it found them.</param>
 /// <param name="BySlot">The store of each slot, or <see cref="StoreId.None"/> if it is initialized. The array is empty if all are.</param>
-internal sealed record BlankStores(Epoch In, StoreId[] BySlot)
+internal sealed record UninitializedStores(Epoch In, StoreId[] BySlot)
 {
-    public static BlankStores None { get; } = new(Epoch.None, []);
+    public static UninitializedStores None { get; } = new(Epoch.None, []);
 }

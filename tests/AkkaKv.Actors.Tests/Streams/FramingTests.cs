@@ -173,7 +173,8 @@ public sealed class FramingTests
         return frame;
     }
 
-    private static PeerMessage Requests(int bytes) => new(Sender, Part.Replica, new Message.Forward(default, Noise(bytes), Again: true));
+    private static PeerMessage Requests(int bytes) =>
+        new(Sender, Part.Replica, new Message.Forward(default, Noise(bytes), SkipDeduplication: true));
 
     private static PeerMessage LongEntries()
     {

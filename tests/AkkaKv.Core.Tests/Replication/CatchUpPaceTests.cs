@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Tests.Replication;
 public sealed class CatchUpPaceTests
 {
     private static readonly Instant Start = new(1_000_000_000);
-    private readonly CatchUpPace _pace = new();
+    private readonly CatchUpThrottle _pace = new();
     private Instant _now = Start;
     private long _upTo = 1_000;
     private long _end = 100_000;
@@ -15,9 +15,9 @@ public sealed class CatchUpPaceTests
     {
         Piece(took: 20, entries: 100, grown: 10);
 
-        Assert.True(_pace.Rests(_now));
-        Assert.Equal(_now + TimeSpan.FromMilliseconds(20), _pace.RestsUntil);
-        Assert.False(_pace.Rests(_now + TimeSpan.FromMilliseconds(20)));
+        Assert.True(_pace.IsPaused(_now));
+        Assert.Equal(_now + TimeSpan.FromMilliseconds(20), _pace.PausedUntil);
+        Assert.False(_pace.IsPaused(_now + TimeSpan.FromMilliseconds(20)));
     }
 
     [Fact]
@@ -25,7 +25,7 @@ public sealed class CatchUpPaceTests
     {
         Piece(took: 3_000, entries: 100, grown: 10);
 
-        Assert.Equal(_now + TimeSpan.FromMilliseconds(100), _pace.RestsUntil);
+        Assert.Equal(_now + TimeSpan.FromMilliseconds(100), _pace.PausedUntil);
     }
 
     [Theory]
@@ -37,8 +37,8 @@ public sealed class CatchUpPaceTests
         for (var i = 0; i < 5; i++)
         {
             Piece(took: 20, entries: 100, grown);
-            Assert.True(_pace.RestsUntil is null, reason);
-            shares.Add(_pace.Share);
+            Assert.True(_pace.PausedUntil is null, reason);
+            shares.Add(_pace.Divisor);
         }
 
         Assert.Equal([8, 4, 2, 1, 1], shares);
@@ -53,21 +53,21 @@ public sealed class CatchUpPaceTests
         Piece(took: 20, entries: 100, grown: 60);
         for (var i = 0; i < 5; i++) Piece(took, entries: 100, grown: 10);
 
-        Assert.True(share == _pace.Share, reason);
+        Assert.True(share == _pace.Divisor, reason);
     }
 
     [Fact]
     public void Clients_that_begin_to_write_get_their_turn()
     {
         for (var i = 0; i < 5; i++) Piece(took: 20, entries: 100, grown: 0);
-        Assert.Equal(1, _pace.Share);
+        Assert.Equal(1, _pace.Divisor);
 
         var shares = new List<int>();
         for (var i = 0; i < 3; i++)
         {
             Piece(took: 5, entries: 1_000, grown: 10);
-            Assert.True(_pace.Rests(_now));
-            shares.Add(_pace.Share);
+            Assert.True(_pace.IsPaused(_now));
+            shares.Add(_pace.Divisor);
         }
 
         Assert.Equal([2, 4, 4], shares);
@@ -80,7 +80,7 @@ public sealed class CatchUpPaceTests
         _end += 80;
         Piece(took: 20, entries: 100, grown: 10);
 
-        Assert.Null(_pace.RestsUntil);
+        Assert.Null(_pace.PausedUntil);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class CatchUpPaceTests
         _pace.Reset();
         Piece(took: 20, entries: 100, grown: 10);
 
-        Assert.True(_pace.Rests(_now));
+        Assert.True(_pace.IsPaused(_now));
     }
 
     [Fact]
@@ -162,10 +162,10 @@ public sealed class CatchUpPaceTests
 
     private void Piece(int took, int entries, int grown)
     {
-        _pace.Begin(_now, new LogIndex(_upTo), new LogIndex(_end));
+        _pace.BeginBatch(_now, new LogIndex(_upTo), new LogIndex(_end));
         _now += TimeSpan.FromMilliseconds(took);
         _upTo += entries;
         _end += grown;
-        _pace.Done(_now, new LogIndex(_upTo), new LogIndex(_end));
+        _pace.EndBatch(_now, new LogIndex(_upTo), new LogIndex(_end));
     }
 }

@@ -29,7 +29,7 @@ public sealed class ClusterClockTests
             ? new ClockReading(long.Parse(text[..^1]) * 1_000_000, long.Parse(text[..^1]) * 1_000_000)
             : new ClockReading(0, long.Parse(text) * 1_000_000));
 
-        Assert.Equal(time * 1_000_000L, ClusterClock.Begin([.. clocks], 3, lastStamp * 1000L, out var certain));
+        Assert.Equal(time * 1_000_000L, ClusterClock.ChooseInitialTime([.. clocks], 3, lastStamp * 1000L, out var certain));
         Assert.Equal(isCertain, certain);
     }
 

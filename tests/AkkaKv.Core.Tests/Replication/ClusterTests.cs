@@ -42,7 +42,7 @@ public sealed class ClusterTests
     {
         var cluster = new TestCluster();
         foreach (var server in cluster.Servers) server.Start();
-        cluster.Loses = static (_, mail) => mail.Message is Message.Found && mail.To.Slot != 0;
+        cluster.Loses = static (_, mail) => mail.Message is Message.Promote && mail.To.Slot != 0;
         cluster.Servers[0].Lead();
         cluster.Run(50);
         Assert.Equal(StoreMode.Voter, cluster.Servers[0].Store.Mode);

@@ -20,10 +20,10 @@ public sealed class EntryTrailTests
         trail.OnApplying(new LogIndex(1), _clock.Now);
         Pass(1);
 
-        Assert.Equal(new EntryTimes(Milliseconds(6), Milliseconds(3), Milliseconds(1)), trail.OfApplied);
+        Assert.Equal(new EntryTimes(Milliseconds(6), Milliseconds(3), Milliseconds(1)), trail.AppliedTimes);
 
         trail.OnApplying(new LogIndex(2), _clock.Now);
-        Assert.Equal(new EntryTimes(Milliseconds(6), null, Milliseconds(0)), trail.OfApplied);
+        Assert.Equal(new EntryTimes(Milliseconds(6), null, Milliseconds(0)), trail.AppliedTimes);
     }
 
     [Fact]
@@ -36,9 +36,9 @@ public sealed class EntryTrailTests
         trail.OnReceived(new LogIndex(2));
 
         trail.OnApplying(new LogIndex(1), _clock.Now);
-        Assert.Null(trail.OfApplied);
+        Assert.Null(trail.AppliedTimes);
         trail.OnApplying(new LogIndex(2), _clock.Now);
-        Assert.Equal(Milliseconds(0), trail.OfApplied!.Received);
+        Assert.Equal(Milliseconds(0), trail.AppliedTimes!.Received);
     }
 
     [Fact]
@@ -48,19 +48,19 @@ public sealed class EntryTrailTests
         _isTraced = false;
         trail.OnReceived(new LogIndex(1));
         trail.OnApplying(new LogIndex(1), _clock.Now);
-        Assert.Null(trail.OfApplied);
+        Assert.Null(trail.AppliedTimes);
 
         _isTraced = true;
-        for (var i = 2; i < 3 * EntryTrail.EntriesMax; i++) trail.OnReceived(new LogIndex(i));
+        for (var i = 2; i < 3 * EntryTracer.EntriesMax; i++) trail.OnReceived(new LogIndex(i));
         trail.OnApplying(new LogIndex(2), _clock.Now);
-        Assert.Null(trail.OfApplied);
-        trail.OnApplying(new LogIndex((3 * EntryTrail.EntriesMax) - 1), _clock.Now);
-        Assert.NotNull(trail.OfApplied);
+        Assert.Null(trail.AppliedTimes);
+        trail.OnApplying(new LogIndex((3 * EntryTracer.EntriesMax) - 1), _clock.Now);
+        Assert.NotNull(trail.AppliedTimes);
     }
 
     private void Pass(int milliseconds) => _clock.Now += Milliseconds(milliseconds);
 
     private static TimeSpan Milliseconds(int count) => TimeSpan.FromMilliseconds(count);
 
-    private EntryTrail Trail() => new(new WriteTimes { AreTraced = () => _isTraced }, _clock);
+    private EntryTracer Trail() => new(new WriteTimes { AreTraced = () => _isTraced }, _clock);
 }

@@ -86,14 +86,14 @@ public sealed class ExpiryTests
         cluster.Run(3000);
         cluster.Servers[0].Clock.Ahead = TimeSpan.FromDays(1);
         cluster.Run(10_000);
-        var off = Assert.Single(cluster.Servers[0].Notices.OfType<Notice.ClockOff>());
+        var off = Assert.Single(cluster.Servers[0].Notices.OfType<Notice.ClockSkewed>());
         Assert.InRange(off.Ahead.TotalSeconds, 86_399, 86_401);
 
         cluster.Servers[0].Clock.Ahead = default;
         cluster.Run(10_000);
-        Assert.Single(cluster.Servers[0].Notices.OfType<Notice.ClockOff>());
-        Assert.Single(cluster.Servers[0].Notices.OfType<Notice.ClockRight>());
-        Assert.DoesNotContain(cluster.Servers.Skip(1), static server => server.Notices.OfType<Notice.ClockOff>().Any());
+        Assert.Single(cluster.Servers[0].Notices.OfType<Notice.ClockSkewed>());
+        Assert.Single(cluster.Servers[0].Notices.OfType<Notice.ClockRecovered>());
+        Assert.DoesNotContain(cluster.Servers.Skip(1), static server => server.Notices.OfType<Notice.ClockSkewed>().Any());
     }
 
     [Theory]
@@ -124,7 +124,7 @@ public sealed class ExpiryTests
         cluster.Heal();
         cluster.Run(3000);
         Assert.NotEmpty(waiting);
-        Assert.Empty(frozen.Notices.OfType<Notice.ClockOff>());
+        Assert.Empty(frozen.Notices.OfType<Notice.ClockSkewed>());
     }
 
     /// <summary>Writes a key, and returns how many of the running servers still have it, which must agree.</summary>

@@ -22,7 +22,7 @@ public sealed class FullDiskTests
         Assert.Equal(ReplyStatus.Committed, Settle(Delete(1)));
         Assert.Equal("(none)", _cluster.LocalGet(2, "k"));
 
-        foreach (var server in _cluster.Servers) server.Replica!.OnRoom(DiskRoom.Enough);
+        foreach (var server in _cluster.Servers) server.Replica!.OnDiskSpace(DiskRoom.Enough);
         _cluster.Run(200);
         Assert.Equal(ReplyStatus.Committed, Settle(_cluster.Put(1, "k", "w")));
     }
@@ -62,11 +62,11 @@ public sealed class FullDiskTests
     public void A_leader_whose_disk_alone_is_full_should_be_somewhere_else()
     {
         Fill(0);
-        Assert.False(_cluster.Servers[0].Leader!.IsMisplaced);
+        Assert.False(_cluster.Servers[0].Leader!.ShouldStepDown);
         _cluster.Run(10_000);
-        Assert.True(_cluster.Servers[0].Leader!.IsMisplaced);
+        Assert.True(_cluster.Servers[0].Leader!.ShouldStepDown);
         Fill(1, 2);
-        Assert.False(_cluster.Servers[0].Leader!.IsMisplaced);
+        Assert.False(_cluster.Servers[0].Leader!.ShouldStepDown);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class FullDiskTests
 
     private void Fill(params int[] slots)
     {
-        foreach (var slot in slots) _cluster.Servers[slot].Replica!.OnRoom(DiskRoom.Short);
+        foreach (var slot in slots) _cluster.Servers[slot].Replica!.OnDiskSpace(DiskRoom.Short);
         _cluster.Run(200);
     }
 

@@ -136,7 +136,7 @@ public sealed class LongRequestTests
         forwarder.OnResult(1, 1, RequestOutcome.Executed, "+OK\r\n"u8.ToArray(), Limits.EntryWorkBytesMax);
         Assert.True(greedy.Reply!.Value.TookLong);
 
-        forwarder.Rest(now, took);
+        forwarder.PauseLargeRequests(now, took);
         forwarder.Add(RequestOf(new TestReply(), greedy.Reply.Value.TookLong), now);
         forwarder.Add(RequestOf(new TestReply(), givesWay: false), now);
         ready.Clear();
@@ -145,7 +145,7 @@ public sealed class LongRequestTests
         Assert.Equal(now + took, forwarder.NextWake(leaderHeard: true));
 
         ready.Clear();
-        forwarder.Rest(now + took, took); // Others took long as well.
+        forwarder.PauseLargeRequests(now + took, took); // Others took long as well.
         forwarder.Send(epoch, ready, now + took);
         Assert.Single(ready.Send);
     }
@@ -184,7 +184,7 @@ public sealed class LongRequestTests
     private static RequestForwarder NewForwarder()
     {
         var settings = new ReplicationSettings { Self = new ReplicaId(0), ReplicaCount = 3, Configuration = 1 };
-        return new RequestForwarder(settings, 7, new EntryTrail(settings.Times, new TestClock()));
+        return new RequestForwarder(settings, 7, new EntryTracer(settings.Times, new TestClock()));
     }
 
     private static ClientRequest RequestOf(TestReply reply, bool givesWay)

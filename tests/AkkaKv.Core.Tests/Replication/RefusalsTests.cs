@@ -4,7 +4,7 @@ namespace AkkaKv.Core.Tests.Replication;
 
 public sealed class RefusalsTests
 {
-    private readonly Refusals _refusals = new();
+    private readonly ConfigurationMismatchLog _refusals = new();
     private readonly List<Notice> _notices = [];
     private Instant _now = new(1_000_000_000);
 
@@ -39,7 +39,7 @@ public sealed class RefusalsTests
         Assert.InRange(cluster.Servers[2].Notices.Count(static notice => notice is Notice.ConfigurationRefused), 1, 3);
     }
 
-    private void Tell(Notice.ConfigurationRefused refused) => _refusals.Tell(_notices, refused, _now);
+    private void Tell(Notice.ConfigurationRefused refused) => _refusals.Report(_notices, refused, _now);
 
     private static Notice.ConfigurationRefused Refused(byte slot, ulong theirs) =>
         new(new ReplicaId(slot), ClusterId.None, ClusterId.None, 42, theirs);

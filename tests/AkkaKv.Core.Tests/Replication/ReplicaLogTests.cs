@@ -65,7 +65,7 @@ public sealed class ReplicaLogTests
         Assert.Equal(model.Count, log.Last.Index - log.Base.Index);
         if (model.Count == 0) return;
         Assert.Equal(model[^1].Position, log.Last);
-        Assert.Equal(model[^1].Stamp, log.LastStamp);
+        Assert.Equal(model[^1].Stamp, log.LastTimestamp);
 
         var place = random.Below(model.Count);
         var expected = model[place];

@@ -34,7 +34,7 @@ public sealed partial class ReplicaRuleTests
         Step(Replicate(E1, LogPosition.Start, 0, Put(E1, 1, "a"), Put(E1, 2, "b")));
         Persist();
         var heartbeat = Heartbeat(E1, 1) with { Peers = [Of(0, 9), Of(2, acknowledged)] };
-        if (ends) Assert.Throws<StoreWentBackException>(() => Step(heartbeat));
+        if (ends) Assert.Throws<StoreRolledBackException>(() => Step(heartbeat));
         else Assert.IsType<Message.HeartbeatAcknowledged>(Assert.Single(Step(heartbeat)));
     }
 
@@ -42,7 +42,7 @@ public sealed partial class ReplicaRuleTests
     public void A_store_that_is_taken_to_have_promised_what_it_does_not_know_ends_the_process()
     {
         Promise(E1);
-        Assert.Throws<StoreWentBackException>(() => Step(Heartbeat(E2, 1)));
+        Assert.Throws<StoreRolledBackException>(() => Step(Heartbeat(E2, 1)));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed partial class ReplicaRuleTests
         var other = new StoreId(new Guid(4, 5, 6, new byte[8]));
         Assert.Empty(Step(new Message.Replaced(E1, other, Store)));
         Assert.Empty(Step(new Message.Replaced(E2, Store, other)));
-        Assert.Throws<StoreWentBackException>(() => Step(new Message.Replaced(E1, Store, other)));
+        Assert.Throws<StoreRolledBackException>(() => Step(new Message.Replaced(E1, Store, other)));
     }
 
     [Fact]

@@ -235,7 +235,7 @@ public sealed partial class ReplicaRuleTests
         {
             blank.Ready.Clear();
             blank.Step(Leader, message);
-            Assert.IsType<Message.Blank>(Assert.Single(blank.Ready.Send).Message);
+            Assert.IsType<Message.Uninitialized>(Assert.Single(blank.Ready.Send).Message);
             Assert.Empty(blank.Ready.Persist);
         }
     }

@@ -112,7 +112,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             else if (known.Leader != leader) throw new SafetyViolationException($"I1: two leaders have the epoch {epoch}");
         }
 
-        if (leader.LastMade is var (position, stamp)) CheckStamp(position, stamp);
+        if (leader.LastAppended is var (position, stamp)) CheckStamp(position, stamp);
         var commit = new LogPosition(epoch, leader.CommitIndex);
         if (commit == server.LeaderCommitSeen || commit.Index == LogIndex.Zero) return;
         server.LeaderCommitSeen = commit;

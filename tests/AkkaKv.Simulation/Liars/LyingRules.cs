@@ -74,11 +74,11 @@ internal sealed class LyingRules : ProtocolRules
 
     public override bool RevokeForgetsAnchors => !RevokeKeepsAnchors;
 
-    public override long QuestionsFrom(long nonce) => NumbersQuestionsAnew ? 0 : base.QuestionsFrom(nonce);
+    public override long FirstReadId(long nonce) => NumbersQuestionsAnew ? 0 : base.FirstReadId(nonce);
 
     public override LogIndex ReadIndexOf(LogIndex pending) => ReadsIgnorePending ? LogIndex.Zero : base.ReadIndexOf(pending);
 
-    public override long StampOf(long time, long wall) => StampsByOwnClock ? wall : base.StampOf(time, wall);
+    public override long TimestampOf(long time, long wall) => StampsByOwnClock ? wall : base.TimestampOf(time, wall);
 
     public override bool IsBetter(Message.Promised candidate, Message.Promised best) =>
         Better?.Invoke(candidate, best) ?? base.IsBetter(candidate, best);
@@ -86,8 +86,8 @@ internal sealed class LyingRules : ProtocolRules
     public override Instant LeasesEnd(Instant received, TimeSpan sinceAck, TimeSpan wait) =>
         WaitsForNoLease ? received : base.LeasesEnd(received, sinceAck, wait);
 
-    public override bool AllPromised(int promisedOrBlank, int replicas) =>
-        All?.Invoke(promisedOrBlank, replicas) ?? base.AllPromised(promisedOrBlank, replicas);
+    public override bool AllPromised(int promisedOrUninitialized, int replicas) =>
+        All?.Invoke(promisedOrUninitialized, replicas) ?? base.AllPromised(promisedOrUninitialized, replicas);
 
     public override bool MayCount(LogIndex index, LogIndex barrier) => CountsOldEntries || base.MayCount(index, barrier);
 
@@ -100,15 +100,16 @@ internal sealed class LyingRules : ProtocolRules
     public override bool IsCaughtUp(LogIndex held, LogIndex commit, LogIndex barrier) =>
         GrantsToLaggards ? barrier <= commit : base.IsCaughtUp(held, commit, barrier);
 
-    public override Instant ReckonUntil(Instant acknowledged, TimeSpan wait) =>
-        Reckon?.Invoke(acknowledged, wait) ?? base.ReckonUntil(acknowledged, wait);
+    public override Instant AssumeLeaseUntil(Instant acknowledged, TimeSpan wait) =>
+        Reckon?.Invoke(acknowledged, wait) ?? base.AssumeLeaseUntil(acknowledged, wait);
 
     public override bool KnowsCommit(LogIndex commit, LogIndex barrier) => KnowsCommitAtOnce || base.KnowsCommit(commit, barrier);
 
     public override ulong ConfirmingSequence(ulong lastSent) => ConfirmsByOldHeartbeats ? 1 : base.ConfirmingSequence(lastSent);
 
-    public override bool MaySeed(bool knownBlankBefore, int promised, int blank, int replicas) =>
-        Seed?.Invoke(knownBlankBefore, promised, blank, replicas) ?? base.MaySeed(knownBlankBefore, promised, blank, replicas);
+    public override bool MaySeed(bool knownUninitializedBefore, int promised, int uninitialized, int replicas) =>
+        Seed?.Invoke(knownUninitializedBefore, promised, uninitialized, replicas)
+            ?? base.MaySeed(knownUninitializedBefore, promised, uninitialized, replicas);
 
     public override LogIndex Received(LogIndex known, long knownIncarnation, LogIndex reported, long incarnation) =>
         KeepsReceivedOfEarlierRuns ? LogIndex.Max(known, reported) : base.Received(known, knownIncarnation, reported, incarnation);

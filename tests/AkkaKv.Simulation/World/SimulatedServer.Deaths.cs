@@ -77,7 +77,7 @@ internal sealed partial class SimulatedServer
         IsDamaged = true;
     }
 
-    private void RefuseDisk(StoreWentBackException found)
+    private void RefuseDisk(StoreRolledBackException found)
     {
         if (!WasPutBack) throw new SafetyViolationException($"H33: {Id} refuses a disk that nobody put back: {found.Message}", found);
         _store!.MarkDistrusted(found.Message);

@@ -255,7 +255,7 @@ internal sealed partial class SimulatedServer
         if (_room == room) return;
         _room = room;
         _cluster.Trace.Say($"{Id} has room on its disk: {room}");
-        PostToReplica(() => replica.OnRoom(room));
+        PostToReplica(() => replica.OnDiskSpace(room));
     }
 
     private void ForgetProcess()

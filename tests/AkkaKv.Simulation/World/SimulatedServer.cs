@@ -196,7 +196,7 @@ internal sealed partial class SimulatedServer
         {
             _replicaMail.Empty();
         }
-        catch (StoreWentBackException found)
+        catch (StoreRolledBackException found)
         {
             RefuseDisk(found);
             return;
@@ -231,7 +231,7 @@ internal sealed partial class SimulatedServer
         _cluster.Checks.OnLeaderStep(this, leader);
         MaybePause();
         SendAll(leader.Ready);
-        if (leader.IsMisplaced) StopLeader(cleanly: true); // Another server must have the leadership.
+        if (leader.ShouldStepDown) StopLeader(cleanly: true); // Another server must have the leadership.
     }
 
     private void Wake(Mailbox mail, Instant instant, Action process)

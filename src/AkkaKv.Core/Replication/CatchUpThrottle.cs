@@ -8,14 +8,14 @@ namespace AkkaKv.Core.Replication;
 /// Batches start small, because a process that has just started is slow, and grow while they complete quickly. There is no pause when the
 /// log is idle, or when it grows so fast that the gap would widen: the batch size then doubles until nothing is throttled.
 /// </remarks>
-internal sealed class CatchUpPace
+internal sealed class CatchUpThrottle
 {
-    private const int SmallestShare = 16;
-    private const int LargestGentleShare = 4;
+    private const int MaxDivisor = 16;
+    private const int MinThrottledDivisor = 4;
 
-    private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Quick = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FastBatch = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan SlowBatch = TimeSpan.FromMilliseconds(20);
 
     private Instant _began;
 
@@ -23,21 +23,21 @@ internal sealed class CatchUpPace
     private (LogIndex UpTo, LogIndex End)? _last;
 
     /// <summary>The earliest start of the next batch; null if it may start at once.</summary>
-    public Instant? RestsUntil { get; private set; }
+    public Instant? PausedUntil { get; private set; }
 
     /// <summary>A batch is the message size divided by this number. At 1, messages are pipelined without waiting for replies.</summary>
-    public int Share { get; private set; } = SmallestShare;
+    public int Divisor { get; private set; } = MaxDivisor;
 
     /// <summary>Whether a catch-up is in progress.</summary>
-    public bool IsUnderWay => _last is not null;
+    public bool IsActive => _last is not null;
 
-    public bool Rests(Instant now) => now < RestsUntil;
+    public bool IsPaused(Instant now) => now < PausedUntil;
 
     /// <summary>Records the start of a batch.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="from">The last entry before the batch.</param>
     /// <param name="end">The end of the log that is being caught up with.</param>
-    public void Begin(Instant now, LogIndex from, LogIndex end)
+    public void BeginBatch(Instant now, LogIndex from, LogIndex end)
     {
         _began = now;
         _last ??= (from, end);
@@ -47,28 +47,28 @@ internal sealed class CatchUpPace
     /// <param name="now">The current time.</param>
     /// <param name="upTo">The last entry of the batch.</param>
     /// <param name="end">The current end of the log.</param>
-    public void Done(Instant now, LogIndex upTo, LogIndex end)
+    public void EndBatch(Instant now, LogIndex upTo, LogIndex end)
     {
-        Invariant.Holds(IsUnderWay);
+        Invariant.Holds(IsActive);
         var (from, before) = _last!.Value;
         var (caughtUp, grown) = (upTo - from, end - before);
         var took = now - _began;
-        (_last, RestsUntil) = ((upTo, end), null);
+        (_last, PausedUntil) = ((upTo, end), null);
         if (grown == 0 || 2 * grown > caughtUp)
         {
-            Share = Math.Max(Share / 2, 1);
+            Divisor = Math.Max(Divisor / 2, 1);
             return;
         }
 
-        RestsUntil = now + (took < RestMax ? took : RestMax);
-        if (Share < LargestGentleShare || took > Slow) Share = Math.Min(Share * 2, SmallestShare);
-        else if (took < Quick) Share = Math.Max(Share / 2, LargestGentleShare);
+        PausedUntil = now + (took < MaxPause ? took : MaxPause);
+        if (Divisor < MinThrottledDivisor || took > SlowBatch) Divisor = Math.Min(Divisor * 2, MaxDivisor);
+        else if (took < FastBatch) Divisor = Math.Max(Divisor / 2, MinThrottledDivisor);
     }
 
     /// <summary>Ends the catch-up.</summary>
     public void Reset()
     {
-        (_last, RestsUntil) = (null, null);
-        Share = SmallestShare;
+        (_last, PausedUntil) = (null, null);
+        Divisor = MaxDivisor;
     }
 }

@@ -18,7 +18,7 @@ namespace AkkaKv.Core.Replication;
 /// <param name="proposal">The cluster id to use if no store is nominated yet.</param>
 /// <param name="ready">Receives the outgoing messages.</param>
 /// <param name="seen">The stores that the previous inspection found; empty for the first.</param>
-internal sealed class Genesis(ReplicationSettings settings, Epoch epoch, ClusterId proposal, Ready ready, StoreId[] seen)
+internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, ClusterId proposal, Ready ready, StoreId[] seen)
 {
     private readonly Message.Inspected?[] _inspected = new Message.Inspected?[settings.ReplicaCount];
 
@@ -36,7 +36,7 @@ internal sealed class Genesis(ReplicationSettings settings, Epoch epoch, Cluster
     /// <summary>The reply of a store that is already a voter; null if there is none.</summary>
     private Message.Inspected? Voter => Array.Find(_inspected, static inspected => inspected is { Mode: StoreMode.Voter });
 
-    private bool AllWereHeard => Array.TrueForAll(_inspected, static inspected => inspected is not null);
+    private bool HaveAllReplied => Array.TrueForAll(_inspected, static inspected => inspected is not null);
 
     /// <summary>
     /// Inspects the stores that have not replied, and continues with what is known. If all have replied or a voter exists, all are
@@ -44,13 +44,13 @@ internal sealed class Genesis(ReplicationSettings settings, Epoch epoch, Cluster
     /// </summary>
     public void Tick()
     {
-        var mayBeOld = Voter is not null || AllWereHeard;
+        var mayBeOld = Voter is not null || HaveAllReplied;
         foreach (var replica in settings.Replicas)
         {
-            if (mayBeOld || _inspected[replica.Slot] is null) Ask(replica);
+            if (mayBeOld || _inspected[replica.Slot] is null) SendInspect(replica);
         }
 
-        GoOn();
+        Advance();
     }
 
     public void OnInspected(ReplicaId from, Message.Inspected inspected)
@@ -61,23 +61,23 @@ internal sealed class Genesis(ReplicationSettings settings, Epoch epoch, Cluster
         {
             // Another leader has bootstrapped the cluster, and may have nominated the own store since it was inspected.
             _inspected[settings.Self.Slot] = null;
-            Ask(settings.Self);
+            SendInspect(settings.Self);
         }
 
-        GoOn();
+        Advance();
     }
 
     public void OnNominated(ReplicaId from, Message.Nominated nominated)
     {
         if (_inspected[from.Slot] is not { Mode: StoreMode.Blank } known || known.Store != nominated.Store) return;
         _inspected[from.Slot] = known with { Cluster = nominated.Cluster };
-        GoOn();
+        Advance();
     }
 
-    private void Ask(ReplicaId replica) =>
+    private void SendInspect(ReplicaId replica) =>
         ready.ToReplica(replica, new Message.Inspect(epoch, ClusterId.None, settings.Configuration));
 
-    private void GoOn()
+    private void Advance()
     {
         if (_inspected[settings.Self.Slot] is not { Mode: StoreMode.Blank } own) return;
         var voter = Voter;
@@ -85,11 +85,11 @@ internal sealed class Genesis(ReplicationSettings settings, Epoch epoch, Cluster
         if (voter is not null)
         {
             // The new cluster has a voter. The own store may join it if it was nominated during the bootstrap.
-            if (!IsBlocked) ready.ToReplica(settings.Self, new Message.Found(epoch, own.Store, voter.Cluster, Proven: true));
+            if (!IsBlocked) ready.ToReplica(settings.Self, new Message.Promote(epoch, own.Store, voter.Cluster, Proven: true));
             return;
         }
 
-        if (!AllWereHeard) return;
+        if (!HaveAllReplied) return;
         var stores = Array.ConvertAll(_inspected, static inspected => inspected!.Store);
         Unconfirmed = stores.AsSpan().SequenceEqual(seen) ? null : stores;
         if (Unconfirmed is not null) return;
@@ -105,6 +105,6 @@ internal sealed class Genesis(ReplicationSettings settings, Epoch epoch, Cluster
         }
 
         if (nominated == settings.ReplicaCount)
-            ready.ToReplica(settings.Self, new Message.Found(epoch, own.Store, cluster, Proven: false));
+            ready.ToReplica(settings.Self, new Message.Promote(epoch, own.Store, cluster, Proven: false));
     }
 }

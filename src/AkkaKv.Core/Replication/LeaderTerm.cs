@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Replication;
 /// seeding (R12). It retains only the newest entries. Its log is that of its own replica, with which it exchanges messages like with any
 /// other.
 /// </summary>
-internal sealed partial class Reign
+internal sealed partial class LeaderTerm
 {
     /// <summary>The most unacknowledged messages with entries per replica.</summary>
     private const int MessagesInFlightMax = 8;
@@ -20,22 +20,22 @@ internal sealed partial class Reign
     private readonly ClusterId _cluster;
     private readonly Epoch _epoch;
     private readonly StoreRegistry _stores;
-    private readonly bool[] _knownBlank;
+    private readonly bool[] _knownUninitialized;
     private readonly ReplicaLog _log;
     private readonly Progress[] _progress;
     private readonly RequestQueue _requests;
-    private readonly ReadRounds _reads;
+    private readonly ReadIndexRounds _reads;
     private readonly ChecksumPoll _checksums;
 
     /// <summary>The uncommitted entries, with the time at which each was appended.</summary>
-    private readonly Queue<(LogIndex Index, Instant At)> _underWay = new();
+    private readonly Queue<(LogIndex Index, Instant At)> _uncommitted = new();
 
     /// <summary>The arrival of the oldest request that is not in an entry yet.</summary>
     private Instant _queuedAt;
 
     private ReplicaId _best;
     private StoreRegistry _recorded = StoreRegistry.Empty; // As of this term's barrier.
-    private long _stamp;
+    private long _timestamp;
     private long _transfers;
     private Instant _notBefore;
     private LogIndex _commit;
@@ -49,7 +49,7 @@ internal sealed partial class Reign
     private Instant _sealFrom = LongAgo;
     private Instant _sealLongFrom = LongAgo;
 
-    public Reign(
+    public LeaderTerm(
         ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, ClusterId cluster, Takeover takeover)
     {
         _settings = settings;
@@ -60,14 +60,14 @@ internal sealed partial class Reign
         _ready = ready;
         _cluster = cluster;
         _epoch = takeover.Epoch;
-        _knownBlank = takeover.KnownBlank;
+        _knownUninitialized = takeover.KnownUninitialized;
         _stores = takeover.Stores;
         _best = takeover.BestReplica;
-        _stamp = takeover.Best.LastStamp;
+        _timestamp = takeover.Best.LastTimestamp;
         _notBefore = takeover.LeasesEnd;
         _log = new ReplicaLog(takeover.Best.Last, []);
         _requests = new RequestQueue(settings.ReplicaCount, settings.Operations) { Level = takeover.Level };
-        _reads = new ReadRounds(rules, ready);
+        _reads = new ReadIndexRounds(rules, ready);
         _checksums = new ChecksumPoll(settings, rules);
         _progress = [.. settings.Replicas.Select(static id => new Progress(id))];
         foreach (var progress in _progress)
@@ -75,7 +75,7 @@ internal sealed partial class Reign
             progress.Next = _log.Last.Index.Next;
             progress.ReadmitAfter = settings.ReadmitAfter;
             progress.HasPromised = takeover.HasPromised(progress.Id);
-            progress.IsBlank = takeover.IsBlank(progress.Id);
+            progress.IsUninitialized = takeover.IsUninitialized(progress.Id);
             progress.Store = takeover.StoreOf(progress.Id);
             progress.AckedAt = progress.HasPromised ? clock.Now : LongAgo;
         }
@@ -93,7 +93,7 @@ internal sealed partial class Reign
 
     public LogPosition Last => _log.Last;
 
-    public long LastStamp => _stamp;
+    public long LastTimestamp => _timestamp;
 
     private Progress Own => _progress[_settings.Self.Slot];
 
@@ -102,7 +102,7 @@ internal sealed partial class Reign
     {
         var now = _clock.Now;
         if (_best == _settings.Self) BeginWriting(now);
-        else Pump(Own, now);
+        else SendEntries(Own, now);
     }
 
     /// <summary>
@@ -112,15 +112,15 @@ internal sealed partial class Reign
     {
         var progress = _progress[from.Slot];
         if (progress.HasPromised) return;
-        var known = progress.IsBlank ? progress.Store : _stores[from];
+        var known = progress.IsUninitialized ? progress.Store : _stores[from];
         if (known != StoreId.None && known != promised.Store)
         {
-            TellReplaced(from, promised.Store);
+            SendReplaced(from, promised.Store);
             return;
         }
 
         progress.HasPromised = true;
-        progress.IsBlank = false;
+        progress.IsUninitialized = false;
         progress.Store = promised.Store;
         progress.Transfer = 0;
         progress.Rewind(_log.Last.Index.Next);
@@ -134,17 +134,17 @@ internal sealed partial class Reign
         if (!_requests.TryAdd(from, forward)) _ready.Notices.Add(new Notice.BadRequests(from, forward.Requests.Length));
     }
 
-    public void OnReadIndex(ReplicaId from, Message.ReadIndex question) =>
-        _reads.Ask(from, question.Id, _commit, _barrier, _sequence);
+    public void OnReadIndex(ReplicaId from, Message.ReadIndex request) =>
+        _reads.Add(from, request.Id, _commit, _barrier, _sequence);
 
-    public void OnAskCommit(ReplicaId from) => _ready.ToReplica(from, new Message.Advance(_epoch, _commit));
+    public void OnRequestCommit(ReplicaId from) => _ready.ToReplica(from, new Message.Advance(_epoch, _commit));
 
     /// <summary>Commits, appends and sends whatever is ready.</summary>
     public void Flush(Instant now)
     {
         AdvanceCommit(now);
         if (IsAdopted) Seal(now);
-        foreach (var progress in _progress) Pump(progress, now);
+        foreach (var progress in _progress) SendEntries(progress, now);
         if (!IsAdopted) return;
         foreach (var progress in _progress)
         {
@@ -160,7 +160,7 @@ internal sealed partial class Reign
     /// <summary>
     /// Notifies a replaced store, but only once the replacement is committed. Until then the next leader may not know of it.
     /// </summary>
-    private void TellReplaced(ReplicaId replica, StoreId store)
+    private void SendReplaced(ReplicaId replica, StoreId store)
     {
         var recorded = _recorded[replica];
         if (!IsBarrierCommitted || recorded == StoreId.None || recorded == store) return;
@@ -186,8 +186,8 @@ internal sealed partial class Reign
     /// <summary>Appends an entry. Timestamps never decrease, even across leaders (R14).</summary>
     private void AppendEntry(EntryKind kind, ReadOnlyMemory<byte> payload)
     {
-        _stamp = Math.Max(_stamp, _rules.StampOf(_time.NowMilliseconds, _clock.UnixMilliseconds));
-        _log.Append(new Entry(new LogPosition(_epoch, _log.Last.Index.Next), _stamp, kind, payload));
+        _timestamp = Math.Max(_timestamp, _rules.TimestampOf(_time.NowMilliseconds, _clock.UnixMilliseconds));
+        _log.Append(new Entry(new LogPosition(_epoch, _log.Last.Index.Next), _timestamp, kind, payload));
     }
 
     private void Seal(Instant now)
@@ -202,9 +202,9 @@ internal sealed partial class Reign
             if (payload.IsEmpty) return;
             AppendEntry(EntryKind.Requests, payload);
             _settings.Times.Queue.Add(_queuedAt, now);
-            _underWay.Enqueue((_log.Last.Index, now));
+            _uncommitted.Enqueue((_log.Last.Index, now));
             _queuedAt = now;
-            if (!IsSomebodyFarBehind(now)) continue;
+            if (!IsAnyReplicaFarBehind(now)) continue;
             var next = now + ReplicationSettings.SlowestTransfer(payload.Length);
             if (payload.Length > Limits.EntryBytesTarget) _sealLongFrom = next;
             else _sealFrom = next;
@@ -215,7 +215,7 @@ internal sealed partial class Reign
     /// Returns true if a responding replica lags by more than half of the log tail. It would soon need a snapshot, so new entries are
     /// limited to the slowest supported transfer rate. Only long requests wait for the transfer time of a long value.
     /// </summary>
-    private bool IsSomebodyFarBehind(Instant now)
+    private bool IsAnyReplicaFarBehind(Instant now)
     {
         foreach (var progress in _progress)
         {
@@ -240,7 +240,7 @@ internal sealed partial class Reign
 
         foreach (var progress in _progress)
         {
-            if (!_rules.HolderAgrees(agreed, Held(progress), now, progress.Until)) agreed = LogIndex.Min(agreed, Held(progress));
+            if (!_rules.HolderAgrees(agreed, Held(progress), now, progress.LeaseUntil)) agreed = LogIndex.Min(agreed, Held(progress));
         }
 
         if (agreed <= _commit || !_rules.MayCount(agreed, _barrier)) return;
@@ -248,7 +248,7 @@ internal sealed partial class Reign
         var first = !IsBarrierCommitted;
         _commit = agreed;
         _agreedAt = null;
-        while (_underWay.TryPeek(out var entry) && entry.Index <= agreed) _settings.Times.Replicate.Add(_underWay.Dequeue().At, now);
+        while (_uncommitted.TryPeek(out var entry) && entry.Index <= agreed) _settings.Times.Replicate.Add(_uncommitted.Dequeue().At, now);
         NoteAgreement(Quorum.Committed(matched), now);
         _log.Trim(_commit, _settings.LogTailBytes);
         if (!first || !IsBarrierCommitted) return;
@@ -259,11 +259,11 @@ internal sealed partial class Reign
     /// <summary>Tracks since when a majority has had the next entry to commit.</summary>
     private void NoteAgreement(LogIndex agreed, Instant now)
     {
-        if (agreed < Head) _agreedAt = null;
+        if (agreed < NextToCommit) _agreedAt = null;
         else _agreedAt ??= now;
     }
 
-    private LogIndex Head => LogIndex.Max(_commit.Next, _barrier);
+    private LogIndex NextToCommit => LogIndex.Max(_commit.Next, _barrier);
 
     /// <summary>Returns the last entry that counts for a lease holder: on its disk or, with option R, in its memory.</summary>
     private LogIndex Held(Progress progress) =>
@@ -271,5 +271,6 @@ internal sealed partial class Reign
 
     private int PromisedCount() => _progress.Count(static progress => progress.HasPromised);
 
-    private bool HasNoOldLease(Progress progress) => progress.HasPromised || (progress.IsBlank && _knownBlank[progress.Id.Slot]);
+    private bool HasNoOldLease(Progress progress) =>
+        progress.HasPromised || (progress.IsUninitialized && _knownUninitialized[progress.Id.Slot]);
 }

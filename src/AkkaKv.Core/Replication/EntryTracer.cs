@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>Records when recent entries were received, became durable and were committed, while commands are being traced.</summary>
-internal sealed class EntryTrail(WriteTimes times, IClock clock)
+internal sealed class EntryTracer(WriteTimes times, IClock clock)
 {
     /// <summary>The most entries that are traced at a time. Fewer are in flight when clients are waiting for them.</summary>
     public const int EntriesMax = 64;
@@ -11,7 +11,7 @@ internal sealed class EntryTrail(WriteTimes times, IClock clock)
     private Mark? _applied;
 
     /// <summary>The times of the entry that is being applied, measured up to now; null if it was not traced.</summary>
-    public EntryTimes? OfApplied
+    public EntryTimes? AppliedTimes
     {
         get
         {

@@ -5,19 +5,19 @@ namespace AkkaKv.Core.Replication;
 /// neither vote nor acknowledge, so the host ends the process. The server can return only after its files are set aside and the other
 /// servers seed a new store.
 /// </summary>
-public sealed class StoreWentBackException : Exception
+public sealed class StoreRolledBackException : Exception
 {
-    public StoreWentBackException()
+    public StoreRolledBackException()
     {
     }
 
     /// <param name="message">What the store acknowledged, and what it contains now.</param>
-    public StoreWentBackException(string message)
+    public StoreRolledBackException(string message)
         : base(message)
     {
     }
 
-    public StoreWentBackException(string message, Exception innerException)
+    public StoreRolledBackException(string message, Exception innerException)
         : base(message, innerException)
     {
     }

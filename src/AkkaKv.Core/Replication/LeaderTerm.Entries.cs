@@ -1,17 +1,17 @@
 namespace AkkaKv.Core.Replication;
 
 /// <content>How every replica gets the entries it lacks.</content>
-internal sealed partial class Reign
+internal sealed partial class LeaderTerm
 {
     public void OnAcknowledged(ReplicaId from, Message.Acknowledged acknowledged)
     {
         var progress = _progress[from.Slot];
         if (!progress.HasPromised) return;
-        Learn(progress, acknowledged.Match, acknowledged.Received, acknowledged.Incarnation);
+        UpdateProgress(progress, acknowledged.Match, acknowledged.Received, acknowledged.Incarnation);
 
         // The replica replied, so its log matches, and pipelining can resume.
         if (progress.Mode != ProgressMode.Stream) Resume(progress, acknowledged.Received);
-        Pump(progress, _clock.Now);
+        SendEntries(progress, _clock.Now);
     }
 
     public void OnDiverged(ReplicaId from, Message.Diverged diverged)
@@ -21,8 +21,8 @@ internal sealed partial class Reign
         if (progress.Mode == ProgressMode.Probe && progress.Probing != diverged.Previous) return; // Reply to an earlier probe.
         var agree = LogIndex.Max(progress.Match, LogIndex.Min(diverged.Hint, diverged.Previous.Previous));
         progress.Rewind(LogIndex.Min(agree, _log.Last.Index).Next);
-        progress.MovedAt = _clock.Now;
-        Pump(progress, _clock.Now);
+        progress.LastProgressAt = _clock.Now;
+        SendEntries(progress, _clock.Now);
     }
 
     public void OnFetched(Message.Fetched fetched)
@@ -33,7 +33,7 @@ internal sealed partial class Reign
         if (fetched.Entries.IsEmpty || fetched.Entries[^1].Index > _log.Last.Index) return;
         progress.Fetching = false;
         Send(progress, new Message.Replicate(_epoch, fetched.Previous, fetched.Entries, _commit), _clock.Now);
-        Pump(progress, _clock.Now);
+        SendEntries(progress, _clock.Now);
     }
 
     public void OnFetchMissed(Message.FetchMissed missed)
@@ -46,11 +46,11 @@ internal sealed partial class Reign
     }
 
     /// <summary>Sends again what has not been acknowledged in time.</summary>
-    private void Repeat(Instant now)
+    private void Retransmit(Instant now)
     {
         foreach (var progress in _progress)
         {
-            if (progress.MovedAt + _settings.RetryAfter(progress.BytesInFlight, progress.Retries) > now) continue;
+            if (progress.LastProgressAt + _settings.RetryAfter(progress.BytesInFlight, progress.Retries) > now) continue;
             if (progress.Mode == ProgressMode.Snapshot && (progress.HasPromised || MaySeed(progress)))
             {
                 OrderSnapshot(progress, progress.HasPromised ? StoreId.None : progress.Store, now);
@@ -61,12 +61,12 @@ internal sealed partial class Reign
                 if (progress.Probing is { } probed) progress.Rewind(probed.Next);
                 else if (progress.Fetching) progress.Rewind(progress.Next);
                 else if (progress.Match.Next < progress.Next) progress.Rewind(progress.Match.Next);
-                progress.MovedAt = now;
+                progress.LastProgressAt = now;
             }
         }
     }
 
-    private void Learn(Progress progress, LogIndex match, LogIndex received, long incarnation)
+    private void UpdateProgress(Progress progress, LogIndex match, LogIndex received, long incarnation)
     {
         Invariant.Holds(match <= _log.Last.Index);
         progress.Received = _rules.Received(progress.Received, progress.Incarnation, received, incarnation);
@@ -80,17 +80,17 @@ internal sealed partial class Reign
         if (match > progress.Match)
         {
             progress.Match = match;
-            progress.MovedAt = _clock.Now;
+            progress.LastProgressAt = _clock.Now;
             progress.Retries = 0;
             progress.Transfer = 0;
         }
 
         var answered = LogIndex.Max(progress.Match, progress.Received);
-        progress.Answered(answered);
-        if (progress.PieceEnd <= answered)
+        progress.OnAcknowledged(answered);
+        if (progress.BatchEnd <= answered)
         {
-            progress.Pace.Done(_clock.Now, answered, _log.Last.Index);
-            progress.PieceEnd = null;
+            progress.Throttle.EndBatch(_clock.Now, answered, _log.Last.Index);
+            progress.BatchEnd = null;
         }
 
         if (progress.Next <= progress.Match) progress.Next = progress.Match.Next;
@@ -111,7 +111,7 @@ internal sealed partial class Reign
     }
 
     /// <summary>Sends the entries that the replica lacks, as far as flow control allows.</summary>
-    private void Pump(Progress progress, Instant now)
+    private void SendEntries(Progress progress, Instant now)
     {
         if (!progress.HasPromised || (!IsAdopted && progress != Own)) return;
         while (progress.Mode != ProgressMode.Snapshot && progress.Probing is null && !progress.Fetching)
@@ -120,25 +120,25 @@ internal sealed partial class Reign
             if (progress.Next > _log.Last.Index && !isProbe) return;
             if (progress.MessagesInFlight >= MessagesInFlightMax || progress.BytesInFlight >= Limits.EntryBytesInFlightMax) return;
             var after = progress.Next.Previous;
-            if (!MayGoOn(progress, after, now)) return;
+            if (!MaySend(progress, after, now)) return;
             if (_log.KnowsPosition(after)) Send(progress, MessageAfter(after, progress), now);
             else Fetch(progress, after, now);
         }
     }
 
     /// <summary>Returns false while a replica that is far behind has a batch in flight or is pausing.</summary>
-    private bool MayGoOn(Progress progress, LogIndex after, Instant now)
+    private bool MaySend(Progress progress, LogIndex after, Instant now)
     {
         if (!_settings.IsFarBehind(_log, after))
         {
-            progress.Pace.Reset();
-            progress.PieceEnd = null;
+            progress.Throttle.Reset();
+            progress.BatchEnd = null;
             return true;
         }
 
-        if (progress.Pace.Rests(now) || (progress.Pace.Share > 1 && progress.MessagesInFlight > 0)) return false;
-        if (progress.PieceEnd is not null) return true;
-        progress.Pace.Begin(now, after, _log.Last.Index);
+        if (progress.Throttle.IsPaused(now) || (progress.Throttle.Divisor > 1 && progress.MessagesInFlight > 0)) return false;
+        if (progress.BatchEnd is not null) return true;
+        progress.Throttle.BeginBatch(now, after, _log.Last.Index);
         return true;
     }
 
@@ -149,7 +149,7 @@ internal sealed partial class Reign
             && after + newest.Entries.Length == _log.Last.Index;
         if (!fits)
         {
-            var entries = _log.Read(after, _settings.BytesAtOnce(progress.Pace));
+            var entries = _log.Read(after, _settings.BatchBytes(progress.Throttle));
             _newest = new Message.Replicate(_epoch, _log.PositionOf(after), entries, _commit);
         }
 
@@ -158,12 +158,12 @@ internal sealed partial class Reign
 
     private void Send(Progress progress, Message.Replicate message, Instant now)
     {
-        if (progress.MessagesInFlight == 0) progress.MovedAt = now;
+        if (progress.MessagesInFlight == 0) progress.LastProgressAt = now;
         if (progress.Mode == ProgressMode.Probe) progress.Probing = message.Previous.Index;
         if (!message.Entries.IsEmpty)
         {
-            progress.Sent(message.Entries[^1].Index, message.Entries.Sum(static entry => entry.EncodedLength));
-            if (progress.Pace.IsUnderWay) progress.PieceEnd ??= message.Entries[^1].Index;
+            progress.OnSent(message.Entries[^1].Index, message.Entries.Sum(static entry => entry.EncodedLength));
+            if (progress.Throttle.IsActive) progress.BatchEnd ??= message.Entries[^1].Index;
         }
 
         progress.SentCommit = LogIndex.Max(progress.SentCommit, message.Commit);
@@ -173,9 +173,9 @@ internal sealed partial class Reign
     private void Fetch(Progress progress, LogIndex after, Instant now)
     {
         progress.Fetching = true;
-        progress.MovedAt = now;
+        progress.LastProgressAt = now;
         var source = SourceFor(progress);
-        var bytes = _settings.BytesAtOnce(progress.Pace);
+        var bytes = _settings.BatchBytes(progress.Throttle);
         _ready.ToReplica(source, new Message.Fetch(_epoch, progress.Id, after, KnownUpTo(source), bytes));
     }
 
@@ -189,7 +189,7 @@ internal sealed partial class Reign
     private void OrderSnapshot(Progress progress, StoreId seed, Instant now)
     {
         progress.Mode = ProgressMode.Snapshot;
-        progress.MovedAt = now;
+        progress.LastProgressAt = now;
         var source = SnapshotSourceFor(progress);
         if (progress.Transfer == 0)
         {

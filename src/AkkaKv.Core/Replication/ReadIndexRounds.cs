@@ -4,17 +4,17 @@ namespace AkkaKv.Core.Replication;
 /// The leader's side of rule R8. A request gets the commit index at its arrival, once a majority has acknowledged a heartbeat that was sent
 /// after it arrived. One heartbeat confirms all earlier requests.
 /// </summary>
-internal sealed class ReadRounds(ProtocolRules rules, Ready ready)
+internal sealed class ReadIndexRounds(ProtocolRules rules, Ready ready)
 {
-    private readonly Queue<Question> _questions = new();
+    private readonly Queue<PendingReadIndex> _pending = new();
     private readonly List<(ReplicaId From, long Id)> _early = [];
 
     /// <summary>The highest heartbeat that a request waits for; 0 if none is waiting.</summary>
     public ulong Awaited { get; private set; }
 
-    public void Ask(ReplicaId from, long id, LogIndex commit, LogIndex barrier, ulong lastSent)
+    public void Add(ReplicaId from, long id, LogIndex commit, LogIndex barrier, ulong lastSent)
     {
-        if (_questions.Count + _early.Count >= Limits.PendingReadsMax) return; // The replica retries.
+        if (_pending.Count + _early.Count >= Limits.PendingReadsMax) return; // The replica retries.
         if (!rules.KnowsCommit(commit, barrier))
         {
             _early.Add((from, id));
@@ -22,27 +22,27 @@ internal sealed class ReadRounds(ProtocolRules rules, Ready ready)
         }
 
         Awaited = rules.ConfirmingSequence(lastSent);
-        _questions.Enqueue(new Question(from, id, commit, Awaited));
+        _pending.Enqueue(new PendingReadIndex(from, id, commit, Awaited));
     }
 
     /// <summary>Treats the requests that arrived before the barrier was committed as if they arrived now.</summary>
     public void OnBarrierCommitted(LogIndex commit, LogIndex barrier, ulong lastSent)
     {
-        foreach (var (from, id) in _early) Ask(from, id, commit, barrier, lastSent);
+        foreach (var (from, id) in _early) Add(from, id, commit, barrier, lastSent);
         _early.Clear();
     }
 
     /// <summary>Replies to the requests that a majority has confirmed.</summary>
     public void OnAcknowledged(Epoch epoch, ulong byMajority)
     {
-        while (_questions.TryPeek(out var question) && question.Sequence <= byMajority)
+        while (_pending.TryPeek(out var request) && request.Sequence <= byMajority)
         {
-            _questions.Dequeue();
-            ready.ToReplica(question.From, new Message.ReadIndexed(epoch, question.Id, question.Index));
+            _pending.Dequeue();
+            ready.ToReplica(request.From, new Message.ReadIndexed(epoch, request.Id, request.Index));
         }
 
-        if (_questions.Count == 0) Awaited = 0;
+        if (_pending.Count == 0) Awaited = 0;
     }
 
-    private readonly record struct Question(ReplicaId From, long Id, LogIndex Index, ulong Sequence);
+    private readonly record struct PendingReadIndex(ReplicaId From, long Id, LogIndex Index, ulong Sequence);
 }

@@ -5,7 +5,7 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Core.Replication;
 
 /// <content>Heartbeats and what rides on them: leases (R6), slow holders (R10), departures (R16), blank stores (R12).</content>
-internal sealed partial class Reign
+internal sealed partial class LeaderTerm
 {
     private ulong _sequence;
     private ulong _byMajority;
@@ -25,8 +25,8 @@ internal sealed partial class Reign
             Progress? candidate = null;
             foreach (var progress in _progress)
             {
-                if (!progress.IsBlank && !(progress.HasPromised && IsAlive(progress, now))) return null;
-                if (progress.IsBlank && !_knownBlank[progress.Id.Slot]) candidate ??= progress;
+                if (!progress.IsUninitialized && !(progress.HasPromised && IsAlive(progress, now))) return null;
+                if (progress.IsUninitialized && !_knownUninitialized[progress.Id.Slot]) candidate ??= progress;
             }
 
             return candidate;
@@ -34,11 +34,11 @@ internal sealed partial class Reign
     }
 
     /// <summary>The uninitialized stores, for the next epoch, which may seed them.</summary>
-    public BlankStores BlankStores =>
-        new(_epoch, [.. _progress.Select(static progress => progress.IsBlank ? progress.Store : StoreId.None)]);
+    public UninitializedStores UninitializedStores =>
+        new(_epoch, [.. _progress.Select(static progress => progress.IsUninitialized ? progress.Store : StoreId.None)]);
 
     /// <summary>The last time by which both a majority and the own replica had responded.</summary>
-    public Instant UsefulUntil
+    public Instant LastQuorumContact
     {
         get
         {
@@ -53,7 +53,7 @@ internal sealed partial class Reign
     /// Whether another server should lead: the others continue without this server's disk (R19), or its replica stays diverged and
     /// therefore proposes no expiry or eviction (R25).
     /// </summary>
-    public bool IsMisplaced => (HasLasted(Own.DiskFullSince) && !AreDisksFull(_clock.Now)) || HasLasted(_checksums.OwnDivergedSince);
+    public bool ShouldStepDown => (HasLasted(Own.DiskFullSince) && !AreDisksFull(_clock.Now)) || HasLasted(_checksums.OwnDivergedSince);
 
     /// <summary>Returns the time at which <see cref="Tick"/> is due.</summary>
     public Instant NextWake(Instant now)
@@ -63,7 +63,7 @@ internal sealed partial class Reign
         if (now < _sealLongFrom && !_requests.IsEmpty) wake = Instant.Min(wake, _sealLongFrom);
         foreach (var progress in _progress)
         {
-            if (progress.Pace.RestsUntil is { } rested && now < rested) wake = Instant.Min(wake, rested);
+            if (progress.Throttle.PausedUntil is { } rested && now < rested) wake = Instant.Min(wake, rested);
         }
 
         if (_log.Last.Index <= _commit) return wake;
@@ -71,7 +71,7 @@ internal sealed partial class Reign
         if (now < _notBefore) wake = Instant.Min(wake, _notBefore);
         foreach (var progress in _progress)
         {
-            if (now < progress.Until) wake = Instant.Min(wake, progress.Until);
+            if (now < progress.LeaseUntil) wake = Instant.Min(wake, progress.LeaseUntil);
         }
 
         return wake;
@@ -80,7 +80,7 @@ internal sealed partial class Reign
     public void Tick(Instant now)
     {
         if (IsAdopted && _heartbeatAt <= now) SendHeartbeats(now);
-        Repeat(now);
+        Retransmit(now);
     }
 
     public void OnHeartbeatAcknowledged(ReplicaId from, Message.HeartbeatAcknowledged acknowledged)
@@ -90,12 +90,12 @@ internal sealed partial class Reign
         var now = _clock.Now;
         progress.AckedAt = now;
         progress.DiskFullSince = acknowledged.DiskFull ? progress.DiskFullSince ?? now : null;
-        progress.ClockOff = acknowledged.Clock - _time.Now;
+        progress.ClockSkew = acknowledged.Clock - _time.Now;
         progress.Level = acknowledged.Levels.Known;
         _checksums.OnReport(from, acknowledged.Sequence, acknowledged.Checksum, now);
         _requests.Level = Math.Max(_requests.Level, acknowledged.Levels.Agreed);
         progress.AckSequence = Math.Max(progress.AckSequence, acknowledged.Sequence);
-        Learn(progress, acknowledged.Match, acknowledged.Received, acknowledged.Incarnation);
+        UpdateProgress(progress, acknowledged.Match, acknowledged.Received, acknowledged.Incarnation);
         if (progress.Candidate is null && !progress.IsSuspended && acknowledged.Incarnation > progress.LeftIncarnation)
             progress.Candidate = new Candidate(acknowledged.Sequence, acknowledged.Incarnation, _sequence, now);
 
@@ -117,7 +117,7 @@ internal sealed partial class Reign
         // A reply to an earlier revocation proves nothing about leases granted since.
         if (!progress.IsSuspended || progress.Revocation == 0 || revoked.Revocation != progress.Revocation) return;
         progress.Revocation = 0;
-        progress.Until = LongAgo;
+        progress.LeaseUntil = LongAgo;
         progress.Candidate = null;
     }
 
@@ -126,20 +126,20 @@ internal sealed partial class Reign
         var progress = _progress[from.Slot];
         if (leave.Incarnation < progress.Incarnation) return; // The replica has already restarted.
         progress.LeftIncarnation = leave.Incarnation;
-        progress.Until = LongAgo;
+        progress.LeaseUntil = LongAgo;
         progress.Candidate = null;
     }
 
-    public void OnBlank(ReplicaId from, Message.Blank blank)
+    public void OnUninitialized(ReplicaId from, Message.Uninitialized uninitialized)
     {
         var progress = _progress[from.Slot];
         if (progress.HasPromised && progress.AckedAt + _settings.LeaseWait > _clock.Now) return; // The old store may hold a lease.
         progress.HasPromised = false;
-        progress.IsBlank = true;
+        progress.IsUninitialized = true;
         progress.Match = progress.Received = LogIndex.Zero; // The lost disk's entries no longer count.
-        if (progress.Store != blank.Store) _knownBlank[from.Slot] = false;
-        progress.Store = blank.Store;
-        if (progress.Mode != ProgressMode.Snapshot && MaySeed(progress)) OrderSnapshot(progress, blank.Store, _clock.Now);
+        if (progress.Store != uninitialized.Store) _knownUninitialized[from.Slot] = false;
+        progress.Store = uninitialized.Store;
+        if (progress.Mode != ProgressMode.Snapshot && MaySeed(progress)) OrderSnapshot(progress, uninitialized.Store, _clock.Now);
     }
 
     /// <summary>Notifies all replicas that the leader stops (R16).</summary>
@@ -151,8 +151,9 @@ internal sealed partial class Reign
     private bool HasLasted(Instant? since) => since is { } start && start + (_settings.TakeoverTimeout * 5) <= _clock.Now;
 
     private bool MaySeed(Progress progress) =>
-        progress.IsBlank && IsBarrierCommitted && _rules.MaySeed(
-            _knownBlank[progress.Id.Slot], PromisedCount(), _progress.Count(static other => other.IsBlank), _settings.ReplicaCount);
+        progress.IsUninitialized && IsBarrierCommitted && _rules.MaySeed(
+            _knownUninitialized[progress.Id.Slot], PromisedCount(), _progress.Count(static other => other.IsUninitialized),
+            _settings.ReplicaCount);
 
     private bool IsAlive(Progress progress, Instant now) => !IsAdopted || now < progress.AckedAt + (_settings.Lease * 2);
 
@@ -164,7 +165,7 @@ internal sealed partial class Reign
         RaiseLevel(now);
         var peers = Describe(now);
         var full = AreDisksFull(now);
-        var memory = MemoryOfAll(now);
+        var memory = ClusterMemory(now);
         var checksums = _checksums.NextRound(_commit, now);
         foreach (var progress in _progress)
         {
@@ -191,15 +192,15 @@ internal sealed partial class Reign
     /// <summary>R19: returns true if a majority responds, but fewer than a majority have free disk space.</summary>
     private bool AreDisksFull(Instant now)
     {
-        var (alive, roomy) = (0, 0);
+        var (alive, withSpace) = (0, 0);
         foreach (var progress in _progress)
         {
             if (!progress.HasPromised || !IsAlive(progress, now)) continue;
             alive++;
-            if (!progress.DiskFull) roomy++;
+            if (!progress.DiskFull) withSpace++;
         }
 
-        return roomy < _settings.Majority && _settings.Majority <= alive;
+        return withSpace < _settings.Majority && _settings.Majority <= alive;
     }
 
     /// <summary>R22: logs a higher feature level once all servers support it. Its commands are accepted after that entry.</summary>
@@ -220,18 +221,18 @@ internal sealed partial class Reign
     private void CountClocks(Instant now)
     {
         Span<long> votes = stackalloc long[_progress.Length];
-        for (var i = 0; i < votes.Length; i++) votes[i] = IsAlive(_progress[i], now) ? _progress[i].ClockOff : 0;
+        for (var i = 0; i < votes.Length; i++) votes[i] = IsAlive(_progress[i], now) ? _progress[i].ClockSkew : 0;
         var change = _time.Steer(votes);
-        foreach (var progress in _progress) progress.ClockOff -= change;
+        foreach (var progress in _progress) progress.ClockSkew -= change;
     }
 
     /// <summary>R23: all servers hold the same data, so the smallest limit among the responding servers applies to all.</summary>
-    private MemoryFigures MemoryOfAll(Instant now)
+    private MemoryStatus ClusterMemory(Instant now)
     {
         long max = 0;
         foreach (var progress in _progress)
         {
-            if (progress.HasPromised && IsAlive(progress, now)) max = MemoryFigures.SmallerMax(max, progress.Memory.Max);
+            if (progress.HasPromised && IsAlive(progress, now)) max = MemoryStatus.SmallerMax(max, progress.Memory.Max);
         }
 
         return Own.Memory with { Max = max };
@@ -248,17 +249,17 @@ internal sealed partial class Reign
         }
 
         if (progress.IsSuspended || !_rules.HasEvidence(_byMajority, candidate.SentSequence)) return default;
-        var until = Instant.Max(progress.Until, _rules.ReckonUntil(candidate.Time, _settings.LeaseWait));
+        var until = Instant.Max(progress.LeaseUntil, _rules.AssumeLeaseUntil(candidate.Time, _settings.LeaseWait));
         if (_rules.IsCaughtUp(Held(progress), _commit, _barrier))
         {
-            progress.Until = until;
+            progress.LeaseUntil = until;
             progress.Candidate = null;
             return new LeaseGrant(candidate.Sequence, candidate.Incarnation);
         }
 
         // Under load a replica may always be slightly behind a majority that does not wait for it. Waiting for it as if it held a lease
         // lets it catch up, and the next heartbeat grants the lease.
-        if (IsBarrierCommitted && _commitAtHeartbeat <= Held(progress)) progress.Until = until;
+        if (IsBarrierCommitted && _commitAtHeartbeat <= Held(progress)) progress.LeaseUntil = until;
         return default;
     }
 
@@ -268,12 +269,12 @@ internal sealed partial class Reign
         if (_agreedAt is not { } agreed || now < agreed + _settings.SlowHolder || now < _notBefore) return;
         foreach (var progress in _progress)
         {
-            if (progress.IsSuspended || progress.Until <= now || Head <= Held(progress)) continue;
-            var lacks = Math.Min(_log.BytesAfter(Held(progress)), Limits.EntryBytesInFlightMax);
-            if (now < agreed + _settings.SlowHolder + ReplicationSettings.SlowestTransfer(lacks)) continue;
+            if (progress.IsSuspended || progress.LeaseUntil <= now || NextToCommit <= Held(progress)) continue;
+            var missingBytes = Math.Min(_log.BytesAfter(Held(progress)), Limits.EntryBytesInFlightMax);
+            if (now < agreed + _settings.SlowHolder + ReplicationSettings.SlowestTransfer(missingBytes)) continue;
             progress.IsSuspended = true;
             progress.Revocation = ++_revocations;
-            progress.KeepsUpSince = null;
+            progress.CaughtUpSince = null;
             progress.Candidate = null;
             _ready.ToReplica(progress.Id, new Message.Revoke(_epoch, progress.Revocation));
             _ready.Notices.Add(new Notice.HolderSuspended(progress.Id, progress.ReadmitAfter));
@@ -282,17 +283,17 @@ internal sealed partial class Reign
 
     private void ConsiderReadmission(Progress progress, Instant now)
     {
-        if (progress.Revocation != 0 && now < progress.Until)
+        if (progress.Revocation != 0 && now < progress.LeaseUntil)
             _ready.ToReplica(progress.Id, new Message.Revoke(_epoch, progress.Revocation));
 
         if (Held(progress) < _commitAtHeartbeat || !IsAlive(progress, now))
         {
-            progress.KeepsUpSince = null;
+            progress.CaughtUpSince = null;
             return;
         }
 
-        progress.KeepsUpSince ??= now;
-        if (now < progress.KeepsUpSince.Value + progress.ReadmitAfter) return;
+        progress.CaughtUpSince ??= now;
+        if (now < progress.CaughtUpSince.Value + progress.ReadmitAfter) return;
         progress.IsSuspended = false;
         progress.Revocation = 0;
         var doubled = progress.ReadmitAfter * 2;
@@ -306,7 +307,7 @@ internal sealed partial class Reign
         foreach (var progress in _progress)
         {
             var reachable = progress.HasPromised && now < progress.AckedAt + _settings.Lease;
-            peers.Add(new PeerStatus(progress.Id, progress.Match, now < progress.Until, reachable));
+            peers.Add(new PeerStatus(progress.Id, progress.Match, now < progress.LeaseUntil, reachable));
         }
 
         return peers.MoveToImmutable();

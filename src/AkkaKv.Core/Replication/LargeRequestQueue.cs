@@ -6,26 +6,26 @@ namespace AkkaKv.Core.Replication;
 /// Throttles requests that are large or likely to be expensive (rule R18). Each waits until enough earlier ones have completed. It gets its
 /// sequence number only then, so that it does not keep the results of other requests in the session table.
 /// </summary>
-internal sealed class PatientRequests
+internal sealed class LargeRequestQueue
 {
     /// <summary>A request that delays others for at least this long is followed by a pause.</summary>
-    public static readonly TimeSpan LongTime = TimeSpan.FromMilliseconds(10);
+    public static readonly TimeSpan SlowThreshold = TimeSpan.FromMilliseconds(10);
 
     /// <summary>
     /// The longest pause for other writers. A request may have been in flight through a failover, and the queued ones must still start
     /// before their deadlines.
     /// </summary>
-    private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(150);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(150);
 
     private readonly Queue<PendingRequest> _waiting = new();
 
     /// <summary>The number of expensive requests in flight, which is at most one.</summary>
-    private int _works;
-    private Instant _restsUntil = new(long.MinValue / 2);
-    private bool _hasRested;
+    private int _expensiveInFlight;
+    private Instant _pausedUntil = new(long.MinValue / 2);
+    private bool _hasPaused;
 
     /// <summary>The start of the request that has just completed; null once its pause is decided.</summary>
-    private Instant? _answeredBegan;
+    private Instant? _completedStartedAt;
     private bool _haveOthersWritten;
 
     /// <summary>The number of queued requests.</summary>
@@ -38,9 +38,9 @@ internal sealed class PatientRequests
     public Instant NextDeadline => _waiting.TryPeek(out var first) ? first.Deadline : Instant.Never;
 
     /// <summary>The earliest start of the next request; never while it must wait for others to complete.</summary>
-    public Instant NextTurn => Count > 0 && MayBegin ? _restsUntil : Instant.Never;
+    public Instant NextStart => Count > 0 && MayBegin ? _pausedUntil : Instant.Never;
 
-    private bool MayBegin => _works == 0 && Bytes < Limits.ForwardedBytesInFlightMax;
+    private bool MayBegin => _expensiveInFlight == 0 && Bytes < Limits.ForwardedBytesInFlightMax;
 
     public void Add(PendingRequest request) => _waiting.Enqueue(request);
 
@@ -48,12 +48,12 @@ internal sealed class PatientRequests
     public bool TryBegin(Instant now, [NotNullWhen(true)] out PendingRequest? request)
     {
         request = null;
-        RestForOthers(now);
-        if (now < _restsUntil || !MayBegin || !_waiting.TryDequeue(out request)) return false;
-        request.Began = now;
+        PauseForOtherWriters(now);
+        if (now < _pausedUntil || !MayBegin || !_waiting.TryDequeue(out request)) return false;
+        request.StartedAt = now;
         Bytes += request.Length;
-        _works += request.Request.GivesWay ? 1 : 0;
-        _hasRested = false;
+        _expensiveInFlight += request.Request.GivesWay ? 1 : 0;
+        _hasPaused = false;
         return true;
     }
 
@@ -61,8 +61,8 @@ internal sealed class PatientRequests
     public void End(PendingRequest request)
     {
         Bytes -= request.Length;
-        _works -= request.Request.GivesWay ? 1 : 0;
-        _answeredBegan = request.Began;
+        _expensiveInFlight -= request.Request.GivesWay ? 1 : 0;
+        _completedStartedAt = request.StartedAt;
     }
 
     /// <summary>Records that a client request from outside this queue was applied.</summary>
@@ -71,14 +71,14 @@ internal sealed class PatientRequests
     /// <summary>
     /// Delays the next request. Only one pause applies per request; otherwise the queue would starve when every entry is slow.
     /// </summary>
-    public void Rest(Instant until)
+    public void Pause(Instant until)
     {
-        if (!_hasRested) _restsUntil = until;
-        _hasRested = true;
+        if (!_hasPaused) _pausedUntil = until;
+        _hasPaused = true;
     }
 
     /// <summary>Removes and returns the queued requests that match.</summary>
-    public List<PendingRequest> TakeOut(Predicate<PendingRequest> match)
+    public List<PendingRequest> RemoveWhere(Predicate<PendingRequest> match)
     {
         var taken = new List<PendingRequest>();
         for (var left = Count; left > 0; left--)
@@ -95,13 +95,13 @@ internal sealed class PatientRequests
     /// Pauses for as long as the last request took if other clients are writing. Otherwise each of them would complete only one write per
     /// large request.
     /// </summary>
-    private void RestForOthers(Instant now)
+    private void PauseForOtherWriters(Instant now)
     {
-        if (_answeredBegan is not { } began) return;
+        if (_completedStartedAt is not { } began) return;
         var took = now - began;
-        var until = now + (took < RestMax ? took : RestMax);
-        if (_haveOthersWritten && took >= LongTime && _restsUntil < until) (_restsUntil, _hasRested) = (until, true);
-        (_answeredBegan, _haveOthersWritten) = (null, false);
+        var until = now + (took < MaxPause ? took : MaxPause);
+        if (_haveOthersWritten && took >= SlowThreshold && _pausedUntil < until) (_pausedUntil, _hasPaused) = (until, true);
+        (_completedStartedAt, _haveOthersWritten) = (null, false);
     }
 }
 
@@ -114,22 +114,22 @@ internal sealed class PendingRequest(ClientRequest request, Instant deadline)
 
     public int Length => Request.Commands.Length;
 
-    /// <summary>Whether the request is large or expensive, and so goes through the <see cref="PatientRequests"/>.</summary>
-    public bool IsPatient => Request.GivesWay || Length > Limits.ShortRequestBytesMax;
+    /// <summary>Whether the request is large or expensive, and so goes through the <see cref="LargeRequestQueue"/>.</summary>
+    public bool IsLarge => Request.GivesWay || Length > Limits.ShortRequestBytesMax;
 
     /// <summary>The time at which a large request left its queue.</summary>
-    public Instant Began { get; set; }
+    public Instant StartedAt { get; set; }
 
     public bool Sent { get; set; }
 
     public Instant SentAt { get; set; }
 
     /// <summary>The bytes in flight, including this request, when it was first sent to the current leader.</summary>
-    public long BytesUnderWay { get; set; }
+    public long BytesInFlight { get; set; }
 
     /// <summary>The number of retransmissions to the current leader.</summary>
     public int Retries { get; set; }
 
     /// <summary>The send round in which the request was last sent. It counts as in flight only in that round.</summary>
-    public int Turn { get; set; }
+    public int SendRound { get; set; }
 }
