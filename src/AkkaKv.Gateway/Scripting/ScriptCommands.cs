@@ -26,8 +26,10 @@ internal static class ScriptCommands
     ];
 
     private static LocalCommand Declare(string syntax, string summary) =>
-        new("scripting", syntax, summary, CommandFlags.NoScript, Kill,
-            isDone: HasReplicaReplied) { GetTimeout = static _ => TimeoutMilliseconds };
+        new("scripting", syntax, summary, CommandFlags.NoScript, Kill, isDone: HasReplicaReplied)
+        {
+            GetTimeout = static _ => TimeoutMilliseconds,
+        };
 
     private static bool HasReplicaReplied(ClientSession session, RequestArguments arguments, LogIndex since)
     {
