@@ -30,7 +30,7 @@ public interface IClientReadSink
 {
     /// <summary>
     /// Called on the replica's thread at a linearizable moment: what <paramref name="state"/> says now is the answer. It takes
-    /// what it needs, quickly, and leaves the rest for another thread (<see cref="Operations.Findings"/>).
+    /// what it needs, quickly, and leaves the rest for another thread (<see cref="Operations.ReadSet"/>).
     /// </summary>
     void OnReadable(KeyValueState state);
 

@@ -86,7 +86,7 @@ internal sealed class GatewayContext
     public ConcurrentDictionary<long, ClientSession> Sessions { get; } = new();
 
     /// <summary>The scripts known to write keys that they do not declare.</summary>
-    public WideScripts WideScripts { get; } = new();
+    public UndeclaredKeyScripts WideScripts { get; } = new();
 
     public ScriptEncoder Scripts { get; }
 

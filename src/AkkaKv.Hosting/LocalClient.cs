@@ -50,7 +50,7 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
     private async Task<RespValue> CarryOutAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         var request = new Request(OperationTable.Named(command), arguments, options.MaxValueSize);
-        if (request.Operation.Objection(request.Arguments, options.MaxKeySize, options.MaxValueSize, view.State.Level) is { } objection)
+        if (request.Operation.Validate(request.Arguments, options.MaxKeySize, options.MaxValueSize, view.State.Level) is { } objection)
             throw new KeyValueStoreException(objection);
 
         var reply = request.Operation.Is(CommandFlags.ReadOnly)
@@ -117,7 +117,7 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         public byte[] Read(Item? item, ReplicaView view)
         {
             using var reply = new ReplyWriter(256) { IsResp3 = true };
-            operation.Read(Arguments, item, reply, new Circumstances(valueBytesMax + 1024, UsageClock: view.State.UsageClock));
+            operation.Read(Arguments, item, reply, new ReadEnvironment(valueBytesMax + 1024, UsageClock: view.State.UsageClock));
             return reply.Written.ToArray();
         }
     }

@@ -112,7 +112,7 @@ public sealed class CommandTableTests
     public void Everything_that_is_listed_says_what_it_does() =>
         Assert.All(CommandTable.AllWithSubcommands, command => Assert.NotEmpty(command.Summary));
 
-    private static List<string> Differences(string folder, Declaration command)
+    private static List<string> Differences(string folder, CommandSpec command)
     {
         var file = Path.Combine(folder, $"{command.Name.Replace('|', '-')}.json");
         if (!File.Exists(file))
@@ -123,14 +123,14 @@ public sealed class CommandTableTests
         return Describe(command).Except(Describe(theirs)).Select(difference => $"{command.Name}: {difference}").ToList();
     }
 
-    private static string[] Describe(Declaration command) =>
+    private static string[] Describe(CommandSpec command) =>
     [
         $"arity {command.Arity}",
         $"group {command.Group}",
         $"flags {Words(Flags.Where(flag => command.Is(flag.Value)).Select(flag => flag.Key))}",
         command is LocalCommand { Subcommands.IsEmpty: false } ? "rows" : $"categories {command.Categories}",
         $"rights {RightsOf(command)}",
-        command.Keys is { CountAt: > 0 } or { Word: not null }
+        command.Keys is { CountAt: > 0 } or { Keyword: not null }
             ? "keys 0 0 0"
             : $"keys {command.Keys.First} {command.Keys.Last} {command.Keys.Step}",
     ];
@@ -180,12 +180,13 @@ public sealed class CommandTableTests
         }));
     }
 
-    private static string RightsOf(Declaration command)
+    private static string RightsOf(CommandSpec command)
     {
         if (command.Keys.First == 0)
             return "";
-        var hasTarget = command.Keys.Target > 0 || command.Keys.StoreFrom > 0;
-        var (first, last) = (command.RightsFor(true, false, command.Rights), command.RightsFor(false, true, command.Rights));
+        var hasTarget = command.Keys.Destination > 0 || command.Keys.StoreFrom > 0;
+        var (first, last) =
+            (command.PermissionsFor(true, false, command.Permissions), command.PermissionsFor(false, true, command.Permissions));
         return Join(hasTarget ? [first, last, KeyRights.Write] : [first, last]);
     }
 

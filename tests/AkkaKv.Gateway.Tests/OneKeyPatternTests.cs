@@ -126,7 +126,7 @@ public sealed class OneKeyPatternTests : IDisposable
         var places = new HashSet<int>();
         for (var i = operation.Keys.FirstIn(arguments); i > 0 && i <= operation.Keys.LastIn(arguments); i += operation.Keys.Step)
             places.Add(i);
-        if (operation.Keys.TargetIn(arguments) is > 0 and var target)
+        if (operation.Keys.DestinationIn(arguments) is > 0 and var target)
             places.Add(target);
         return places;
     }

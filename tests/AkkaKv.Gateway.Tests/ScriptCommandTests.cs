@@ -95,7 +95,7 @@ public sealed class ScriptCommandTests : IDisposable
         var submissions = _fixture.Replica.Submissions.Count;
         Assert.Equal("1", _client.Do("EVAL_RO", Script, "0"));
         Assert.Equal("1", _client.Do("EVALSHA_RO", hash, "0"));
-        Assert.Equal("1", _client.Do(["EVALSHA_RO", hash, "0", .. Enumerable.Repeat("x", 2 * Findings.QuickKeysMax)]));
+        Assert.Equal("1", _client.Do(["EVALSHA_RO", hash, "0", .. Enumerable.Repeat("x", 2 * ReadSet.InlineKeysMax)]));
         _fixture.Replica.HasLease = false;
         Assert.Equal("1", _client.Do("EVALSHA_RO", hash, "0"));
         Assert.Equal(submissions, _fixture.Replica.Submissions.Count);

@@ -23,7 +23,7 @@ internal static class TestCommands
         writer.Add(tokens);
         var rest = writer.Written;
         return new OperationReader().TryRead(ref rest, out var command)
-            ? command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax)
+            ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax)
             : throw new ArgumentException(tokens[0]);
     }
 

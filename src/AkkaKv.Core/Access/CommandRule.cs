@@ -49,7 +49,7 @@ public sealed class CommandRule
         later.IsAboutAll || Name == later.Name || (_argument is not null && Command == later.Name);
 
     /// <summary>True for a request that it is about.</summary>
-    public bool Fits(Declaration command, RequestArguments arguments)
+    public bool Fits(CommandSpec command, RequestArguments arguments)
     {
         if (_categories != Categories.None) return (command.Categories & _categories) != 0;
         if (_argument is null) return command.Name == Command || command.Parent == Command;

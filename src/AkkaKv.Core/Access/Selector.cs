@@ -86,7 +86,7 @@ public sealed record Selector
     }
 
     /// <summary>Null when the request is allowed.</summary>
-    public Denial? Refusal(Declaration command, RequestArguments arguments)
+    public Denial? Refusal(CommandSpec command, RequestArguments arguments)
     {
         if (command.ImpliedCommand(arguments) is { } implied && Refusal(implied, arguments) is { } denial) return denial;
         var isAllowed = false;
@@ -131,19 +131,20 @@ public sealed record Selector
         return false;
     }
 
-    private Denial? RefusalOfKeys(Declaration command, RequestArguments arguments)
+    private Denial? RefusalOfKeys(CommandSpec command, RequestArguments arguments)
     {
         if (command.Keys.First == 0 || !command.Accepts(arguments.Count) || AllowsAllKeys(KeyRights.Both)) return null;
-        var (steps, all) = (StepsMax, command.RightsIn(arguments));
-        var (first, last, target) = (command.Keys.FirstIn(arguments), command.Keys.LastIn(arguments), command.Keys.TargetIn(arguments));
+        var (steps, all) = (StepsMax, command.PermissionsIn(arguments));
+        var (first, last, target) =
+            (command.Keys.FirstIn(arguments), command.Keys.LastIn(arguments), command.Keys.DestinationIn(arguments));
         for (var i = first; i <= last && i < arguments.Count; i += command.Keys.Step)
-            if (!AllowsKey(arguments[i], command.RightsFor(i == first, i == last, all), ref steps)) return Deny(arguments[i]);
+            if (!AllowsKey(arguments[i], command.PermissionsFor(i == first, i == last, all), ref steps)) return Deny(arguments[i]);
         if (target > 0 && !AllowsKey(arguments[target], KeyRights.Write, ref steps)) return Deny(arguments[target]);
-        if (AllowsAllKeys(KeyRights.Read) || command.OptionAboutOthers(arguments) is not { } option) return null;
+        if (AllowsAllKeys(KeyRights.Read) || command.UndeclaredKeyOption(arguments) is not { } option) return null;
         return new(DeniedThing.ManyKeys, option);
     }
 
-    private Denial? RefusalOfChannels(Declaration command, RequestArguments arguments)
+    private Denial? RefusalOfChannels(CommandSpec command, RequestArguments arguments)
     {
         if (command.Channels == ChannelUse.None || AllowsAllChannels) return null;
         var steps = StepsMax;
@@ -151,13 +152,13 @@ public sealed record Selector
         for (var i = 1; i <= last && i < arguments.Count; i++)
         {
             if (!AllowsChannel(arguments[i], command.Channels == ChannelUse.Patterns, ref steps))
-                return new(DeniedThing.Channel, Errors.Shown(arguments[i]));
+                return new(DeniedThing.Channel, Errors.Quote(arguments[i]));
         }
 
         return null;
     }
 
-    private static Denial Deny(ReadOnlySpan<byte> key) => new(DeniedThing.Key, Errors.Shown(key));
+    private static Denial Deny(ReadOnlySpan<byte> key) => new(DeniedThing.Key, Errors.Quote(key));
 
     private static string NoEffect(string all, string reset, string list) =>
         $"Adding a pattern after the * pattern (or the '{all}' flag) is not valid and does not have any effect. "

@@ -68,7 +68,7 @@ public sealed record User(string Name)
     /// <summary>Null when the request is allowed. Every command of a client is looked at before anything else is done about it.</summary>
     /// <param name="command">What it is.</param>
     /// <param name="arguments">The arguments; the name does not matter.</param>
-    public Denial? Refusal(Declaration command, RequestArguments arguments)
+    public Denial? Refusal(CommandSpec command, RequestArguments arguments)
     {
         if (MayDoAll) return null;
         Denial? denial = null;

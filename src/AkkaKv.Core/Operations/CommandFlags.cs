@@ -1,15 +1,15 @@
 namespace AkkaKv.Core.Operations;
 
-/// <summary>What a command does and when it may be sent; most of it is what COMMAND says, in Redis's words.</summary>
+/// <summary>The properties of a command. Most of them are the flags that Redis's COMMAND reports.</summary>
 [Flags]
 public enum CommandFlags
 {
     None = 0,
 
-    /// <summary>It may change the data, so it goes through the log.</summary>
+    /// <summary>The command may change data, so it goes through the log.</summary>
     Write = 1 << 0,
 
-    /// <summary>It looks at the data and changes none.</summary>
+    /// <summary>The command reads data and changes none.</summary>
     ReadOnly = 1 << 1,
     DenyOutOfMemory = 1 << 2,
     Admin = 1 << 3,
@@ -20,69 +20,69 @@ public enum CommandFlags
     Fast = 1 << 8,
     NoAuth = 1 << 9,
 
-    /// <summary>The client says how many keys there are.</summary>
+    /// <summary>An argument gives the number of keys.</summary>
     MovableKeys = 1 << 10,
 
-    /// <summary>Only servers may say it, outside any session; it is harmless when repeated.</summary>
+    /// <summary>Only servers submit the command, outside any session. It is idempotent.</summary>
     Internal = 1 << 11,
 
     /// <summary>
-    /// It can make a value larger than any of its arguments. What the origin allows travels with it, so that replicas with different
-    /// settings reach the same result.
+    /// The command can produce a value that is larger than any of its arguments. The origin's value size limit is logged with it, so that
+    /// replicas with different settings reach the same result.
     /// </summary>
-    Grows = 1 << 12,
+    GrowsValue = 1 << 12,
 
-    /// <summary>Its reply depends on the clock or on chance.</summary>
-    Varies = 1 << 13,
+    /// <summary>The reply depends on the time or on random numbers.</summary>
+    Nondeterministic = 1 << 13,
 
-    /// <summary>It looks at every key: over a capture, beside the threads that serve others.</summary>
-    Walks = 1 << 14,
+    /// <summary>The command reads every key. It does so from a point-in-time view, on the thread pool.</summary>
+    IteratesKeys = 1 << 14,
 
-    /// <summary>It may take long however short the request: others are served meanwhile.</summary>
-    TakesLong = 1 << 15,
+    /// <summary>The command may take long even if the request is short, so it runs on the thread pool.</summary>
+    Slow = 1 << 15,
 
-    /// <summary>It looks at no more than some bytes of a value, however long that is: it never takes long.</summary>
-    Glances = 1 << 18,
+    /// <summary>The command reads a bounded part of a value, so its cost does not depend on the value's size.</summary>
+    ConstantCost = 1 << 18,
 
-    /// <summary>It answers whole strings: long ones are sent from where they lie, so it takes no longer for them.</summary>
-    PassesOn = 1 << 22,
+    /// <summary>The command returns whole strings. Long ones are sent without a copy, so its cost does not depend on their size.</summary>
+    ReturnsStrings = 1 << 22,
 
-    /// <summary>Clients of RESP2 may send it while they are subscribed.</summary>
+    /// <summary>RESP2 clients may send the command while they are subscribed.</summary>
     WhileSubscribed = 1 << 16,
 
-    /// <summary>It only says in plain words what to do instead, so no list of commands names it.</summary>
-    NotOffered = 1 << 17,
+    /// <summary>The command only replies with an error that names the alternative, and COMMAND does not list it.</summary>
+    Unlisted = 1 << 17,
 
-    /// <summary>Not inside a transaction.</summary>
+    /// <summary>The command is not allowed inside a transaction.</summary>
     NoMulti = 1 << 21,
 
-    /// <summary>Servers write it in the place of what a client said in its own way; no client can say it.</summary>
+    /// <summary>A server logs the command in place of what a client sent. Clients cannot send it themselves.</summary>
     Composed = 1 << 19,
 
-    /// <summary>Inside a transaction it is carried out at once, and not queued.</summary>
-    AtOnce = 1 << 20,
+    /// <summary>Inside MULTI, the command is executed immediately instead of being queued.</summary>
+    Immediate = 1 << 20,
 
-    /// <summary>A client may wait for what it finds, see <see cref="IAwaiting"/>.</summary>
+    /// <summary>The command can block its client, see <see cref="IBlockingCommand"/>.</summary>
     Blocking = 1 << 23,
 
-    /// <summary>It runs a script.</summary>
+    /// <summary>The command runs a script.</summary>
     Script = 1 << 24,
 
     /// <summary>The command acts on the staging area (rule R26), which transactions cannot roll back.</summary>
     Staging = 1 << 25,
 
-    /// <summary>It tells nothing of what its keys hold but how much: who may not read them may say it.</summary>
-    Blind = 1 << 28,
+    /// <summary>The reply reveals nothing of the keys' contents except sizes, so the command needs no read permission.</summary>
+    HidesContents = 1 << 28,
 
-    /// <summary>It writes without telling what was there.</summary>
-    WriteOnly = Write | Blind,
+    /// <summary>The command writes without revealing the previous contents.</summary>
+    WriteOnly = Write | HidesContents,
 
-    /// <summary>It says how much there is, and nothing more.</summary>
-    Measures = Glances | Blind,
+    /// <summary>The command returns only sizes or counts.</summary>
+    ReturnsSize = ConstantCost | HidesContents,
 
-    /// <summary>Most users need not be allowed to say it: category @dangerous.</summary>
+    /// <summary>The command belongs to the ACL category @dangerous.</summary>
     Dangerous = 1 << 29,
 
-    /// <summary>It changes who may do what.</summary>
+    /// <summary>The command changes users or their permissions.</summary>
     ChangesUsers = 1 << 30,
 }

@@ -2,12 +2,12 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>How clients name a database.</summary>
+/// <summary>Validates database numbers in arguments.</summary>
 public static class DatabaseIndex
 {
-    /// <summary>Why an argument names none; null when it does.</summary>
-    public static string? Check(RequestArguments arguments, int place) =>
-        !RespNumber.TryParse(arguments[place], out var index) ? Errors.NotAnInteger
+    /// <summary>Returns the error for an argument that is not a database number; otherwise null.</summary>
+    public static string? Check(RequestArguments arguments, int argument) =>
+        !RespNumber.TryParse(arguments[argument], out var index) ? Errors.NotAnInteger
         : index is < 0 or >= Limits.DatabasesMax ? "ERR DB index is out of range"
         : null;
 }

@@ -3,12 +3,14 @@ using System.Text;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>Decimal numbers as Redis stores them in strings. All of it is exact, so that every replica computes the same bytes.</summary>
+/// <summary>
+/// Parses and formats the decimal numbers of INCRBYFLOAT. The arithmetic is exact, so that every replica computes the same bytes.
+/// </summary>
 internal static class DecimalText
 {
     private const int CharsMax = 256;
 
-    /// <summary>Reads a decimal number with optional sign, fraction and exponent. Beyond 28 digits it is rounded.</summary>
+    /// <summary>Parses a decimal number with an optional sign, fraction and exponent, rounded to 28 digits.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out decimal value)
     {
         const NumberStyles styles = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
@@ -17,12 +19,12 @@ internal static class DecimalText
             && decimal.TryParse(text, styles, CultureInfo.InvariantCulture, out value);
     }
 
-    /// <summary>What is wrong with an increment; null when it is good.</summary>
-    /// <param name="notFinite">What to say to a number that is infinite, or beyond 7.9e28.</param>
-    public static string? Objection(ReadOnlySpan<byte> text, string notFinite) =>
+    /// <summary>Returns the error for an invalid increment; otherwise null.</summary>
+    /// <param name="notFinite">The error for a number that is infinite or beyond 7.9e28.</param>
+    public static string? Validate(ReadOnlySpan<byte> text, string notFinite) =>
         TryParse(text, out _) ? null : FloatText.TryParse(text, out _) ? notFinite : Errors.NotAFloat;
 
-    /// <summary>Adds; false when the sum is beyond 7.9e28.</summary>
+    /// <summary>Adds two numbers. Returns false if the sum is beyond 7.9e28.</summary>
     public static bool TryAdd(decimal left, decimal right, out decimal sum)
     {
         sum = 0;
@@ -32,7 +34,7 @@ internal static class DecimalText
         return true;
     }
 
-    /// <summary>Decimal text without exponent and without zeros at the end of a fraction, as Redis answers INCRBYFLOAT.</summary>
+    /// <summary>Formats a number without an exponent or trailing zeros, as Redis's INCRBYFLOAT does.</summary>
     public static byte[] Format(decimal value)
     {
         var text = value.ToString(CultureInfo.InvariantCulture);

@@ -5,57 +5,57 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>
-/// Walks over a collection in pieces. An element that is there from the first call of a walk to the last is given out; cursors mean the
-/// same on every server. A small collection comes as a whole, as in Redis.
+/// The base of HSCAN, SSCAN and ZSCAN. An element that exists during the whole iteration is returned, and a cursor is valid on every
+/// server. A small collection is returned in one call, as in Redis.
 /// </summary>
-/// <typeparam name="T">The type of collection; its elements are <see cref="Names"/>.</typeparam>
-internal abstract class ElementScan<T>(int code, string group, string line, string summary, string own = "") : Operation(
-    code, group, line, summary, CommandFlags.ReadOnly, KeyPlaces.One)
+/// <typeparam name="T">The collection type; its elements are <see cref="Names"/>.</typeparam>
+internal abstract class ElementScan<T>(int code, string group, string line, string summary, string extraOption = "") : Operation(
+    code, group, line, summary, CommandFlags.ReadOnly, KeySpec.One)
     where T : struct, ICollectionValue<T>
 {
-    private const int WholeMax = 128;
+    private const int SingleCallMax = 128;
 
-    public sealed override string? Check(RequestArguments arguments) => ScanOptions.Read(arguments, 2, own).Error;
+    public sealed override string? Check(RequestArguments arguments) => ScanOptions.Read(arguments, 2, extraOption).Error;
 
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryFind<T>(x[1], out var collection)) return;
-        var options = ScanOptions.Read(x.Arguments, 2, own);
+        var options = ScanOptions.Read(x.Arguments, 2, extraOption);
         var names = new Names(collection.Elements);
-        var count = collection.Elements.Count <= WholeMax ? WholeMax : options.Count;
+        var count = collection.Elements.Count <= SingleCallMax ? SingleCallMax : options.Count;
 
-        // How many there are stands in front of them, so the walk is made twice.
+        // The reply starts with the number of elements, so the range is traversed twice.
         var matching = 0;
-        var place = names.From(options.Cursor);
+        var position = names.From(options.Cursor);
         var cursor = 0L;
-        for (var i = 0; place.IsFound && (i < count || Names.CursorAt(place) == cursor); i++)
+        for (var i = 0; position.IsFound && (i < count || Names.CursorAt(position) == cursor); i++)
         {
-            if (IsWanted(ref x, options, collection, place)) matching++;
-            cursor = Names.CursorAt(place);
-            place.MoveNext();
+            if (Matches(ref x, options, collection, position)) matching++;
+            cursor = Names.CursorAt(position);
+            position.MoveNext();
         }
 
-        var end = place.IsFound ? Names.CursorAt(place) : 0;
+        var end = position.IsFound ? Names.CursorAt(position) : 0;
         var hasValues = HasValues && !options.IsWithoutValues;
         x.Reply.Array(2);
         x.Reply.Bulk(end.ToString(CultureInfo.InvariantCulture));
         x.Reply.Array(hasValues ? 2 * matching : matching);
-        place = names.From(options.Cursor);
-        for (; place.IsFound && (end == 0 || Names.CursorAt(place) < end) && !x.IsReplyTooLarge; place.MoveNext())
+        position = names.From(options.Cursor);
+        for (; position.IsFound && (end == 0 || Names.CursorAt(position) < end) && !x.IsOverBudget; position.MoveNext())
         {
-            if (!IsWanted(ref x, options, collection, place)) continue;
-            x.Reply.Bulk(Names.At(place));
-            if (hasValues) WriteValue(ref x, place);
+            if (!Matches(ref x, options, collection, position)) continue;
+            x.Reply.Bulk(Names.At(position));
+            if (hasValues) WriteValue(ref x, position);
         }
     }
 
     protected virtual bool HasValues => true;
 
-    /// <summary>True if an element is not gone.</summary>
-    protected virtual bool IsHere(T collection, in Place place) => true;
+    /// <summary>Returns false for an element that has expired.</summary>
+    protected virtual bool IsLive(T collection, in Place position) => true;
 
-    protected virtual void WriteValue(ref Execution x, in Place place) => x.Reply.Bulk(place.Value);
+    protected virtual void WriteValue(ref Execution x, in Place position) => x.Reply.Bulk(position.Value);
 
-    private bool IsWanted(ref Execution x, in ScanOptions options, T collection, in Place place) =>
-        options.IsWanted(ref x, Names.At(place)) && IsHere(collection, place);
+    private bool Matches(ref Execution x, in ScanOptions options, T collection, in Place position) =>
+        options.Matches(ref x, Names.At(position)) && IsLive(collection, position);
 }

@@ -3,7 +3,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>Redis's words for what several commands refuse.</summary>
+/// <summary>Error texts that several commands share. Most are Redis's, and all are frozen (rule R22).</summary>
 public static class Errors
 {
     public const string Syntax = "ERR syntax error";
@@ -20,40 +20,40 @@ public static class Errors
     internal const string NoSuchKey = "ERR no such key";
     internal const string TooMuchWork = "ERR too much work for one command: others would have to wait";
 
-    /// <summary>An argument as errors repeat it: its beginning, however long it is.</summary>
-    public static string Shown(ReadOnlySpan<byte> argument) => Encoding.UTF8.GetString(argument[..Math.Min(argument.Length, 128)]);
+    /// <summary>Returns the first 128 bytes of an argument, for quoting in an error.</summary>
+    public static string Quote(ReadOnlySpan<byte> argument) => Encoding.UTF8.GetString(argument[..Math.Min(argument.Length, 128)]);
 
-    /// <summary>A subcommand does not exist, or got the wrong number of arguments.</summary>
-    /// <param name="command">In lower case.</param>
-    /// <param name="subcommands">Those that exist, in upper case.</param>
+    /// <summary>Returns the error for an unknown subcommand, or for a known one with the wrong number of arguments.</summary>
+    /// <param name="command">The command's name in lower case.</param>
+    /// <param name="subcommands">The known subcommands in upper case.</param>
     public static string UnknownSubcommand(RequestArguments arguments, string command, params ReadOnlySpan<string> subcommands)
     {
-        var word = Shown(arguments[1]);
+        var name = Quote(arguments[1]);
         foreach (var subcommand in subcommands)
         {
-            if (subcommand.Equals(word, StringComparison.OrdinalIgnoreCase))
-                return WrongNumberOfArguments($"{command}|{word.ToLowerInvariant()}");
+            if (subcommand.Equals(name, StringComparison.OrdinalIgnoreCase))
+                return WrongNumberOfArguments($"{command}|{name.ToLowerInvariant()}");
         }
 
-        return $"ERR unknown subcommand '{word}'. Try {command.ToUpperInvariant()} HELP.";
+        return $"ERR unknown subcommand '{name}'. Try {command.ToUpperInvariant()} HELP.";
     }
 
-    /// <summary>A subcommand got arguments that it does not know.</summary>
-    /// <param name="command">In upper case.</param>
+    /// <summary>Returns the error for invalid arguments of a subcommand.</summary>
+    /// <param name="command">The command's name in upper case.</param>
     public static string SubcommandSyntax(RequestArguments arguments, string command) =>
         $"ERR unknown subcommand or wrong number of arguments for '{Encoding.UTF8.GetString(arguments[1])}'. Try {command} HELP.";
 
-    /// <param name="what">A key, a value, a channel.</param>
+    /// <param name="what">The kind of argument: key, value or channel.</param>
     public static string TooLong(string what, int bytesMax) => $"ERR {what} is longer than the {bytesMax} bytes allowed";
 
-    /// <summary>Some servers do not know the command yet.</summary>
-    /// <param name="command">In lower case.</param>
-    public static string NotYet(string command) =>
+    /// <summary>Returns the error for a command that some servers do not support yet.</summary>
+    /// <param name="command">The command's name in lower case.</param>
+    public static string NotYetSupported(string command) =>
         $"TRYAGAIN the cluster is being upgraded: '{command}' works as soon as all servers have the new version";
 
-    /// <param name="command">In lower case.</param>
+    /// <param name="command">The command's name in lower case.</param>
     internal static string InvalidExpiry(string command) => $"ERR invalid expire time in '{command}' command";
 
-    /// <param name="command">In lower case.</param>
+    /// <param name="command">The command's name in lower case.</param>
     public static string WrongNumberOfArguments(string command) => $"ERR wrong number of arguments for '{command}' command";
 }

@@ -2,31 +2,32 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Operations;
 
-/// <content>What those who listen to changes are told.</content>
+/// <content>Keyspace events.</content>
 internal ref partial struct Execution
 {
-    private readonly KeyEvent What => Event is null ? _operation!.Event : new KeyEvent(Event, _operation!.EventsOfGroup);
+    private readonly KeyEvent CurrentEvent => Event is null ? _operation!.Event : new KeyEvent(Event, _operation!.EventsOfGroup);
 
-    /// <summary>Says that <see cref="Event"/> happened as well, by what was written already.</summary>
-    public readonly void AlsoTell(scoped ReadOnlySpan<byte> key, ItemType holds)
+    /// <summary>Raises <see cref="Event"/> as an additional event for a key that was already written.</summary>
+    public readonly void AlsoNotify(scoped ReadOnlySpan<byte> key, ItemType type)
     {
-        if (_notes is not null) Tell(key, What, holds);
+        if (_events is not null) Notify(key, CurrentEvent, type);
     }
 
-    /// <summary>A key was written, as the command says.</summary>
-    private readonly void Tell(scoped in Target target, ItemType? type)
+    /// <summary>Raises the command's own event for a written key.</summary>
+    private readonly void Notify(scoped in Target target, ItemType? type)
     {
-        if (target.Item is null) Tell(target.Key, KeyEvent.New, type);
-        Tell(target.Key, What, type);
+        if (target.Item is null) Notify(target.Key, KeyEvent.New, type);
+        Notify(target.Key, CurrentEvent, type);
     }
 
-    /// <summary>What a key held is gone, and something else is there.</summary>
-    private readonly void TellOverwritten(scoped in Target target, ItemType type)
+    /// <summary>Raises the events for a value that was overwritten.</summary>
+    private readonly void NotifyOverwritten(scoped in Target target, ItemType type)
     {
         if (target.Item is null) return;
-        Tell(target.Key, KeyEvent.Overwritten, type);
-        if (target.Item.Type != type) Tell(target.Key, KeyEvent.TypeChanged, type);
+        Notify(target.Key, KeyEvent.Overwritten, type);
+        if (target.Item.Type != type) Notify(target.Key, KeyEvent.TypeChanged, type);
     }
 
-    private readonly void Tell(scoped ReadOnlySpan<byte> key, KeyEvent what, ItemType? holds) => _notes!.Add(Database, key, what, holds);
+    private readonly void Notify(scoped ReadOnlySpan<byte> key, KeyEvent keyEvent, ItemType? type) =>
+        _events!.Add(Database, key, keyEvent, type);
 }

@@ -7,111 +7,116 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations;
 
 /// <content>
-/// What takes effect as a whole or not at all. Scripts: what they are lent, and where they are kept. That is in hashes of a database that
-/// no client can choose, so snapshots have them, and what changes them can be taken back.
+/// Atomic scopes and scripts. Scripts and functions are stored in hashes of a database that clients cannot select, so snapshots include
+/// them and changes to them can be rolled back.
 /// </content>
 internal ref partial struct Execution
 {
     /// <summary>
-    /// A command of a script. It may do what the script's own command may, at the same moment, and its reply is for the script.
+    /// Creates the execution of a command that a script calls. It has the time and the permissions of the script's own command.
     /// </summary>
-    public Execution(ScriptLoan loan, Operation operation, RequestArguments arguments, ReplyWriter reply)
+    public Execution(ScriptContext context, Operation operation, RequestArguments arguments, ReplyWriter reply)
     {
-        _databases = loan.Databases;
+        _databases = context.Databases;
         _store = _databases?.First;
-        _state = loan.State;
-        _notes = loan.Notes;
-        _replyEnd = _madeEnd = long.MaxValue;
-        _workEnd = loan.WorkLeft;
-        _chance = loan.Chances.Below(long.MaxValue);
-        Index = loan.Index;
-        Now = loan.Now;
-        Level = loan.Level;
+        _state = context.State;
+        _events = context.Events;
+        _replyEnd = _inlineWorkEnd = long.MaxValue;
+        _workEnd = context.WorkLeft;
+        _randomSeed = context.Random.NextBelow(long.MaxValue);
+        Index = context.Index;
+        Now = context.Now;
+        Level = context.Level;
         Reply = reply;
-        Enter(new OperationFrame(operation, arguments, loan.ValueBytesMax, loan.Database));
+        Enter(new OperationFrame(operation, arguments, context.ValueBytesMax, context.Database));
     }
 
-    /// <summary>Begins what takes effect as a whole or not at all: <see cref="IsReplyTooLarge"/> says when it has done too much.</summary>
-    public Whole BeginWhole()
+    /// <summary>
+    /// Begins a scope that takes effect completely or not at all. <see cref="IsOverBudget"/> becomes true when the scope exceeds its
+    /// budget.
+    /// </summary>
+    public AtomicScope BeginAtomic()
     {
-        var whole = new Whole(Reply.Length, _workEnd, _databases?.Notes.End ?? default, _store?.Changes.Begin() ?? default, Users);
-        _workEnd = Math.Min(_workEnd, Work + WholeWorkMax);
-        return whole;
+        var scope = new AtomicScope(Reply.Length, _workEnd, _databases?.Notes.End ?? default, _store?.Changes.Begin() ?? default, Users);
+        _workEnd = Math.Min(_workEnd, Work + AtomicWorkMax);
+        return scope;
     }
 
-    /// <summary>Ends it. False when it has done too much: then it has changed nothing, and answered nothing.</summary>
-    /// <param name="whole">What was begun.</param>
-    /// <param name="isTooMuch">It has, in whatever other way.</param>
-    public bool EndWhole(in Whole whole, bool isTooMuch = false)
+    /// <summary>
+    /// Ends an atomic scope. If the scope exceeded its budget, its changes and replies are rolled back and the result is false.
+    /// </summary>
+    /// <param name="scope">The result of <see cref="BeginAtomic"/>.</param>
+    /// <param name="rollsBack">True to roll back in any case.</param>
+    public bool EndAtomic(in AtomicScope scope, bool rollsBack = false)
     {
-        isTooMuch |= IsReplyTooLarge;
-        _workEnd = whole.OuterWorkEnd;
-        _store?.Changes.End(whole.Changes, takesBack: isTooMuch);
-        if (!isTooMuch) return true;
-        Users = whole.Users;
-        _databases?.Notes.TakeBack(whole.Notes);
-        Reply.Truncate(whole.Begin);
+        rollsBack |= IsOverBudget;
+        _workEnd = scope.OuterWorkEnd;
+        _store?.Changes.End(scope.Undo, takesBack: rollsBack);
+        if (!rollsBack) return true;
+        Users = scope.Users;
+        _databases?.Notes.TakeBack(scope.Events);
+        Reply.Truncate(scope.Begin);
         return false;
     }
 
-    /// <summary>How much may be done as a whole, at most; that is little on a thread whose other clients wait.</summary>
-    public readonly long WholeWorkMax =>
-        _databases?.Budget.WholeWorkBytes ?? (OthersWait ? Findings.QuickBytesMax : Limits.TransactionWorkBytesMax);
+    /// <summary>The work budget of an atomic scope. It is small on an event loop, where other clients wait.</summary>
+    public readonly long AtomicWorkMax =>
+        _databases?.Budget.WholeWorkBytes ?? (BlocksOthers ? ReadSet.InlineBytesMax : Limits.TransactionWorkBytesMax);
 
-    /// <summary>What is left to do of what takes effect as a whole.</summary>
+    /// <summary>The work that is left in the budget of the current atomic scope.</summary>
     public readonly long WorkLeft => Math.Max(0, Math.Min(_workEnd - Work, _replyEnd - Reply.Length));
 
-    /// <summary>Runs the scripts of the log.</summary>
+    /// <summary>The engine for scripts in the log.</summary>
     public readonly ScriptEngine Scripts => _databases!.Scripts;
 
-    /// <summary>Run scripts outside the log.</summary>
-    public readonly ReadingEngines Readers => _state!.ReadingEngines;
+    /// <summary>The engines for read-only scripts outside the log.</summary>
+    public readonly ScriptEnginePool ReadOnlyEngines => _state!.ReadingEngines;
 
-    /// <summary>Counts what was done outside the map, in bytes of values that could have been made meanwhile.</summary>
-    public void Spend(long bytes) => _made += bytes;
+    /// <summary>Charges work that is not a read or write of data, in the units of <see cref="Work"/>.</summary>
+    public void ChargeBytes(long bytes) => _charged += bytes;
 
-    /// <summary>Learns what is read by the commands of this one; null for nobody.</summary>
-    public readonly IReadObserver? Observer => _observer ?? _notes?.Origin?.Observer;
+    /// <summary>Is notified of the keys that a script or transaction reads; may be null.</summary>
+    public readonly IReadObserver? Observer => _observer ?? _events?.Origin?.Observer;
 
-    /// <summary>What the commands of a script need.</summary>
-    public readonly void Lend(ScriptLoan loan)
+    /// <summary>Copies what the commands of a script need from this execution.</summary>
+    public readonly void CopyTo(ScriptContext context)
     {
-        loan.Databases = _databases;
-        loan.State = _state;
-        loan.Notes = _notes;
-        loan.Index = Index;
-        loan.Now = Now;
-        loan.Level = Level;
-        loan.Chances = new Chances(Chance);
-        loan.Database = Database;
-        loan.ValueBytesMax = ValueBytesMax;
-        loan.MayWriteAnyKey = MayWriteAnyKey;
-        loan.Caller = Caller;
-        loan.Observer = Observer;
+        context.Databases = _databases;
+        context.State = _state;
+        context.Events = _events;
+        context.Index = Index;
+        context.Now = Now;
+        context.Level = Level;
+        context.Random = new DeterministicRandom(RandomSeed);
+        context.Database = Database;
+        context.ValueBytesMax = ValueBytesMax;
+        context.MayWriteAnyKey = MayWriteAnyKey;
+        context.Caller = Caller;
+        context.Observer = Observer;
     }
 
-    /// <summary>What is kept under a name of <see cref="ScriptShelf"/>.</summary>
-    public readonly HashValue OnShelf(ReadOnlySpan<byte> shelf)
+    /// <summary>Returns one of the hashes of <see cref="ScriptStore"/>.</summary>
+    public readonly HashValue GetScriptTable(ReadOnlySpan<byte> name)
     {
-        var item = _databases?.Open(Databases.OfScripts).Aim(shelf, Now).Item ?? _state?.Find(shelf, Databases.OfScripts);
+        var item = _databases?.Open(Databases.OfScripts).Aim(name, Now).Item ?? _state?.Find(name, Databases.OfScripts);
         return HashValue.Of((item as CollectionItem)?.Elements ?? default, null, Now);
     }
 
-    /// <summary>Puts something else there.</summary>
-    public void PutOnShelf(ReadOnlySpan<byte> shelf, HashValue content)
+    /// <summary>Replaces one of the hashes of <see cref="ScriptStore"/>.</summary>
+    public void SetScriptTable(ReadOnlySpan<byte> name, HashValue content)
     {
-        _made += Limits.ElementWriteBytes;
+        _charged += Limits.ElementWriteBytes;
         var store = _databases!.Open(Databases.OfScripts);
-        var target = store.Aim(shelf, Now);
+        var target = store.Aim(name, Now);
         if (!content.IsEmpty) store.Write(target, ItemType.Hash, content.Elements, null, Index, Item.NoExpiry, isChange: false);
         else if (target.Item is not null) store.Remove(target.Item);
     }
 }
 
-/// <summary>What was there before something that takes effect as a whole or not at all.</summary>
-/// <param name="Begin">Where its reply begins.</param>
-/// <param name="OuterWorkEnd">How far the work may go of what it is a part of.</param>
-/// <param name="Notes">What was noted of changes and messages.</param>
-/// <param name="Changes">See <see cref="State.Changes.Begin"/>.</param>
-/// <param name="Users">Who might do what.</param>
-internal readonly record struct Whole(int Begin, long OuterWorkEnd, ChangeNotes.Place Notes, Changes.Start Changes, UserList? Users);
+/// <summary>The state to which an atomic scope is rolled back.</summary>
+/// <param name="Begin">The offset at which the scope's reply begins.</param>
+/// <param name="OuterWorkEnd">The work limit of the enclosing scope.</param>
+/// <param name="Events">The position in the buffered events and messages.</param>
+/// <param name="Undo">The position in the undo log.</param>
+/// <param name="Users">The users and their permissions.</param>
+internal readonly record struct AtomicScope(int Begin, long OuterWorkEnd, ChangeNotes.Place Events, Changes.Start Undo, UserList? Users);

@@ -7,77 +7,77 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>
-/// What an operation gets to work with: its arguments, the map, and where its reply goes. In the log it may write. On the threads of
-/// sessions an operation that reads runs over what may be changing under it, perhaps several times, and only the last run counts: so it
-/// looks at a value once, and does not throw on one that is half of one value and half of the next.
+/// The context in which a command runs: its arguments, the data and the reply writer. Only a command in the log may write. A read on a
+/// client's thread runs optimistically over data that may change, perhaps several times, and only its last run counts. It must therefore
+/// read each value once, and must not throw on a torn value.
 /// </summary>
 internal ref partial struct Execution
 {
-    /// <summary>Keys of one step of a walk.</summary>
-    private const int WalkStep = 1024;
+    /// <summary>The number of keys in one batch of a full iteration.</summary>
+    private const int IterationBatch = 1024;
 
-    /// <summary>Empty parts of the table that a walk passes in the time of a look at an element.</summary>
-    private const int ShardsOfElement = 16;
+    /// <summary>The number of empty partitions that a scan passes for the cost of one element.</summary>
+    private const int PartitionsPerElement = 16;
 
     private readonly Databases? _databases;
     private readonly KeyValueState? _state;
     private readonly Item? _item;
-    private readonly Findings? _findings;
+    private readonly ReadSet? _readSet;
 
-    /// <summary>Null when nobody wants to know what is written, as usual.</summary>
-    private readonly ChangeNotes? _notes;
+    /// <summary>Buffers keyspace events; null if nothing listens, which is the usual case.</summary>
+    private readonly ChangeNotes? _events;
     private readonly IReadObserver? _observer;
     private readonly long _replyEnd;
-    private readonly long _madeEnd;
-    private readonly long? _chance;
-    private long _made;
+    private readonly long _inlineWorkEnd;
+    private readonly long? _randomSeed;
+    private long _charged;
     private long _workEnd = long.MaxValue;
     private Operation? _operation;
     private ItemStore? _store;
 
-    /// <summary>In the log: the commands of one request, one after another.</summary>
-    public Execution(Databases databases, SessionTable sessions, LogIndex index, long stamp, ReplyWriter reply)
+    /// <summary>Creates the execution for the commands of one request in the log.</summary>
+    public Execution(Databases databases, SessionTable sessions, LogIndex index, long timestamp, ReplyWriter reply)
     {
         _databases = databases;
         _store = databases.First;
-        _notes = databases.Notes.IsOpen ? databases.Notes : null;
-        _replyEnd = _madeEnd = long.MaxValue;
+        _events = databases.Notes.IsOpen ? databases.Notes : null;
+        _replyEnd = _inlineWorkEnd = long.MaxValue;
         Sessions = sessions;
         Index = index;
-        Now = stamp;
+        Now = timestamp;
         Reply = reply;
     }
 
-    /// <summary>A read outside the log: of one key that was looked up already, or of more.</summary>
-    public Execution(RequestArguments arguments, ReplyWriter reply, in Circumstances circumstances, Item? item, Findings? findings)
+    /// <summary>Creates the execution of a read outside the log, of one item or of a read set.</summary>
+    public Execution(RequestArguments arguments, ReplyWriter reply, in ReadEnvironment environment, Item? item, ReadSet? readSet)
     {
         _item = item;
-        _findings = findings;
-        _state = findings?.State;
+        _readSet = readSet;
+        _state = readSet?.State;
         Level = _state?.Level ?? 0;
-        Database = findings?.Database ?? 0;
-        _replyEnd = reply.Length + (long)circumstances.ReplyBytesMax;
-        _madeEnd = circumstances.WorkBytesMax;
-        UsageClock = circumstances.UsageClock;
-        Policy = circumstances.Policy;
-        _observer = circumstances.Observer;
+        Database = readSet?.Database ?? 0;
+        _replyEnd = reply.Length + (long)environment.ReplyBytesMax;
+        _inlineWorkEnd = environment.WorkBytesMax;
+        UsageClock = environment.UsageClock;
+        Policy = environment.Policy;
+        _observer = environment.Observer;
         Arguments = arguments;
-        _chance = circumstances.Chance;
-        Now = circumstances.Now;
+        _randomSeed = environment.RandomSeed;
+        Now = environment.Now;
         Reply = reply;
     }
 
-    /// <summary>What the client sent; the command's name is at 0 and may be empty.</summary>
+    /// <summary>The client's arguments. Index 0 is the command's name, which may be empty.</summary>
     public RequestArguments Arguments { get; private set; }
 
     public readonly int Count => Arguments.Count;
 
-    /// <summary>The longest value that the client's server allows, for operations that declare <see cref="CommandFlags.Grows"/>.</summary>
+    /// <summary>The value size limit of the client's server, for commands with <see cref="CommandFlags.GrowsValue"/>.</summary>
     public int ValueBytesMax { get; private set; }
 
     public readonly ReplyWriter Reply { get; }
 
-    /// <summary>The feature level of the cluster (rule R22), which a request in the log may raise; 0 in a read of named keys.</summary>
+    /// <summary>The cluster's feature level (rule R22), which a request in the log may raise. It is 0 in a read of named keys.</summary>
     public int Level { get; set; }
 
     /// <summary>The level whose command behaviour applies. A read outside the log is not replicated, so it uses the newest.</summary>
@@ -86,16 +86,16 @@ internal ref partial struct Execution
     /// <summary>True if the command must behave as it was released, see <c>Operations/Legacy</c>.</summary>
     public readonly bool IsLegacy => RulesLevel < FeatureLevel.V3;
 
-    /// <summary>Who may do what. In the log.</summary>
+    /// <summary>The users and their permissions. Set only in the log.</summary>
     public UserList? Users { get; set; }
 
-    /// <summary>What a script calls is held against the rights of this user; null when it may do everything.</summary>
+    /// <summary>The user whose permissions limit the commands of a script; null for no limit.</summary>
     public User? Caller { get; set; }
 
-    /// <summary>The entry's place in the log: what is written now has it as its version.</summary>
+    /// <summary>The index of the entry, which becomes the version of every item that it writes.</summary>
     public readonly LogIndex Index { get; }
 
-    /// <summary>Unix milliseconds: in the log the entry's stamp, which is the present of every command in it.</summary>
+    /// <summary>The current time in Unix milliseconds. In the log it is the entry's timestamp.</summary>
     public readonly long Now { get; }
 
     /// <summary>
@@ -108,117 +108,120 @@ internal ref partial struct Execution
     public readonly StagingState? Staging { get; init; }
 
     /// <summary>
-    /// A number of 0 or more for <see cref="CommandFlags.Varies"/>. Outside the log nobody foresees it; in the log it follows from the
-    /// command's position in its entry. Below level 3 it follows from the length of the request's earlier replies.
+    /// A non-negative random seed for commands with <see cref="CommandFlags.Nondeterministic"/>. Outside the log it is unpredictable. In
+    /// the log it is derived from the command's position in its entry, or below level 3 from the length of the request's earlier replies.
     /// </summary>
-    public readonly long Chance => _chance ?? Scatter(Index, Level >= FeatureLevel.V3 ? _databases!.Outcomes.Next : Reply.Length);
+    public readonly long RandomSeed => _randomSeed ?? Mix(Index, Level >= FeatureLevel.V3 ? _databases!.Outcomes.Next : Reply.Length);
 
-    /// <summary>The present by which uses of keys are counted. Outside the log.</summary>
+    /// <summary>The clock that records key accesses. Set only outside the log.</summary>
     public readonly uint UsageClock { get; }
 
-    /// <summary>What goes when memory is short. Outside the log: each server has its own.</summary>
+    /// <summary>The server's eviction policy. Set only outside the log, because servers may differ.</summary>
     public readonly EvictionPolicy Policy { get; }
 
-    /// <summary>What a read outside the log finds is used by it.</summary>
-    public readonly bool IsUse { get; init; }
-
-    /// <summary>For <see cref="CommandFlags.Walks"/> outside transactions.</summary>
-    public readonly Capture? Capture => _findings?.Capture;
-
-    /// <summary>The reply will be refused for its size, or for what it took: the rest of it need not be written.</summary>
-    public readonly bool IsReplyTooLarge => IsTooMuch(0);
-
-    /// <summary>True if the reply would be refused with so many bytes more.</summary>
-    public readonly bool IsTooMuch(long bytes) => Reply.Length + bytes > _replyEnd || Work + bytes > _workEnd || _made > _madeEnd;
+    /// <summary>True if a read outside the log counts as an access to the keys that it finds.</summary>
+    public readonly bool CountsAsAccess { get; init; }
 
     /// <summary>
-    /// What happens by the next writes of the command, in Redis's words for keyspace notifications; null for what the operation says of
-    /// itself. That a key came, went or got another expiry follows from what is written.
+    /// The point-in-time view of a command with <see cref="CommandFlags.IteratesKeys"/>; null inside transactions and scripts.
+    /// </summary>
+    public readonly Capture? View => _readSet?.View;
+
+    /// <summary>True if the reply or the work has exceeded its limit. The result will be discarded, so the command should stop.</summary>
+    public readonly bool IsOverBudget => WouldExceedBudget(0);
+
+    /// <summary>Returns true if this many more bytes of reply would exceed a limit.</summary>
+    public readonly bool WouldExceedBudget(long bytes) =>
+        Reply.Length + bytes > _replyEnd || Work + bytes > _workEnd || _charged > _inlineWorkEnd;
+
+    /// <summary>
+    /// The keyspace event of the command's next writes; null for the command's default. Events for creation, deletion and expiry changes
+    /// are derived from the writes themselves.
     /// </summary>
     public string? Event { private get; set; }
 
-    /// <summary>Reads of all keys wait for the command: a script may write to keys that it does not name.</summary>
+    /// <summary>True if the entry has marked all keys, so that a script may write keys that it does not declare.</summary>
     public bool MayWriteAnyKey { get; set; }
 
     /// <summary>
-    /// The command counts as not executed, like all that follow it in its request, and has no reply: <see cref="Scripts.ScriptOnAnyKeys"/>.
+    /// True if the command has no effect and no reply, and must be submitted again with the rest of its request. See
+    /// <see cref="Scripts.ScriptOnAnyKeys"/>.
     /// </summary>
-    public bool IsPutOff { get; set; }
+    public bool IsDeferred { get; set; }
 
-    /// <summary>All replicas do it, and nothing else meanwhile.</summary>
+    /// <summary>True if the command is being applied from the log, as it is on every replica.</summary>
     public readonly bool IsInLog => _store is not null;
 
-    /// <summary>True in the log, and on threads that serve clients: what takes long belongs elsewhere, or is too much.</summary>
-    public readonly bool OthersWait => IsInLog || _madeEnd < long.MaxValue;
+    /// <summary>True in the log and on an event loop, where a long command would delay other clients.</summary>
+    public readonly bool BlocksOthers => IsInLog || _inlineWorkEnd < long.MaxValue;
 
-    /// <summary>Keys that are there.</summary>
+    /// <summary>The number of keys in the current database.</summary>
     public readonly long KeyCount => _store?.Table.Count ?? _state!.CountOf(Database).Keys;
 
-    /// <summary>Where keys are looked for.</summary>
+    /// <summary>The current database.</summary>
     public int Database { get; private set; }
 
-    /// <summary>For the operations of servers; they are only in the log.</summary>
+    /// <summary>The session table, for internal commands. Set only in the log.</summary>
     public readonly SessionTable? Sessions { get; }
 
     /// <summary>
-    /// What the commands of the request have done so far, in bytes made of values and replies: what rule R18 bounds. The same on every
-    /// replica.
+    /// The work of the request so far, measured in bytes of values and replies produced. Rule R18 bounds it, and all replicas agree on it.
     /// </summary>
-    public readonly long Work => _made + Reply.Length;
+    public readonly long Work => _charged + Reply.Length;
 
     public readonly ReadOnlySpan<byte> this[int index] => Arguments[index];
 
-    /// <summary>The number that an argument is, as the operation checked before; 0 when it is none.</summary>
+    /// <summary>Parses an argument that <see cref="Operation.Check"/> has validated. Returns 0 if it is not an integer.</summary>
     public readonly long Integer(int index) => RespNumber.TryParse(Arguments[index], out var number) ? number : 0;
 
-    /// <summary>Goes on to the next command of the request.</summary>
+    /// <summary>Switches to the next command.</summary>
     public void Enter(in OperationFrame frame)
     {
         Arguments = frame.Arguments;
         ValueBytesMax = frame.ValueBytesMax;
         _operation = frame.Operation;
         Event = null;
-        Use(frame.Database);
+        SelectDatabase(frame.Database);
     }
 
-    /// <summary>The same for one that has a place of its own in the log, and not in a script.</summary>
+    /// <summary>Switches to the next command and gives it a number in the entry. Commands that a script calls have none.</summary>
     public void EnterNext(in OperationFrame frame)
     {
         _store?.Changes.Outcomes.Enter();
         Enter(frame);
     }
 
-    /// <summary>Looks for keys in another database, until the next command.</summary>
-    public void Use(int database)
+    /// <summary>Selects another database until the next command.</summary>
+    public void SelectDatabase(int database)
     {
         if (database == Database) return;
         Database = database;
         _store = _databases?.Open(database);
     }
 
-    /// <summary>What a key holds; null when it is absent.</summary>
+    /// <summary>Returns the item of a key, or null if the key is absent.</summary>
     public readonly Item? Find(ReadOnlySpan<byte> key)
     {
         if (_store is not null)
         {
-            // What a writing command finds may become a part of what it writes.
+            // A write command may reuse what it finds in the value that it writes, so the item must not change in place.
             var found = _store.Aim(key, ExpiryTime).Item;
             return found is CollectionItem && _operation?.Is(CommandFlags.ReadOnly) != true ? found.Keep() : found;
         }
 
-        var item = _state is not null ? _state.Find(key, Database) : _findings is null ? _item : _findings.Find(Arguments, key);
-        if (IsUse && item is not null) item.Usage = item.Usage.Used(UsageClock, (ulong)Chance);
+        var item = _state is not null ? _state.Find(key, Database) : _readSet is null ? _item : _readSet.Find(Arguments, key);
+        if (CountsAsAccess && item is not null) item.Usage = item.Usage.Used(UsageClock, (ulong)RandomSeed);
         return item;
     }
 
-    /// <summary>The same for a key that must hold a string or nothing; on false the error is answered.</summary>
+    /// <summary>Finds a key that must be a string or absent. For another type, it replies WRONGTYPE and returns false.</summary>
     public readonly bool TryFindString(ReadOnlySpan<byte> key, out Item? item)
     {
         item = Find(key);
         return IsString(item);
     }
 
-    /// <summary>True for a string and for nothing. For another type the error is answered.</summary>
+    /// <summary>Returns true for a string or an absent key. For another type, it replies WRONGTYPE.</summary>
     public readonly bool IsString(Item? item)
     {
         if (item is null || item.Type == ItemType.String) return true;
@@ -226,51 +229,53 @@ internal ref partial struct Execution
         return false;
     }
 
-    /// <summary>Walks over the keys in pieces, see <see cref="KeyValueState.Scan"/>.</summary>
+    /// <summary>Returns the next batch of keys, see <see cref="KeyValueState.Scan"/>.</summary>
     public long Scan(long cursor, int count, List<Item> into)
     {
         var next = _store is null ? _state!.Scan(cursor, count, into, Database) : _store.Table.Scan(cursor, count, ExpiryTime, into);
         var passed = (next == 0 ? KeyValueState.ScanCursors : next) - cursor;
-        Visit(into.Count + (Math.Max(0, passed) / ShardsOfElement));
+        ChargeElements(into.Count + (Math.Max(0, passed) / PartitionsPerElement));
         if (_store is null) return next;
-        into.Sort(static (left, right) => left.Key.SequenceCompareTo(right.Key)); // How they lie in the table is not the same everywhere.
+        into.Sort(static (left, right) => left.Key.SequenceCompareTo(right.Key)); // The order within the table differs between replicas.
         return next;
     }
 
-    /// <summary>The next keys of a walk over all of them; false at the end.</summary>
-    /// <param name="cursor">0 to begin, then what the last call made of it.</param>
-    public bool TryWalk(ref long cursor, out ReadOnlyMemory<Item> items)
+    /// <summary>Gets the next batch of an iteration over all keys. Returns false at the end.</summary>
+    /// <param name="cursor">0 for the first call; updated for the next.</param>
+    public bool TryIterate(ref long cursor, out ReadOnlyMemory<Item> items)
     {
         items = default;
-        if (Capture is not null) return Capture.TryNext(out items);
+        if (View is not null) return View.TryNext(out items);
         if (cursor < 0) return false;
         var found = new List<Item>();
-        cursor = Scan(cursor, WalkStep, found);
+        cursor = Scan(cursor, IterationBatch, found);
         if (cursor == 0) cursor = -1;
         items = found.ToArray();
         return true;
     }
 
-    /// <summary>Looks a key up that is to be written. What it finds is good until the next change of the same key.</summary>
-    public readonly Target Aim(ReadOnlySpan<byte> key) => _store!.Aim(key, ExpiryTime);
+    /// <summary>Looks up a key that the command will write. The result is valid until that key changes.</summary>
+    public readonly Target LookupForWrite(ReadOnlySpan<byte> key) => _store!.Aim(key, ExpiryTime);
 
-    /// <summary>The same for a key that must hold a string or nothing; on false the error is answered.</summary>
-    public readonly bool TryAimString(ReadOnlySpan<byte> key, out Target target)
+    /// <summary>
+    /// Looks up a key for writing that must be a string or absent. For another type, it replies WRONGTYPE and returns false.
+    /// </summary>
+    public readonly bool TryLookupStringForWrite(ReadOnlySpan<byte> key, out Target target)
     {
-        target = Aim(key);
+        target = LookupForWrite(key);
         return IsString(target.Item);
     }
 
-    /// <summary>Gives a key a value. If the expiry has passed already, the key goes.</summary>
+    /// <summary>Sets a key to a string. An expiry in the past removes the key.</summary>
     public void Write(scoped in Target target, scoped ReadOnlySpan<byte> value, long expireAt) => Write(target, value, null, expireAt);
 
-    /// <summary>The same with an array that nobody else has.</summary>
+    /// <summary>Sets a key to a string and takes ownership of the array.</summary>
     public void Write(scoped in Target target, byte[] value, long expireAt) => Write(target, value, value, expireAt);
 
-    /// <summary>The same with the value of another item, or of the same one before.</summary>
+    /// <summary>Sets a key to the value of an item, which may be the key's own.</summary>
     public void Write(scoped in Target target, Item source, long expireAt)
     {
-        _made += source.Value.Length;
+        _charged += source.Value.Length;
         if (expireAt <= ExpiryTime)
         {
             Remove(target.Item);
@@ -278,52 +283,55 @@ internal ref partial struct Execution
         }
 
         _store!.Write(target, source, Index, expireAt);
-        if (_notes is null) return;
+        if (_events is null) return;
         if (ReferenceEquals(source, target.Item))
         {
-            Tell(target.Key, expireAt == Item.NoExpiry ? KeyEvent.LostExpiry : KeyEvent.GotExpiry, source.Type);
+            Notify(target.Key, expireAt == Item.NoExpiry ? KeyEvent.LostExpiry : KeyEvent.GotExpiry, source.Type);
             return;
         }
 
-        Tell(target, source.Type);
-        TellOverwritten(target, source.Type);
+        Notify(target, source.Type);
+        NotifyOverwritten(target, source.Type);
     }
 
     /// <summary>
-    /// Opens the value of a key for changes in place, see <see cref="ItemStore.Edit"/>. Good until anything else is written; a key that was
-    /// absent exists from now on.
+    /// Opens a string for changes in place, and creates the key if it is absent. The span is valid until the next write. See
+    /// <see cref="ItemStore.Edit"/>.
     /// </summary>
     /// <param name="target">The key.</param>
-    /// <param name="length">Of the new value, at least that of the old one. What is new is zero.</param>
+    /// <param name="length">The new length, which is at least the old one. Added bytes are zero.</param>
     public Span<byte> Edit(scoped in Target target, int length)
     {
-        // A replica copies what a capture or a patient reader has, but once an entry at most, and seldom: an eighth of it counts for that.
+        // A replica copies a value that a view or a slow reader has pinned. That is rare and happens once per entry at most, so it is
+        // charged at an eighth.
         var old = target.Item;
-        _made += old is null || old.Value.Length < length || _store!.Changes.Keep(old) ? length : old.Version < Index ? length / 8 : 0;
-        if (_notes is not null) Tell(target, ItemType.String);
+        _charged += old is null || old.Value.Length < length || _store!.Changes.Keep(old) ? length : old.Version < Index ? length / 8 : 0;
+        if (_events is not null) Notify(target, ItemType.String);
         return _store!.Edit(target, length, Index);
     }
 
-    /// <summary>
-    /// Counts what a command looks at without making anything of it. Each says so for itself, by what all replicas agree on.
-    /// </summary>
-    /// <param name="elements">Members of a collection, or pieces of <see cref="Limits.ElementBytes"/> of a string.</param>
-    public void Visit(long elements) => _made += elements * Limits.ElementWorkBytes;
+    /// <summary>Charges for elements that a command reads without producing output. The count must be the same on all replicas.</summary>
+    /// <param name="elements">Collection elements, or units of <see cref="Limits.ElementBytes"/> of a string.</param>
+    public void ChargeElements(long elements) => _charged += elements * Limits.ElementWorkBytes;
 
-    /// <summary>The same for what a command is about to look at. False when that is too much: it has its answer, or needs none.</summary>
-    public bool TryVisit(long elements)
+    /// <summary>
+    /// Charges for elements that the command is about to read. Returns false if the budget does not allow that; the command must then
+    /// return without a reply of its own.
+    /// </summary>
+    public bool TryChargeElements(long elements)
     {
-        if (elements > Limits.CommandElementsMax && _madeEnd == long.MaxValue) // Or it has its answer elsewhere.
+        // An inline read needs no error, because it is repeated on the thread pool.
+        if (elements > Limits.CommandElementsMax && _inlineWorkEnd == long.MaxValue)
         {
             Reply.Error(Errors.TooMuchWork);
             return false;
         }
 
-        Visit(elements);
-        return !IsReplyTooLarge;
+        ChargeElements(elements);
+        return !IsOverBudget;
     }
 
-    /// <summary>Answers what an item holds.</summary>
+    /// <summary>Replies with the value of a string, or nil.</summary>
     public readonly void Value(Item? item)
     {
         if (item is null) Reply.Null();
@@ -331,10 +339,10 @@ internal ref partial struct Execution
         else Reply.Bulk(item.Value);
     }
 
-    /// <summary>The finalizer of SplitMix64.</summary>
-    private static long Scatter(LogIndex index, int place)
+    /// <summary>Mixes an index and a position with the finalizer of SplitMix64.</summary>
+    private static long Mix(LogIndex index, int position)
     {
-        var bits = unchecked(((ulong)index.Value << 32) + (ulong)place + 0x9E3779B97F4A7C15);
+        var bits = unchecked(((ulong)index.Value << 32) + (ulong)position + 0x9E3779B97F4A7C15);
         bits = unchecked((bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9);
         bits = unchecked((bits ^ (bits >> 27)) * 0x94D049BB133111EB);
         return (long)((bits ^ (bits >> 31)) >> 1);
@@ -342,7 +350,7 @@ internal ref partial struct Execution
 
     private void Write(scoped in Target target, scoped ReadOnlySpan<byte> value, byte[]? array, long expireAt)
     {
-        _made += value.Length;
+        _charged += value.Length;
         if (expireAt <= ExpiryTime)
         {
             Remove(target.Item);
@@ -350,10 +358,10 @@ internal ref partial struct Execution
         }
 
         _store!.Write(target, value, array, Index, expireAt);
-        if (_notes is null) return;
-        if (What.Name == "set") TellOverwritten(target, ItemType.String); // The others make a new value of the old one.
-        Tell(target, ItemType.String);
+        if (_events is null) return;
+        if (CurrentEvent.Name == "set") NotifyOverwritten(target, ItemType.String); // Other commands derive the new value from the old one.
+        Notify(target, ItemType.String);
         var isTimed = expireAt != Item.NoExpiry && expireAt != target.Item?.ExpireAt && _operation!.Event.Kind == KeyEvents.String;
-        if (isTimed) Tell(target.Key, KeyEvent.GotExpiry, ItemType.String);
+        if (isTimed) Notify(target.Key, KeyEvent.GotExpiry, ItemType.String);
     }
 }

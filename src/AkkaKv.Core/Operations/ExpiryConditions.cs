@@ -3,61 +3,61 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>When an expiry takes effect. What has none counts as something that expires after every time.</summary>
+/// <summary>The NX, XX, GT and LT options of the EXPIRE commands. No expiry counts as later than any time.</summary>
 internal readonly struct ExpiryConditions
 {
-    private readonly Words _words;
+    private readonly Options _options;
 
-    private ExpiryConditions(Words words) => _words = words;
+    private ExpiryConditions(Options options) => _options = options;
 
     [Flags]
-    private enum Words
+    private enum Options
     {
         None = 0,
 
-        /// <summary>NX: only if there is no expiry. Excludes the others.</summary>
+        /// <summary>NX: only if there is no expiry. It excludes the other options.</summary>
         IfNone = 1,
 
-        /// <summary>XX: only if there is one.</summary>
+        /// <summary>XX: only if there is an expiry.</summary>
         IfSome = 2,
 
-        /// <summary>GT: only if the new one is later.</summary>
+        /// <summary>GT: only if the new expiry is later.</summary>
         IfLater = 4,
 
-        /// <summary>LT: only if the new one is earlier. Excludes <see cref="IfLater"/>.</summary>
+        /// <summary>LT: only if the new expiry is earlier. It excludes <see cref="IfLater"/>.</summary>
         IfEarlier = 8,
     }
 
     /// <summary>The number of different conditions.</summary>
-    public int Count => int.PopCount((int)_words);
+    public int Count => int.PopCount((int)_options);
 
-    /// <summary>Reads the arguments from a place up to an end.</summary>
-    /// <returns>What is wrong with them; null when nothing is.</returns>
+    /// <summary>Parses the arguments from <paramref name="start"/> up to <paramref name="end"/>.</summary>
+    /// <returns>The error, or null.</returns>
     public static string? Read(RequestArguments arguments, int start, int end, out ExpiryConditions conditions)
     {
         conditions = default;
-        var words = Words.None;
+        var options = Options.None;
         for (var i = start; i < end; i++)
         {
-            if (arguments.Is(i, "NX"u8)) words |= Words.IfNone;
-            else if (arguments.Is(i, "XX"u8)) words |= Words.IfSome;
-            else if (arguments.Is(i, "GT"u8)) words |= Words.IfLater;
-            else if (arguments.Is(i, "LT"u8)) words |= Words.IfEarlier;
-            else return $"ERR Unsupported option {Errors.Shown(arguments[i])}";
+            if (arguments.Is(i, "NX"u8)) options |= Options.IfNone;
+            else if (arguments.Is(i, "XX"u8)) options |= Options.IfSome;
+            else if (arguments.Is(i, "GT"u8)) options |= Options.IfLater;
+            else if (arguments.Is(i, "LT"u8)) options |= Options.IfEarlier;
+            else return $"ERR Unsupported option {Errors.Quote(arguments[i])}";
         }
 
-        if (words.HasFlag(Words.IfNone) && words != Words.IfNone)
+        if (options.HasFlag(Options.IfNone) && options != Options.IfNone)
             return "ERR NX and XX, GT or LT options at the same time are not compatible";
-        if (words.HasFlag(Words.IfLater | Words.IfEarlier)) return "ERR GT and LT options at the same time are not compatible";
-        conditions = new ExpiryConditions(words);
+        if (options.HasFlag(Options.IfLater | Options.IfEarlier)) return "ERR GT and LT options at the same time are not compatible";
+        conditions = new ExpiryConditions(options);
         return null;
     }
 
-    public ExpiryConditions With(ExpiryConditions other) => new(_words | other._words);
+    public ExpiryConditions With(ExpiryConditions other) => new(_options | other._options);
 
     public bool Hold(long current, long expireAt) =>
-        (!_words.HasFlag(Words.IfNone) || current == Item.NoExpiry)
-        && (!_words.HasFlag(Words.IfSome) || current != Item.NoExpiry)
-        && (!_words.HasFlag(Words.IfLater) || (current != Item.NoExpiry && expireAt > current))
-        && (!_words.HasFlag(Words.IfEarlier) || expireAt < current);
+        (!_options.HasFlag(Options.IfNone) || current == Item.NoExpiry)
+        && (!_options.HasFlag(Options.IfSome) || current != Item.NoExpiry)
+        && (!_options.HasFlag(Options.IfLater) || (current != Item.NoExpiry && expireAt > current))
+        && (!_options.HasFlag(Options.IfEarlier) || expireAt < current);
 }

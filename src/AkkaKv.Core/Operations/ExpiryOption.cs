@@ -2,17 +2,19 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>The times that SET, GETEX and their relatives take; those of keys must lie after zero, those of fields may be zero.</summary>
+/// <summary>
+/// The expiry options of SET, GETEX and similar commands. The time must be positive for a key, and may be zero for a hash field.
+/// </summary>
 internal static class ExpiryOption
 {
     public const string Syntax = "EX seconds|PX milliseconds|EXAT unix-seconds|PXAT unix-milliseconds";
 
-    /// <summary>Reads EX, PX, EXAT or PXAT at <paramref name="index"/> and its number behind it.</summary>
-    /// <param name="command">The command's name for the error about times that make no sense.</param>
-    /// <param name="expiry">The expiry, when one stands there and makes sense.</param>
-    /// <param name="error">Why it does not; null when it does, and when no such option stands there.</param>
-    /// <param name="isOfField">The time is for fields of a hash.</param>
-    /// <returns>True when one of the four words stands there, right or wrong; two arguments belong to it.</returns>
+    /// <summary>Parses EX, PX, EXAT or PXAT at <paramref name="index"/>, and the number after it.</summary>
+    /// <param name="command">The command's name, for the error.</param>
+    /// <param name="expiry">The expiry, if the option is present and valid.</param>
+    /// <param name="error">The error for an invalid option; otherwise null.</param>
+    /// <param name="isOfField">True if the expiry is for hash fields.</param>
+    /// <returns>True if one of the four options is present, valid or not. It takes two arguments.</returns>
     public static bool TryRead(
         RequestArguments arguments, int index, string command, out Expiry expiry, out string? error, bool isOfField = false)
     {
@@ -27,7 +29,7 @@ internal static class ExpiryOption
         return true;
     }
 
-    /// <summary>Reads the number alone.</summary>
+    /// <summary>Parses the number of an expiry option.</summary>
     public static string? Read(
         ReadOnlySpan<byte> argument, bool isSeconds, bool isAbsolute, string command, out Expiry expiry, bool isOfField = false)
     {

@@ -4,26 +4,24 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>
-/// Floating point numbers as clients write them: scores, weights, coordinates. A text is read as the number next to it, on every machine.
-/// </summary>
+/// <summary>Parses scores, weights and coordinates. Every machine rounds a text to the same nearest double.</summary>
 internal static class FloatText
 {
-    /// <summary>The largest number of all has 309 digits, and some write 17 more behind the point.</summary>
+    /// <summary>The largest double has 309 digits, and some clients add 17 decimals.</summary>
     private const int CharsMax = 512;
 
-    /// <summary>Each integer of so many digits is a double. Most scores are such, and are read much faster as what they are.</summary>
+    /// <summary>Every integer of this many digits is exactly a double. Most scores are such integers, which parse much faster.</summary>
     private const int ExactDigits = 15;
 
-    /// <summary>Reads a number, or <c>inf</c> with or without a sign; never NaN.</summary>
+    /// <summary>Parses a number, or <c>inf</c> with an optional sign. NaN is refused.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out double value)
     {
         const NumberStyles styles = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
         value = 0;
         if (text.IsEmpty || text.Length > CharsMax) return false;
-        if (text.Length <= ExactDigits && RespNumber.TryParse(text, out var whole))
+        if (text.Length <= ExactDigits && RespNumber.TryParse(text, out var integer))
         {
-            value = whole;
+            value = integer;
             return true;
         }
 
@@ -34,11 +32,11 @@ internal static class FloatText
             return true;
         }
 
-        // What is too large for a double is no number, and the parser has words of its own.
+        // Refuse an overflow, and the words (such as NaN) that .NET's parser accepts.
         return !digits.IsEmpty && digits[0] is (>= (byte)'0' and <= (byte)'9') or (byte)'.' && !text.Contains((byte)0)
             && double.TryParse(text, styles, CultureInfo.InvariantCulture, out value) && double.IsFinite(value);
     }
 
-    /// <summary>The number that a text is, as the operation checked before; 0 when it is none.</summary>
+    /// <summary>Parses a text that the command has validated. Returns 0 if it is not a number.</summary>
     public static double Read(ReadOnlySpan<byte> text) => TryParse(text, out var value) ? value : 0;
 }

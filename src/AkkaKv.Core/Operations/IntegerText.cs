@@ -2,20 +2,20 @@ using System.Buffers.Text;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>Integers as Redis stores them in strings and fields.</summary>
+/// <summary>Arithmetic and formatting for integers that are stored in strings and hash fields.</summary>
 internal static class IntegerText
 {
-    /// <summary>Adds; false when the sum needs more than 64 bits.</summary>
+    /// <summary>Adds two numbers. Returns false on overflow.</summary>
     public static bool TryAdd(long left, long right, out long sum)
     {
         sum = unchecked(left + right);
         return ((left ^ sum) & (right ^ sum)) >= 0;
     }
 
-    /// <param name="room">Takes the text: <see cref="Resp.RespNumber.DigitsMax"/> bytes.</param>
-    public static ReadOnlySpan<byte> Format(long value, Span<byte> room)
+    /// <param name="buffer">Receives the text; <see cref="Resp.RespNumber.DigitsMax"/> bytes.</param>
+    public static ReadOnlySpan<byte> Format(long value, Span<byte> buffer)
     {
-        Utf8Formatter.TryFormat(value, room, out var length);
-        return room[..length];
+        Utf8Formatter.TryFormat(value, buffer, out var length);
+        return buffer[..length];
     }
 }

@@ -9,43 +9,43 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>
-/// A command on the data: declared, checked and carried out in one class, which <see cref="OperationTable"/> finds by itself. It is
-/// decided by nothing but its arguments, the map, and the index and stamp of its entry, so every replica does the same.
+/// A command on the data. One class declares, validates and executes it, and <see cref="OperationTable"/> discovers that class. Its result
+/// depends only on its arguments, the data, and the index and timestamp of its entry, so every replica computes the same.
 /// </summary>
-public abstract class Operation : Declaration
+public abstract class Operation : CommandSpec
 {
-    /// <summary>Where the first field or member stands in a request without options; 0 if it names none.</summary>
-    private readonly int _nameAt;
+    /// <summary>The index of the first field or member in a request without options; 0 if there is none.</summary>
+    private readonly int _elementIndex;
 
     /// <summary>The behaviour of this command below level 3; null if it is the same at every level.</summary>
     private readonly LegacyCommand? _legacy;
 
-    /// <param name="code">Stands for it in the log, on disk and on the wire: never changed and never used again.</param>
-    private protected Operation(int code, string group, string line, string summary, CommandFlags flags, KeyPlaces keys)
+    /// <param name="code">Identifies the command in logs and on the wire. It is never changed or reused.</param>
+    private protected Operation(int code, string group, string line, string summary, CommandFlags flags, KeySpec keys)
         : base(group, line, summary, flags, keys)
     {
         Code = checked((ushort)code);
         _legacy = LegacyCommand.For(Name);
-        _nameAt = Math.Max(0, RequiredWordsOf(line).FindIndex(static word => word is "field" or "member"));
+        _elementIndex = Math.Max(0, RequiredTokensOf(line).FindIndex(static token => token is "field" or "member"));
     }
 
     public ushort Code { get; }
 
     /// <summary>
-    /// The feature level since which it exists: one more than that of the last release. Servers that do not know it must not find it in
-    /// their log, so it is refused until all of them do (rule R22).
+    /// The feature level that introduced the command. The command is refused until all servers support that level, because an older server
+    /// could not apply it (rule R22).
     /// </summary>
     public virtual int Level => FeatureLevel.Initial;
 
-    /// <summary>What listeners are told when it writes to a key; <see cref="Execution.Event"/> may say it better.</summary>
+    /// <summary>The default keyspace event of the command's writes. <see cref="Execution.Event"/> overrides it.</summary>
     internal KeyEvent Event => new(EventName, EventKind);
 
     public bool IsInternal => Is(CommandFlags.Internal);
 
-    /// <summary>Redis's name for what it does to a key, where that is not its own.</summary>
+    /// <summary>Redis's name for the event, if it is not the command's name.</summary>
     private protected virtual string EventName => Name.Replace('|', '-');
 
-    /// <summary>What listeners are to take it for, if that is not what <see cref="EventsOfGroup"/> says.</summary>
+    /// <summary>The class of the event, if it is not <see cref="EventsOfGroup"/>.</summary>
     private protected virtual KeyEvents EventKind => EventsOfGroup;
 
     internal KeyEvents EventsOfGroup => Group switch
@@ -60,30 +60,37 @@ public abstract class Operation : Declaration
     };
 
     /// <summary>
-    /// Why a request cannot be tried, in the words for the client; null when it can. What passes can be applied whatever the map holds:
-    /// the origin asks before it submits, and the leader once more before anything enters the log.
+    /// Returns the error for an invalid request; otherwise null. A valid request can be applied to any state. The origin validates before
+    /// it submits, and the leader again before it logs.
     /// </summary>
-    /// <param name="arguments">The arguments; the name does not matter.</param>
-    /// <param name="keyBytesMax">Longest key allowed.</param>
-    /// <param name="valueBytesMax">Longest argument allowed beside keys.</param>
+    /// <param name="arguments">The arguments; the name is ignored.</param>
+    /// <param name="keyBytesMax">The key size limit.</param>
+    /// <param name="valueBytesMax">The size limit of other arguments.</param>
     /// <param name="level">The feature level whose rules apply.</param>
-    public string? Objection(RequestArguments arguments, int keyBytesMax, int valueBytesMax, int level = FeatureLevel.Current) =>
-        Misfit(arguments, keyBytesMax, valueBytesMax) ?? CheckAt(level, arguments);
+    public string? Validate(RequestArguments arguments, int keyBytesMax, int valueBytesMax, int level = FeatureLevel.Current) =>
+        ValidateShape(arguments, keyBytesMax, valueBytesMax) ?? CheckAt(level, arguments);
 
-    /// <summary>The part of <see cref="Objection"/> that keeps a command out of a transaction: the rest becomes its reply there.</summary>
-    public string? Misfit(RequestArguments arguments, int keyBytesMax, int valueBytesMax)
+    /// <summary>
+    /// Validates arity and sizes. These errors abort a transaction while it is queued; the other errors of <see cref="Validate"/> become
+    /// replies of EXEC.
+    /// </summary>
+    public string? ValidateShape(RequestArguments arguments, int keyBytesMax, int valueBytesMax)
     {
         if (!Accepts(arguments.Count)) return Errors.WrongNumberOfArguments(Name);
-        if (arguments.Count > ArgumentsMax && WritesElements) return TooMany(ArgumentsMax);
+        if (arguments.Count > ArgumentsMax && WritesElements) return TooManyArguments(ArgumentsMax);
         var key = Keys.FirstIn(arguments);
         var last = Keys.LastIn(arguments);
-        var target = Keys.TargetIn(arguments);
-        if (last > Limits.KeyArgumentsMax && Is(CommandFlags.Write) && !Is(CommandFlags.Composed)) return TooMany(Limits.KeyArgumentsMax);
+        var destination = Keys.DestinationIn(arguments);
+        if (last > Limits.KeyArgumentsMax && Is(CommandFlags.Write) && !Is(CommandFlags.Composed))
+        {
+            return TooManyArguments(Limits.KeyArgumentsMax);
+        }
+
         for (var i = 1; i < arguments.Count; i++)
         {
             var isListed = i == key && i <= last;
             if (isListed) key += Keys.Step;
-            var isKey = isListed || i == target;
+            var isKey = isListed || i == destination;
             var bytesMax = isKey ? keyBytesMax : valueBytesMax;
             if (arguments[i].Length > bytesMax) return Errors.TooLong(isKey ? "key" : "value", bytesMax);
             if (isKey && arguments[i].SequenceEqual(ChangeLog.Name) && Is(CommandFlags.Write)) return ChangeLog.NotWritten;
@@ -92,87 +99,90 @@ public abstract class Operation : Declaration
         return null;
     }
 
-    /// <summary>True for a request that changes nothing although others of this command do: it need not go through the log.</summary>
-    public virtual bool OnlyReads(RequestArguments arguments) => Is(CommandFlags.ReadOnly);
+    /// <summary>
+    /// Returns true if this request changes nothing and need not go through the log, even if other requests of the command do.
+    /// </summary>
+    public virtual bool IsReadOnly(RequestArguments arguments) => Is(CommandFlags.ReadOnly);
+
+    /// <summary>Returns true if a read may take 100 ms or more because of its arguments, however small the data is.</summary>
+    public virtual bool IsExpensiveRead(RequestArguments arguments) => Is(CommandFlags.IteratesKeys);
 
     /// <summary>
-    /// True for a read that may take a tenth of a second or more by what the client asks for, however little there is to look at.
+    /// True if a read counts as an access to its keys for eviction. Commands that inspect keys and not their contents do not.
     /// </summary>
-    public virtual bool AsksForMuch(RequestArguments arguments) => Is(CommandFlags.Walks);
+    internal virtual bool CountsAsAccess => Group is not ("generic" or "server");
 
-    /// <summary>
-    /// True for a read that counts as a use of its keys, so that others make room before them: not for what asks about keys instead of what
-    /// they hold.
-    /// </summary>
-    internal virtual bool IsUse => Group is not ("generic" or "server");
-
-    /// <summary>How many elements of a large collection a good request looks at, if that is quickly said: all of them otherwise.</summary>
+    /// <summary>Estimates how many elements of a large collection a valid request reads. The default is all of them.</summary>
     internal virtual long ElementsIn(RequestArguments arguments, CollectionItem collection) => collection.Elements.Count;
 
     /// <summary>
-    /// Where in its collection a request will probably look, for the <see cref="Prefetcher"/>: the first bytes of that element's key, see
-    /// <see cref="Child.OrderOf"/>. Null if that is not quickly said. Nothing of the arguments is checked yet but their number.
+    /// Returns the sort prefix (see <see cref="Child.OrderOf"/>) of the element that a request will probably access, for the
+    /// <see cref="Prefetcher"/>; null if that is not cheap to compute. Only the arity has been validated.
     /// </summary>
     internal virtual ulong? OrderIn(RequestArguments arguments) =>
-        _nameAt > 0 && arguments[_nameAt].Length <= Names.RoomBytes ? Names.OrderOf(arguments[_nameAt]) : null;
-
-    /// <summary>The same for the order of a sorted set: a score, see <see cref="SortedSetValue.NumberOf"/>.</summary>
-    internal virtual ulong? ScoreIn(RequestArguments arguments) => null;
+        _elementIndex > 0 && arguments[_elementIndex].Length <= Names.RoomBytes ? Names.OrderOf(arguments[_elementIndex]) : null;
 
     /// <summary>
-    /// Answers a request of one key that only reads. May run again when the value changed meanwhile: the caller takes back what it wrote.
+    /// Returns the score that a request will probably access, for the <see cref="Prefetcher"/>. See <see cref="SortedSetValue.NumberOf"/>.
     /// </summary>
-    /// <returns>What it looked at, as <see cref="Limits.ElementWorkBytes"/> counts it.</returns>
-    public long Read(RequestArguments arguments, Item? item, ReplyWriter reply, in Circumstances circumstances)
+    internal virtual ulong? ScoreIn(RequestArguments arguments) => null;
+
+    /// <summary>Executes a single-key read. If the value changes meanwhile, the caller discards the reply and calls again.</summary>
+    /// <returns>The work done, see <see cref="Limits.ElementWorkBytes"/>.</returns>
+    public long Read(RequestArguments arguments, Item? item, ReplyWriter reply, in ReadEnvironment environment)
     {
-        var x = new Execution(arguments, reply, circumstances, item, null) { IsUse = IsUseIn(circumstances) };
+        var x = new Execution(arguments, reply, environment, item, null) { CountsAsAccess = CountsAsAccessIn(environment) };
         Run(ref x);
         return x.Work - reply.Length;
     }
 
     /// <summary>
-    /// The same for what looks quick (<see cref="Findings.IsQuickFor"/>). False when it is not: a pattern may have many stars, and of many
-    /// short elements a few may be long. Then what it wrote does not count.
+    /// Executes a single-key read inline. Returns false, and the reply must be discarded, if the estimate of
+    /// <see cref="ReadSet.CanRunInline"/> was wrong: a pattern can be costly, and a few elements can be long.
     /// </summary>
-    public bool TryReadQuickly(RequestArguments arguments, Item? item, ReplyWriter reply, in Circumstances circumstances, out long work)
+    public bool TryReadInline(RequestArguments arguments, Item? item, ReplyWriter reply, in ReadEnvironment environment, out long work)
     {
         var isCollection = item is CollectionItem;
         var begin = reply.Length;
-        work = Read(arguments, item, reply, isCollection ? circumstances.Quickly : circumstances);
-        return !isCollection || Findings.WasQuick(work, reply.Length - begin);
+        work = Read(arguments, item, reply, isCollection ? environment.Inline : environment);
+        return !isCollection || ReadSet.FitsInlineBudget(work, reply.Length - begin);
     }
 
     /// <summary>
-    /// The same for any request that only reads, from what was found for it. A script that belongs into the log after all is no quick one.
+    /// Executes a read over its read set. A script that must go through the log reports more work than an inline read may do.
     /// </summary>
-    public long Read(RequestArguments arguments, Findings findings, ReplyWriter reply, in Circumstances circumstances)
+    public long Read(RequestArguments arguments, ReadSet readSet, ReplyWriter reply, in ReadEnvironment environment)
     {
-        var x = new Execution(arguments, reply, circumstances, null, findings) { IsUse = IsUseIn(circumstances) };
+        var x = new Execution(arguments, reply, environment, null, readSet) { CountsAsAccess = CountsAsAccessIn(environment) };
         Run(ref x);
-        return x.IsPutOff ? Findings.QuickWorkMax + 1 : x.Work - reply.Length;
+        return x.IsDeferred ? ReadSet.InlineWorkMax + 1 : x.Work - reply.Length;
     }
 
-    /// <summary>TOUCH always is one: it says nothing else.</summary>
-    private bool IsUseIn(in Circumstances circumstances) => IsUse && (!circumstances.IsGlance || this is Touch);
+    /// <summary>TOUCH counts as an access even under CLIENT NO-TOUCH.</summary>
+    private bool CountsAsAccessIn(in ReadEnvironment environment) => CountsAsAccess && (!environment.NoTouch || this is Touch);
 
-    /// <summary>The most arguments that it may have if it changes a collection.</summary>
+    /// <summary>The most arguments of a command that writes a collection.</summary>
     private protected virtual int ArgumentsMax => Limits.CollectionArgumentsMax;
 
-    /// <summary>The same for what looks quick. False when it is not: then the rest can be done elsewhere.</summary>
-    public bool TryReadQuickly(
-        RequestArguments arguments, Findings findings, ReplyWriter reply, in Circumstances circumstances, out long work)
+    /// <summary>
+    /// Executes a read inline. If it exceeds the budget, the items are pinned for the thread pool and the result is false.
+    /// </summary>
+    public bool TryReadInline(
+        RequestArguments arguments, ReadSet readSet, ReplyWriter reply, in ReadEnvironment environment, out long work)
     {
-        work = Read(arguments, findings, reply, circumstances with { WorkBytesMax = Findings.QuickWorkMax });
-        if (work <= Findings.QuickWorkMax) return true;
-        findings.Keep();
+        work = Read(arguments, readSet, reply, environment with { WorkBytesMax = ReadSet.InlineWorkMax });
+        if (work <= ReadSet.InlineWorkMax) return true;
+        readSet.Pin();
         return false;
     }
 
-    /// <summary>Checks what can be known without the data: options, numbers, times.</summary>
-    /// <param name="arguments">As many as the declaration asks for, or more.</param>
+    /// <summary>Validates what does not depend on the data, such as options, numbers and times. Returns the error, or null.</summary>
+    /// <param name="arguments">At least as many as the arity requires.</param>
     public virtual string? Check(RequestArguments arguments) => null;
 
-    /// <summary>Acts and writes its one reply. It does not throw on anything that <see cref="Check"/> lets pass.</summary>
+    /// <summary>
+    /// Executes the command and writes exactly one reply. It must not throw on any request that <see cref="Check"/> accepts.
+    /// </summary>
     internal abstract void Run(ref Execution x);
 
     /// <summary>Runs <see cref="Check"/> by the rules of a feature level.</summary>
@@ -198,6 +208,6 @@ public abstract class Operation : Declaration
     private bool WritesElements =>
         Is(CommandFlags.Write) && Group is ("hash" or "list" or "set" or "sorted-set" or "geo" or "stream");
 
-    private protected static string TooMany(int max) =>
+    private protected static string TooManyArguments(int max) =>
         string.Create(CultureInfo.InvariantCulture, $"ERR more than the {max} arguments allowed here: others would have to wait");
 }

@@ -4,11 +4,13 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>One command of a request, looking into the bytes it was read from; good until its reader reads the next.</summary>
-/// <param name="operation">What to do.</param>
-/// <param name="arguments">What its client sent; the name is left out and empty.</param>
-/// <param name="valueBytesMax">The longest value that its origin allows, see <see cref="CommandFlags.Grows"/>.</param>
-/// <param name="database">Where it is done.</param>
+/// <summary>
+/// One decoded command. It refers to the bytes that it was read from, and is valid until its reader reads the next command.
+/// </summary>
+/// <param name="operation">The command.</param>
+/// <param name="arguments">The client's arguments; the name is empty.</param>
+/// <param name="valueBytesMax">The origin's value size limit, see <see cref="CommandFlags.GrowsValue"/>.</param>
+/// <param name="database">The selected database.</param>
 public readonly ref struct OperationFrame(Operation operation, RequestArguments arguments, int valueBytesMax, int database)
 {
     public Operation Operation { get; } = operation;
@@ -21,30 +23,31 @@ public readonly ref struct OperationFrame(Operation operation, RequestArguments 
 }
 
 /// <summary>
-/// Reads the commands that <see cref="OperationWriter"/> wrote, which has the layout. Keeps the places of arguments from one command to
-/// the next, so that reading allocates nothing. Not thread-safe.
+/// Decodes the commands that <see cref="OperationWriter"/> encodes. It reuses its argument ranges, so reading allocates nothing. Not
+/// thread-safe.
 /// </summary>
 public sealed class OperationReader
 {
-    private const int PlacesKept = 1024;
+    private const int RangesRetained = 1024;
 
-    private readonly OperationSet _known;
-    private ArgumentRange[] _places = new ArgumentRange[16];
+    private readonly OperationSet _supported;
+    private ArgumentRange[] _ranges = new ArgumentRange[16];
 
-    /// <summary>Reads all that this software knows.</summary>
+    /// <summary>Creates a reader for all commands that this build supports.</summary>
     public OperationReader()
-        : this(OperationSet.Ours)
+        : this(OperationSet.Supported)
     {
     }
 
-    internal OperationReader(OperationSet known) => _known = known;
+    internal OperationReader(OperationSet supported) => _supported = supported;
 
-    /// <summary>What to submit again when of good commands only the first <paramref name="count"/> were executed.</summary>
-    /// <param name="commands">What was submitted.</param>
-    /// <param name="count">How many were executed.</param>
-    /// <param name="replies">What follows their replies, see <see cref="ScriptOnAnyKeys.Mark"/>.</param>
-    /// <param name="scripts">Remembers a script that has such a mark.</param>
-    public ReadOnlyMemory<byte> RestOf(ReadOnlyMemory<byte> commands, int count, ReadOnlySpan<byte> replies, WideScripts scripts)
+    /// <summary>Returns the commands to submit again after only the first <paramref name="count"/> were executed.</summary>
+    /// <param name="commands">The submitted commands, which are valid.</param>
+    /// <param name="count">The number that were executed.</param>
+    /// <param name="replies">What follows their replies: nothing, or <see cref="ScriptOnAnyKeys.Mark"/>.</param>
+    /// <param name="scripts">Records a script that wrote undeclared keys.</param>
+    public ReadOnlyMemory<byte> RemainderOf(
+        ReadOnlyMemory<byte> commands, int count, ReadOnlySpan<byte> replies, UndeclaredKeyScripts scripts)
     {
         var rest = commands.Span;
         for (; count > 0; count--) Invariant.Holds(TryRead(ref rest, out _));
@@ -52,14 +55,14 @@ public sealed class OperationReader
         if (replies.IsEmpty) return commands;
         Invariant.Holds(TryRead(ref rest, out var script));
         scripts.Add(script.Arguments[1]);
-        return WithAllKeys(commands.Span);
+        return WrapScripts(commands.Span);
     }
 
     /// <summary>
-    /// The same commands, with <see cref="ScriptOnAnyKeys"/> around each script: the others may go beyond their keys, too, and all that
-    /// follows would come back into the log for each of them.
+    /// Wraps every script in <see cref="ScriptOnAnyKeys"/>. Later scripts may write undeclared keys too, and each would log the rest of the
+    /// request again.
     /// </summary>
-    private byte[] WithAllKeys(ReadOnlySpan<byte> commands)
+    private byte[] WrapScripts(ReadOnlySpan<byte> commands)
     {
         var (output, writer) = (new ArrayBufferWriter<byte>(commands.Length + 64), new OperationWriter());
         for (var rest = commands; TryRead(ref rest, out var command); commands = rest)
@@ -78,7 +81,7 @@ public sealed class OperationReader
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>One of these good commands at least has one of the flags.</summary>
+    /// <summary>Returns true if at least one of the commands has one of the flags.</summary>
     public bool AnyIs(ReadOnlySpan<byte> commands, CommandFlags flags)
     {
         while (TryRead(ref commands, out var command))
@@ -87,28 +90,28 @@ public sealed class OperationReader
     }
 
     /// <summary>
-    /// Takes a command from the front of <paramref name="commands"/>. False at the end and at bytes that are none: nothing is taken then,
-    /// and no bytes make it throw.
+    /// Takes one command from the front of <paramref name="commands"/>. At the end or at malformed bytes, it consumes nothing and returns
+    /// false. It never throws.
     /// </summary>
     public bool TryRead(scoped ref ReadOnlySpan<byte> commands, out OperationFrame frame)
     {
         frame = default;
         var rest = commands;
-        if (!Varint.TryRead(ref rest, out var head)) return false;
-        var database = head / (2 * OperationTable.CodesMax);
+        if (!Varint.TryRead(ref rest, out var header)) return false;
+        var database = header / (2 * OperationTable.CodesMax);
         if (database >= Limits.DatabasesMax) return false;
-        if (_known.Find((head >> 1) % OperationTable.CodesMax) is not { } operation) return false;
+        if (_supported.Find((header >> 1) % OperationTable.CodesMax) is not { } operation) return false;
         var valueBytesMax = (ulong)Limits.ValueBytesMax;
-        if ((head & 1) != 0 && (!Varint.TryRead(ref rest, out valueBytesMax) || valueBytesMax > Limits.ValueBytesMax)) return false;
+        if ((header & 1) != 0 && (!Varint.TryRead(ref rest, out valueBytesMax) || valueBytesMax > Limits.ValueBytesMax)) return false;
         if (!Varint.TryRead(ref rest, out var count) || count > (ulong)Math.Min(rest.Length, Limits.ArgumentsMax)) return false;
-        if (count >= (ulong)_places.Length || _places.Length > PlacesKept) _places = new ArgumentRange[Math.Max(16, (int)count + 1)];
+        if (count >= (ulong)_ranges.Length || _ranges.Length > RangesRetained) _ranges = new ArgumentRange[Math.Max(16, (int)count + 1)];
         for (var i = 1; i <= (int)count; i++)
         {
             if (!Varint.TryReadBytes(ref rest, out var argument)) return false;
-            _places[i] = new ArgumentRange(commands.Length - rest.Length - argument.Length, argument.Length);
+            _ranges[i] = new ArgumentRange(commands.Length - rest.Length - argument.Length, argument.Length);
         }
 
-        var arguments = new RequestArguments(commands, _places.AsSpan(0, (int)count + 1));
+        var arguments = new RequestArguments(commands, _ranges.AsSpan(0, (int)count + 1));
         frame = new OperationFrame(operation, arguments, (int)valueBytesMax, (int)database);
         commands = rest;
         return true;

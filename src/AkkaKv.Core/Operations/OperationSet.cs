@@ -1,8 +1,7 @@
 namespace AkkaKv.Core.Operations;
 
 /// <summary>
-/// The operations that a server's software knows (rule R22). While a cluster is upgraded its servers know different ones; so do those of
-/// simulations.
+/// The commands that a build supports (rule R22). Servers differ in this during a rolling upgrade, and in the simulation.
 /// </summary>
 internal sealed class OperationSet
 {
@@ -14,19 +13,19 @@ internal sealed class OperationSet
         _byCode = new Operation?[operations.Max(static operation => operation.Code) + 1];
         foreach (var operation in operations)
         {
-            Invariant.Holds(_byCode[operation.Code] is null); // A code means one thing for ever.
+            Invariant.Holds(_byCode[operation.Code] is null); // Codes are never reused.
             _byCode[operation.Code] = operation;
         }
 
         Level = Math.Max(level, operations.Max(static operation => operation.Level));
     }
 
-    /// <summary>Those of this software.</summary>
-    public static OperationSet Ours { get; } = new(OperationTable.All, FeatureLevel.Current);
+    /// <summary>The commands of this build.</summary>
+    public static OperationSet Supported { get; } = new(OperationTable.All, FeatureLevel.Current);
 
     /// <summary>The highest feature level that the software supports.</summary>
     public int Level { get; }
 
-    /// <summary>The operation of a code; null when there is none.</summary>
+    /// <summary>Returns the command with this code, or null.</summary>
     public Operation? Find(ulong code) => code < (ulong)_byCode.Length ? _byCode[code] : null;
 }

@@ -4,48 +4,48 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>
-/// All operations. They are looked for among the types of this assembly, once, so that a new command is a new class and nothing else.
-/// </summary>
+/// <summary>All data commands. They are discovered once by reflection, so adding a command takes only its class.</summary>
 public static class OperationTable
 {
-    /// <summary>One more than the largest code there can be: in the log the database stands above it.</summary>
+    /// <summary>The exclusive upper bound of codes. The log encodes the database in the bits above it.</summary>
     internal const int CodesMax = 4096;
 
     private const int NameBytesMax = 64;
 
-    /// <summary>In the order of their codes, the internal ones included.</summary>
-    public static ImmutableArray<Operation> All => Found.All;
+    /// <summary>All commands, including the internal ones, ordered by code.</summary>
+    public static ImmutableArray<Operation> All => Discovered.All;
 
-    /// <summary>What the next version adds, where a test of upgrades starts a server as such. Set before anything else is asked.</summary>
+    /// <summary>
+    /// Extra commands with which upgrade tests start a server as the next release. Must be set before the table is first used.
+    /// </summary>
     internal static ImmutableArray<Operation> Added { get; set; } = [];
 
-    /// <summary>The operation with this <see cref="Declaration.Name"/>, for servers that write it themselves. There must be one.</summary>
-    public static Operation Named(string name) => Found.ByName[name];
+    /// <summary>Returns the command with this <see cref="CommandSpec.Name"/>, which must exist.</summary>
+    public static Operation Named(string name) => Discovered.ByName[name];
 
-    /// <summary>The one operation of a class, for servers that write it themselves.</summary>
+    /// <summary>Returns the instance of a command class.</summary>
     internal static T Get<T>()
         where T : Operation => Of<T>.Operation;
 
-    /// <summary>What a request asks for by the name in it, in any case; null when there is no such operation.</summary>
+    /// <summary>Returns the command that a request names, ignoring case; null if there is none.</summary>
     internal static Operation? Find(RequestArguments arguments)
     {
         Span<char> name = stackalloc char[NameBytesMax];
         if (!TryLower(arguments[0], name, out var length)) return null;
-        if (Found.ByName.TryGetValue(name[..length], out var operation) || arguments.Count == 1) return operation;
+        if (Discovered.ByName.TryGetValue(name[..length], out var operation) || arguments.Count == 1) return operation;
         name[length++] = '|';
-        return TryLower(arguments[1], name[length..], out var more) && Found.ByName.TryGetValue(name[..(length + more)], out operation)
+        return TryLower(arguments[1], name[length..], out var more) && Discovered.ByName.TryGetValue(name[..(length + more)], out operation)
             ? operation
             : null;
     }
 
-    private static bool TryLower(ReadOnlySpan<byte> word, Span<char> lower, out int length)
+    private static bool TryLower(ReadOnlySpan<byte> token, Span<char> lower, out int length)
     {
         length = 0;
-        return word.Length < lower.Length && Ascii.ToLower(word, lower, out length) == System.Buffers.OperationStatus.Done;
+        return token.Length < lower.Length && Ascii.ToLower(token, lower, out length) == System.Buffers.OperationStatus.Done;
     }
 
-    private static class Found
+    private static class Discovered
     {
         public static readonly ImmutableArray<Operation> All =
         [

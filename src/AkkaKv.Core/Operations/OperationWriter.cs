@@ -5,45 +5,44 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>
-/// Encodes commands back to back into one buffer of its own: these very bytes are forwarded, logged, replicated and applied. Not
-/// thread-safe; meant to be kept by a session and used again after each <see cref="Take"/>.
+/// Encodes consecutive commands into one buffer. These same bytes are forwarded, logged, replicated and applied. A session reuses its
+/// writer after each <see cref="Take"/>. Not thread-safe.
 /// <para>
-/// There is one layout for all: the operation's code and 4096 for each database before its own, doubled, and one more if the origin's limit
-/// for values follows; the limit; the
-/// number of arguments; each argument as its length and its bytes. All numbers are varints (<see cref="Varint"/>). The arguments are
-/// those of the client, as it wrote them.
+/// A command consists of varints (<see cref="Varint"/>) and bytes: the header <c>2 * (code + 4096 * database) + hasLimit</c>; the origin's
+/// value size limit, if <c>hasLimit</c> is 1; the number of arguments; and the length and bytes of each argument, exactly as the client
+/// sent it.
 /// </para>
 /// </summary>
 public sealed class OperationWriter
 {
-    private const int BytesKeptMax = 64 * 1024;
+    private const int RetainedBytesMax = 64 * 1024;
 
     private byte[] _buffer = new byte[256];
     private int _missing;
 
-    /// <summary>Where in the buffer the commands begin: see <see cref="Frame"/>.</summary>
+    /// <summary>The offset of the first command in the buffer, see <see cref="Frame"/>.</summary>
     private int _start;
 
-    /// <summary>Commands written since the last <see cref="Take"/> or <see cref="Reset"/>.</summary>
+    /// <summary>The number of commands written since the last <see cref="Take"/> or <see cref="Reset"/>.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Bytes written since then.</summary>
+    /// <summary>The number of bytes written since the last <see cref="Take"/> or <see cref="Reset"/>.</summary>
     public int Length { get; private set; }
 
-    /// <summary>The bytes written so far; valid until the next call of any other member.</summary>
+    /// <summary>The bytes written so far. They are valid until any other member is called.</summary>
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(_start, Length);
 
     /// <summary>
-    /// After <see cref="Reserve"/>: the commands with room for the header of their request in front, see <see cref="ClientRequest.Frame"/>.
-    /// Empty otherwise.
+    /// After <see cref="Reserve"/>, the commands preceded by space for their request header (see <see cref="ClientRequest.Frame"/>);
+    /// otherwise empty.
     /// </summary>
     public Memory<byte> Frame => _start == 0 ? default : _buffer.AsMemory(0, _start + Length);
 
-    /// <summary>Bytes that can be written before those that are there have to move.</summary>
+    /// <summary>The number of bytes that can be written before the buffer must grow.</summary>
     public int Free => _buffer.Length - _start - Length;
 
-    /// <summary>Makes room for so many bytes more, all at once: what is long is then copied once on its way into the log.</summary>
-    /// <returns>The room; what is in it does not matter.</returns>
+    /// <summary>Reserves space in one step, so that a long value is copied only once on its way into the log.</summary>
+    /// <returns>The reserved space, uninitialized.</returns>
     public Span<byte> Reserve(int bytes)
     {
         if (Free < bytes)
@@ -57,40 +56,42 @@ public sealed class OperationWriter
     }
 
     /// <summary>Writes a command as its client sent it.</summary>
-    /// <param name="operation">What it is.</param>
-    /// <param name="arguments">With the name, which is not written.</param>
-    /// <param name="valueBytesMax">The longest value that this server allows.</param>
-    /// <param name="database">The one that the client has chosen.</param>
+    /// <param name="operation">The command.</param>
+    /// <param name="arguments">The arguments; the name is not written.</param>
+    /// <param name="valueBytesMax">This server's value size limit.</param>
+    /// <param name="database">The selected database.</param>
     public void Write(Operation operation, RequestArguments arguments, int valueBytesMax, int database = 0)
     {
         Begin(operation, arguments.Count - 1, valueBytesMax, database);
         for (var i = 1; i < arguments.Count; i++) Add(arguments[i]);
     }
 
-    /// <summary>Begins a command of so many arguments, the name not counted; <see cref="Add(ReadOnlySpan{byte})"/> gives them.</summary>
+    /// <summary>
+    /// Begins a command with this many arguments, excluding the name. <see cref="Add(ReadOnlySpan{byte})"/> writes each of them.
+    /// </summary>
     public void Begin(Operation operation, int arguments, int valueBytesMax = Limits.ValueBytesMax, int database = 0)
     {
-        Debug.Assert(_missing == 0, "The command before lacks arguments.");
-        var grows = operation.Is(CommandFlags.Grows);
-        var room = Room(3 * Varint.BytesMax);
-        var length = Varint.Write(room, ((ulong)(operation.Code + (database * OperationTable.CodesMax)) << 1) | (grows ? 1UL : 0));
-        if (grows) length += Varint.Write(room[length..], (ulong)valueBytesMax);
-        Length += length + Varint.Write(room[length..], (ulong)arguments);
+        Debug.Assert(_missing == 0, "The previous command lacks arguments.");
+        var grows = operation.Is(CommandFlags.GrowsValue);
+        var span = GetSpan(3 * Varint.BytesMax);
+        var length = Varint.Write(span, ((ulong)(operation.Code + (database * OperationTable.CodesMax)) << 1) | (grows ? 1UL : 0));
+        if (grows) length += Varint.Write(span[length..], (ulong)valueBytesMax);
+        Length += length + Varint.Write(span[length..], (ulong)arguments);
         _missing = arguments;
         Count++;
     }
 
-    /// <summary>The next argument of the command that was begun.</summary>
+    /// <summary>Writes the next argument of the current command.</summary>
     public void Add(ReadOnlySpan<byte> argument)
     {
-        var room = Room(Varint.BytesMax + argument.Length);
-        var prefix = Varint.Write(room, (ulong)argument.Length);
-        argument.CopyTo(room[prefix..]);
+        var span = GetSpan(Varint.BytesMax + argument.Length);
+        var prefix = Varint.Write(span, (ulong)argument.Length);
+        argument.CopyTo(span[prefix..]);
         Length += prefix + argument.Length;
         _missing--;
     }
 
-    /// <summary>The same, for a number: as text, like those of clients.</summary>
+    /// <summary>Writes a number as the next argument, in decimal as a client would.</summary>
     public void Add(long argument)
     {
         Span<byte> text = stackalloc byte[RespNumber.DigitsMax];
@@ -98,27 +99,27 @@ public sealed class OperationWriter
         Add(text[..length]);
     }
 
-    /// <summary>Returns the commands in an array of their own, and starts anew.</summary>
+    /// <summary>Returns the commands in memory that the caller owns, and resets the writer.</summary>
     public ReadOnlyMemory<byte> Take()
     {
-        var commands = IsKept ? Written.ToArray() : _buffer.AsMemory(_start, Length);
+        var commands = IsReused ? Written.ToArray() : _buffer.AsMemory(_start, Length);
         Reset();
         return commands;
     }
 
-    /// <summary>Forgets what was written.</summary>
+    /// <summary>Discards what was written.</summary>
     public void Reset()
     {
         Length = 0;
         Count = 0;
         _missing = 0;
-        if (!IsKept) (_buffer, _start) = (new byte[256], 0);
+        if (!IsReused) (_buffer, _start) = (new byte[256], 0);
     }
 
-    /// <summary>The buffer is used again; a long one goes with its commands.</summary>
-    private bool IsKept => _buffer.Length <= BytesKeptMax && _start == 0;
+    /// <summary>True if the buffer is reused. A large buffer is handed over with its commands.</summary>
+    private bool IsReused => _buffer.Length <= RetainedBytesMax && _start == 0;
 
-    private Span<byte> Room(int bytes)
+    private Span<byte> GetSpan(int bytes)
     {
         var end = _start + Length;
         if (Free < bytes) Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, checked(end + bytes)));

@@ -6,13 +6,14 @@ using AkkaKv.Core.Operations.Transactions;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>
-/// One request of a <see cref="EntryKind.Requests"/> payload, looking into the bytes it was read from. See rule R9 for what the
-/// numbers promise.
+/// One request of an <see cref="EntryKind.Requests"/> payload. It refers to the bytes that it was read from. Rule R9 explains the numbers.
 /// </summary>
-/// <param name="sessionId">The session; 0 for what servers say among themselves, which is executed every time it appears.</param>
-/// <param name="sequence">Its number in the session; outside any session whatever the sender likes to see again.</param>
-/// <param name="low">The session has the answers of every smaller sequence: what is recorded of them may be forgotten.</param>
-/// <param name="count">How many commands there are.</param>
+/// <param name="sessionId">The session; 0 for internal requests, which are executed each time they appear.</param>
+/// <param name="sequence">
+/// The request's number in its session; without a session, any number by which the sender recognizes the result.
+/// </param>
+/// <param name="low">The session has received the results of all lower sequence numbers, so they may be discarded.</param>
+/// <param name="count">The number of commands.</param>
 /// <param name="commands">The commands, for <see cref="OperationReader"/>.</param>
 public readonly ref struct RequestFrame(long sessionId, long sequence, long low, int count, ReadOnlySpan<byte> commands)
 {
@@ -28,12 +29,12 @@ public readonly ref struct RequestFrame(long sessionId, long sequence, long low,
 }
 
 /// <summary>
-/// The binary form of requests, back to back in the payload of an entry. Little-endian: session i64, sequence i64, low i64,
-/// count of commands i32, bytes of commands i32, commands.
+/// Encodes the requests that an entry's payload contains. Each is, in little-endian: session i64, sequence i64, low i64, number of commands
+/// i32, length of the commands i32, commands.
 /// </summary>
 public static class RequestCodec
 {
-    /// <summary>Bytes in front of the commands.</summary>
+    /// <summary>The length of a request's header.</summary>
     public const int HeaderBytes = (3 * sizeof(long)) + (2 * sizeof(int));
 
     /// <summary>Appends one request to <paramref name="output"/>.</summary>
@@ -45,7 +46,7 @@ public static class RequestCodec
         output.Write(commands);
     }
 
-    /// <summary>Writes what stands in front of commands of so many bytes.</summary>
+    /// <summary>Writes the header for commands of the given length.</summary>
     public static void WriteHeader(Span<byte> header, long sessionId, long sequence, long low, int count, int length)
     {
         BinaryPrimitives.WriteInt64LittleEndian(header, sessionId);
@@ -56,8 +57,8 @@ public static class RequestCodec
     }
 
     /// <summary>
-    /// Takes one request from the front of <paramref name="payload"/>. Bad bytes never throw: it returns false and consumes nothing.
-    /// The commands are not looked at, see <see cref="Validate"/>.
+    /// Takes one request from the front of <paramref name="payload"/>. At malformed bytes, it consumes nothing and returns false. The
+    /// commands are not validated, see <see cref="Validate"/>.
     /// </summary>
     public static bool TryRead(scoped ref ReadOnlySpan<byte> payload, out RequestFrame request)
     {
@@ -76,12 +77,12 @@ public static class RequestCodec
     }
 
     /// <summary>
-    /// True if these bytes are one or more good requests, with no command that its session does not allow and none that could not be
-    /// applied. The leader asks before it accepts a request, so that whatever is in a log can be applied.
+    /// Returns true if the bytes are one or more requests whose commands are all valid and allowed in their session. The leader checks this
+    /// before it accepts a request, so that everything in a log can be applied.
     /// </summary>
-    /// <param name="payload">The bytes.</param>
-    /// <param name="reader">Reads what this server knows.</param>
-    /// <param name="level">The highest feature level that all servers know (rule R22).</param>
+    /// <param name="payload">The encoded requests.</param>
+    /// <param name="reader">A reader for the commands that this server supports.</param>
+    /// <param name="level">The highest feature level that all servers support (rule R22).</param>
     public static bool Validate(ReadOnlySpan<byte> payload, OperationReader reader, int level = int.MaxValue)
     {
         if (payload.IsEmpty) return false;
@@ -92,7 +93,7 @@ public static class RequestCodec
             for (var i = 0; i < request.Count; i++)
             {
                 if (!reader.TryRead(ref commands, out var command)) return false;
-                if (!IsGood(command, isInternal: request.SessionId == 0, level)) return false;
+                if (!IsLoggable(command, isInternal: request.SessionId == 0, level)) return false;
             }
 
             if (!commands.IsEmpty) return false;
@@ -101,13 +102,13 @@ public static class RequestCodec
         return true;
     }
 
-    /// <summary>What looks at the whole store answers from one server, where it costs nobody else anything.</summary>
-    private static bool IsGood(in OperationFrame command, bool isInternal, int level)
+    /// <summary>Reads of the whole store are refused: one server answers them without the log.</summary>
+    private static bool IsLoggable(in OperationFrame command, bool isInternal, int level)
     {
         var operation = command.Operation;
         return operation.IsInternal == isInternal
             && operation.Level <= level
-            && operation is not RaiseLevel // The leader says that, and asks nobody.
+            && operation is not RaiseLevel // Only the leader itself raises the level.
             && !(operation.Keys.IsWholeStore && operation.Is(CommandFlags.ReadOnly))
             && (IsValidAt(level, command) || (level >= FeatureLevel.V3 && IsValidAt(FeatureLevel.V2, command)))
             && (operation is not Transaction || Transaction.LevelOf(command.Arguments) <= level);
@@ -118,5 +119,5 @@ public static class RequestCodec
     /// replies with the error of the new level.
     /// </summary>
     private static bool IsValidAt(int level, in OperationFrame command) =>
-        command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level) is null;
+        command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level) is null;
 }

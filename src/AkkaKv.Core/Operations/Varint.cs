@@ -3,8 +3,8 @@ using System.Numerics;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>
-/// Numbers in as few bytes as they need: seven bits a byte, lowest first, the high bit says that more follow. Signed numbers
-/// are folded so that small negative ones stay short. Readers accept only the shortest form, so equal numbers have equal bytes.
+/// Variable-length integers (LEB128): seven bits per byte, lowest first, with the high bit set if more follow. Signed numbers are
+/// zigzag-encoded. Only the shortest form is accepted, so equal numbers have equal bytes.
 /// </summary>
 internal static class Varint
 {
@@ -14,10 +14,12 @@ internal static class Varint
 
     public static long Unfold(ulong value) => (long)(value >> 1) ^ -(long)(value & 1);
 
-    /// <summary>Bytes that a number takes.</summary>
+    /// <summary>Returns the encoded length of a number.</summary>
     public static int LengthOf(ulong value) => value < 0x80 ? 1 : (BitOperations.Log2(value) / 7) + 1;
 
-    /// <summary>Writes to the front of <paramref name="target"/>, which has room for <see cref="LengthOf"/>; returns the length.</summary>
+    /// <summary>
+    /// Writes a number to <paramref name="target"/>, which must have <see cref="LengthOf"/> bytes, and returns its length.
+    /// </summary>
     public static int Write(Span<byte> target, ulong value)
     {
         var length = 0;
@@ -31,17 +33,19 @@ internal static class Varint
         return length;
     }
 
-    /// <summary>Takes a number from the front of <paramref name="source"/>; false, and nothing taken, when none stands there.</summary>
+    /// <summary>
+    /// Takes a number from the front of <paramref name="source"/>. At malformed bytes, it consumes nothing and returns false.
+    /// </summary>
     public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out ulong value)
     {
         value = 0;
         for (var i = 0; i < source.Length && i < BytesMax; i++)
         {
-            var octet = source[i];
-            value |= (ulong)(octet & 0x7F) << (7 * i);
-            if (octet >= 0x80) continue;
-            if (octet == 0 && i > 0) return false; // Not the shortest form.
-            if (i == BytesMax - 1 && octet > 1) return false; // More than 64 bits.
+            var next = source[i];
+            value |= (ulong)(next & 0x7F) << (7 * i);
+            if (next >= 0x80) continue;
+            if (next == 0 && i > 0) return false; // Not the shortest form.
+            if (i == BytesMax - 1 && next > 1) return false; // More than 64 bits.
             source = source[(i + 1)..];
             return true;
         }

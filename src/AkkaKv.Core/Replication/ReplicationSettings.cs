@@ -113,7 +113,7 @@ public sealed record ReplicationSettings
     internal EntryBudget Budget { get; init; } = EntryBudget.Default;
 
     /// <summary>The commands that this server's build supports.</summary>
-    internal OperationSet Operations { get; init; } = OperationSet.Ours;
+    internal OperationSet Operations { get; init; } = OperationSet.Supported;
 
     /// <summary>
     /// Returns the time that the slowest supported network and disk need for <paramref name="bytes"/>, rounded down to milliseconds.

@@ -44,7 +44,7 @@ internal sealed class ItemLoader(Databases databases)
         var isAuxiliary = header.Elements == 0;
         var count = CountElements(fragment);
         if (count == 0 || count > (isAuxiliary ? header.Auxiliary : header.Elements)) return Malformed(header);
-        x.Spend((long)count * Limits.ElementWriteBytes);
+        x.ChargeBytes((long)count * Limits.ElementWriteBytes);
         var next = isAuxiliary ? header with { Auxiliary = header.Auxiliary - count } : header with { Elements = header.Elements - count };
         var isLast = next.Elements + next.Auxiliary == 0;
 
@@ -172,5 +172,5 @@ internal sealed class ItemLoader(Databases databases)
     private static string Malformed(ItemHeader header) => Describe(header, "has a malformed value");
 
     private static string Describe(ItemHeader header, string problem) =>
-        $"key '{Errors.Shown(header.Key)}' in database {header.Database} {problem}";
+        $"key '{Errors.Quote(header.Key)}' in database {header.Database} {problem}";
 }

@@ -14,10 +14,10 @@ internal static class StagedScripts
     /// <summary>Gives a new area the store's script limit and, unless the area replaces them, its scripts and functions.</summary>
     public static void Inherit(Databases live, Databases staged, bool includesCode, LogIndex index)
     {
-        Copy(ScriptShelf.LongLimit);
+        Copy(ScriptStore.LongLimit);
         if (!includesCode) return;
-        Copy(ScriptShelf.Loaded);
-        Copy(ScriptShelf.Recent);
+        Copy(ScriptStore.Loaded);
+        Copy(ScriptStore.Recent);
         Copy(Libraries.All);
         Copy(Libraries.Functions);
 
@@ -33,7 +33,7 @@ internal static class StagedScripts
     public static bool TryWriteAsCommands(Item item, RecordWriter writer)
     {
         if (IsScriptCache(item.Key)) return false;
-        if (item.Key.SequenceEqual(ScriptShelf.LongLimit)) WriteScriptLimit(writer, isLong: true);
+        if (item.Key.SequenceEqual(ScriptStore.LongLimit)) WriteScriptLimit(writer, isLong: true);
         if (!item.Key.SequenceEqual(Libraries.All)) return true;
         for (var library = ((CollectionItem)item).Elements.First; library.IsFound; library.MoveNext())
         {
@@ -63,5 +63,5 @@ internal static class StagedScripts
         name.Length == ScriptId.Length && source.Length <= Limits.ScriptBytesMax && ScriptId.Of(source) == ScriptId.FromBytes(name);
 
     private static bool IsScriptCache(ReadOnlySpan<byte> key) =>
-        key.SequenceEqual(ScriptShelf.Loaded) || key.SequenceEqual(ScriptShelf.Recent);
+        key.SequenceEqual(ScriptStore.Loaded) || key.SequenceEqual(ScriptStore.Recent);
 }

@@ -51,7 +51,7 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
     public string? Append(ref Execution x, scoped ReadOnlySpan<byte> chunk)
     {
         var rest = chunk;
-        var end = x.Work + x.WholeWorkMax;
+        var end = x.Work + x.AtomicWorkMax;
         while (!rest.IsEmpty && x.Work < end)
         {
             if (Pending.Take(ref rest, out var record) is { } problem) return problem;
@@ -67,7 +67,7 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
 
     private string? Apply(ref Execution x, scoped ReadOnlySpan<byte> record)
     {
-        x.Spend(RecordFormat.WorkOfRecord + record.Length);
+        x.ChargeBytes(RecordFormat.WorkOfRecord + record.Length);
         var kind = (RecordKind)record[0];
         var body = record[1..];
         if (kind == RecordKind.Elements != _items.Open is not null) return "a collection has too many or too few elements";
@@ -91,20 +91,20 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
             return "a record holds no write command";
         }
 
-        var error = command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, x.Level);
+        var error = command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, x.Level);
         if (error is null)
         {
-            using var reply = ReplyRun.NewWriterOfOne();
+            using var reply = RecordedReplies.NewSingleReplyWriter();
             scoped var hidden = new Execution(databases, x.Sessions!, x.Index, x.Now, reply) { Level = x.Level, MayWriteAnyKey = true };
             hidden.Enter(command);
             command.Operation.RunAt(x.Level, ref hidden);
-            x.Spend(hidden.Work);
+            x.ChargeBytes(hidden.Work);
             if (reply.Written.Span is not [(byte)'-', .. var message]) return null;
-            error = Errors.Shown(message.TrimEnd("\r\n"u8));
+            error = Errors.Quote(message.TrimEnd("\r\n"u8));
         }
 
         var key = command.Operation.Keys.FirstIn(command.Arguments);
-        var subject = key > 0 && key < command.Arguments.Count ? $" on key '{Errors.Shown(command.Arguments[key])}'" : "";
+        var subject = key > 0 && key < command.Arguments.Count ? $" on key '{Errors.Quote(command.Arguments[key])}'" : "";
         return $"'{command.Operation.Name}'{subject} failed: {error}";
     }
 }

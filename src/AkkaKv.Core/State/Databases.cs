@@ -9,7 +9,7 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal sealed class Databases
 {
-    /// <summary>One more that no client can choose: it has what scripts there are (<see cref="Operations.Scripts.ScriptShelf"/>).</summary>
+    /// <summary>One more that no client can choose: it has what scripts there are (<see cref="Operations.Scripts.ScriptStore"/>).</summary>
     public const int OfScripts = Limits.DatabasesMax;
 
     /// <summary>In captures and snapshots, the databases of the staging area have their numbers plus this one.</summary>

@@ -16,7 +16,7 @@ public sealed partial class KeyValueState
     private readonly StagingState _staging;
     private OperationReader _reader = new();
     private OperationReader _queuedReader = new();
-    private readonly ReplyWriter _replies = ReplyRun.NewWriter();
+    private readonly ReplyWriter _replies = RecordedReplies.NewWriter();
     private readonly SessionTable _sessions = new();
 
     private readonly Prefetcher _prefetcher = new();
@@ -65,7 +65,7 @@ public sealed partial class KeyValueState
             field = value;
             (_reader, _queuedReader) = (new OperationReader(value), new OperationReader(value));
         }
-    } = OperationSet.Ours;
+    } = OperationSet.Supported;
 
     /// <summary>What became of the commands in the log.</summary>
     internal Outcomes Outcomes => _databases.Outcomes;
@@ -270,7 +270,7 @@ public sealed partial class KeyValueState
             var queued = Transaction.CommandsOf(command.Arguments);
             while (_queuedReader.TryRead(ref queued, out var inner))
             {
-                if (inner.Operation.Keys.AreNotAll) _pending.MarkAll(index); // A script, which may write to any key there.
+                if (inner.Operation.Keys.IsIncomplete) _pending.MarkAll(index); // A script, which may write to any key there.
                 Mark(inner, index);
             }
 
@@ -283,7 +283,7 @@ public sealed partial class KeyValueState
         for (var i = keys.FirstIn(command.Arguments); i <= last; i += keys.Step)
             _pending.Mark(_table.Hash(command.Arguments[i]), index);
 
-        var target = keys.TargetIn(command.Arguments);
+        var target = keys.DestinationIn(command.Arguments);
         if (target > 0) _pending.Mark(_table.Hash(command.Arguments[target]), index);
     }
 
@@ -354,7 +354,7 @@ public sealed partial class KeyValueState
             command.Operation.Apply(ref x);
             if (command.Operation is Transaction) _databases.Outcomes.SkipTo(number + 1 + Transaction.CountIn(command));
             _isFirst = false;
-            if (!x.IsPutOff) continue;
+            if (!x.IsDeferred) continue;
             _replies.Raw(ScriptOnAnyKeys.Mark);
             break;
         }
@@ -364,7 +364,7 @@ public sealed partial class KeyValueState
         if (x.Users != _users) Volatile.Write(ref _users, x.Users);
         _work += x.Work;
         WorkDone += x.Work;
-        return ReplyRun.Take(_replies);
+        return RecordedReplies.Take(_replies);
     }
 
     /// <summary>Fetches what the next commands need, those of later requests included.</summary>

@@ -72,7 +72,7 @@ public sealed partial class KeyValueState
 
     internal RemovalHistory Removals => _databases.Removals;
 
-    internal ReadingEngines ReadingEngines { get; } = new();
+    internal ScriptEnginePool ReadingEngines { get; } = new();
 
     /// <summary>
     /// It has all that its snapshot holds but the items: it stands for them until they are loaded, when there is no room for two maps.
@@ -124,7 +124,7 @@ public sealed partial class KeyValueState
     {
         get
         {
-            var (loaded, recent) = (Find(ScriptShelf.Loaded, Databases.OfScripts), Find(ScriptShelf.Recent, Databases.OfScripts));
+            var (loaded, recent) = (Find(ScriptStore.Loaded, Databases.OfScripts), Find(ScriptStore.Recent, Databases.OfScripts));
             var (libraries, functions) = (Find(Libraries.All, Databases.OfScripts), Find(Libraries.Functions, Databases.OfScripts));
             return (
                 (loaded?.ElementCount ?? 0) + (recent?.ElementCount ?? 0), libraries?.ElementCount ?? 0, functions?.ElementCount ?? 0,
@@ -135,7 +135,7 @@ public sealed partial class KeyValueState
     /// <summary>When the keys of a database that have an expiry reach it on average, Unix milliseconds, within a second.</summary>
     public long MeanExpiryOf(int database) => _databases.Find(database)?.Expiries.Mean ?? 0;
 
-    /// <summary>The present for <see cref="Circumstances.UsageClock"/>.</summary>
+    /// <summary>The present for <see cref="ReadEnvironment.UsageClock"/>.</summary>
     public uint UsageClock => Volatile.Read(ref _usageClock);
 
     /// <summary>

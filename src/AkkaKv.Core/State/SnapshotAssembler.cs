@@ -35,7 +35,7 @@ internal sealed class SnapshotAssembler(bool keepsItems, ItemSink? onItem)
     private long _offset;
 
     /// <summary>What this server's software knows.</summary>
-    public OperationSet Known { get; set; } = OperationSet.Ours;
+    public OperationSet Known { get; set; } = OperationSet.Supported;
 
     /// <summary>Not null while the elements of <see cref="_collection"/> are coming.</summary>
     private TreeBuilder? _elements;

@@ -230,9 +230,9 @@ internal static class AccessCommands
     {
         var request = arguments.From(3);
         if (session.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
-            session.Replies.Error($"ERR User '{Errors.Shown(arguments[2])}' not found");
+            session.Replies.Error($"ERR User '{Errors.Quote(arguments[2])}' not found");
         else if (CommandTable.Find(request) is not { } command)
-            session.Replies.Error($"ERR Command '{Errors.Shown(request[0])}' not found");
+            session.Replies.Error($"ERR Command '{Errors.Quote(request[0])}' not found");
         else if (!command.Accepts(request.Count))
             session.Replies.Error(Errors.WrongNumberOfArguments(command.Name));
         else if (user.Refusal(command, request) is { } denial)
@@ -253,7 +253,7 @@ internal static class AccessCommands
         }
         else if (!CategoryNames.TryGetValue(ArgumentText.Decode(arguments[2]), out var category))
         {
-            session.Replies.Error($"ERR Unknown category '{Errors.Shown(arguments[2])}'");
+            session.Replies.Error($"ERR Unknown category '{Errors.Quote(arguments[2])}'");
         }
         else
         {

@@ -5,7 +5,7 @@ using AkkaKv.Gateway.Sessions;
 namespace AkkaKv.Gateway.Blocking;
 
 /// <summary>A client that is blocked on one or more keys.</summary>
-internal sealed class BlockedClient(ClientSession session, IAwaiting command, int database, byte[][] keys)
+internal sealed class BlockedClient(ClientSession session, IBlockingCommand command, int database, byte[][] keys)
 {
     private const int NoKey = -1;
     private const int AnyKey = -2;
@@ -13,7 +13,7 @@ internal sealed class BlockedClient(ClientSession session, IAwaiting command, in
     /// <summary>The index of the key that changed since the last check, which avoids checking all keys after every change.</summary>
     private int _hint = AnyKey;
 
-    public IAwaiting Command { get; } = command;
+    public IBlockingCommand Command { get; } = command;
 
     public int Database { get; } = database;
 

@@ -96,9 +96,9 @@ internal sealed class BlockedClientRegistry : IChangeListener
             var item = state.Find(client.Keys[i], client.Database);
             if (item is null && state.Peek(client.Keys[i], client.Database) is not null && IsAmongFirst(client.Entries[i], 1))
                 return true; // The key is being written, so only the log knows the outcome.
-            if (client.IsNew && item is not null && item.Type != client.Command.Awaited)
+            if (client.IsNew && item is not null && item.Type != client.Command.ReadyType)
                 return true;
-            if (client.Command.OfferIn(arguments, i, item, state.AppliedIndex) is > 0 and var available
+            if (client.Command.CountAvailable(arguments, i, item, state.AppliedIndex) is > 0 and var available
                 && IsAmongFirst(client.Entries[i], available))
             {
                 return true;
@@ -180,7 +180,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
         }
 
         var queues = _queues[client.Database] ??= new Dictionary<byte[], WaitQueue>(ByteArrayComparer.Instance);
-        var added = new WaitQueue(client.Command, client.Command.RivalsIn(arguments).ToArray()) { NextQueue = first };
+        var added = new WaitQueue(client.Command, client.Command.QueueNameIn(arguments).ToArray()) { NextQueue = first };
         return queues[client.Keys[key]] = added;
     }
 

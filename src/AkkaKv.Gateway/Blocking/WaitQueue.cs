@@ -6,22 +6,22 @@ namespace AkkaKv.Gateway.Blocking;
 
 /// <summary>The clients that compete for the same data of one key, in the order in which they blocked.</summary>
 /// <param name="command">The command of the client that created the queue.</param>
-/// <param name="rivals">See <see cref="IAwaiting.RivalsIn"/>.</param>
-internal sealed class WaitQueue(IAwaiting command, byte[] rivals) : LinkedList<WaitQueueEntry>
+/// <param name="rivals">See <see cref="IBlockingCommand.QueueNameIn"/>.</param>
+internal sealed class WaitQueue(IBlockingCommand command, byte[] rivals) : LinkedList<WaitQueueEntry>
 {
-    public bool WakesAll => command.IsForAll;
+    public bool WakesAll => command.WakesAllClients;
 
     /// <summary>The next queue of the same key. Most keys have only one.</summary>
     public WaitQueue? NextQueue { get; set; }
 
-    public bool IsFor(IAwaiting other, RequestArguments arguments) =>
-        command.Awaited == other.Awaited && WakesAll == other.IsForAll && other.RivalsIn(arguments).SequenceEqual(rivals);
+    public bool IsFor(IBlockingCommand other, RequestArguments arguments) =>
+        command.ReadyType == other.ReadyType && WakesAll == other.WakesAllClients && other.QueueNameIn(arguments).SequenceEqual(rivals);
 
     /// <summary>Wakes the first client after a write to the key, or all clients if they do not consume the data.</summary>
     /// <param name="type">The key's type after the write; null if it was deleted.</param>
     public void Wake(ItemType? type)
     {
-        if (type != command.Awaited && !command.EndsWithKey)
+        if (type != command.ReadyType && !command.FailsIfKeyIsRemoved)
             return;
         for (var entry = First; entry is not null; entry = WakesAll ? entry.Next : null)
             entry.Value.Wake();

@@ -28,7 +28,7 @@ internal static class ClientCommands
             static (session, arguments) => session.ReplyOkOrError(SetInfo(session.Client, arguments[2], arguments[3]))),
         new("connection", "CLIENT|INFO", "Describes this connection.", BaseFlags, Describe),
         new("connection", "CLIENT|LIST [filter value ...]", "Describes the connections to this server.",
-            AdminFlags | CommandFlags.Walks | CommandFlags.NoMulti, List,
+            AdminFlags | CommandFlags.IteratesKeys | CommandFlags.NoMulti, List,
             HasManyClients),
         new("connection", "CLIENT|KILL ip:port|filter [value ...]", "Closes connections to this server.",
             AdminFlags | CommandFlags.NoMulti, Kill, HasManyClients),

@@ -95,15 +95,15 @@ internal static class CommandCommand
     }
 
     /// <summary>Looks up a command, or a subcommand written as <c>parent|name</c>.</summary>
-    private static Declaration? Find(ReadOnlySpan<byte> name)
+    private static CommandSpec? Find(ReadOnlySpan<byte> name)
     {
         var bar = name.IndexOf((byte)'|');
         if (bar >= 0)
             return CommandTable.Find(name[..bar]) is LocalCommand parent ? Subcommands.Find(parent, name[(bar + 1)..]) : null;
-        return CommandTable.Find(name) is { } command && !command.Is(CommandFlags.NotOffered) ? command : null;
+        return CommandTable.Find(name) is { } command && !command.Is(CommandFlags.Unlisted) ? command : null;
     }
 
-    private static ImmutableArray<Declaration> SubcommandsOf(Declaration command) => (command as LocalCommand)?.Subcommands ?? [];
+    private static ImmutableArray<CommandSpec> SubcommandsOf(CommandSpec command) => (command as LocalCommand)?.Subcommands ?? [];
 
     private static void Info(ClientSession session, RequestArguments arguments)
     {
@@ -126,7 +126,7 @@ internal static class CommandCommand
         }
     }
 
-    private static void Info(ReplyWriter replies, Declaration command)
+    private static void Info(ReplyWriter replies, CommandSpec command)
     {
         replies.Array(10);
         replies.Bulk(command.Name);
@@ -139,7 +139,7 @@ internal static class CommandCommand
                 replies.SimpleString(name);
         }
 
-        var keys = command.Is(CommandFlags.MovableKeys) ? KeyPlaces.None : command.Keys;
+        var keys = command.Is(CommandFlags.MovableKeys) ? KeySpec.None : command.Keys;
         replies.Integer(keys.First);
         replies.Integer(keys.Last);
         replies.Integer(keys.Step);
@@ -167,7 +167,7 @@ internal static class CommandCommand
         }
 
         // Duplicate names are removed, or a short request could produce a kilobyte of reply per repetition.
-        var known = new HashSet<Declaration>();
+        var known = new HashSet<CommandSpec>();
         for (var i = 2; i < arguments.Count; i++)
         {
             if (Find(arguments[i]) is { } command)
@@ -179,7 +179,7 @@ internal static class CommandCommand
             Docs(replies, command);
     }
 
-    private static void Docs(ReplyWriter replies, Declaration command)
+    private static void Docs(ReplyWriter replies, CommandSpec command)
     {
         var tokens = command.Syntax.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var subcommands = SubcommandsOf(command);
@@ -219,7 +219,7 @@ internal static class CommandCommand
     private static void GetKeys(ReplyWriter replies, RequestArguments arguments)
     {
         var request = arguments.From(2);
-        if (CommandTable.Find(request) is not { } command || command.Is(CommandFlags.NotOffered))
+        if (CommandTable.Find(request) is not { } command || command.Is(CommandFlags.Unlisted))
         {
             replies.Error("ERR Invalid command specified");
             return;
@@ -242,7 +242,7 @@ internal static class CommandCommand
             return;
         }
 
-        var target = keys.TargetIn(request);
+        var target = keys.DestinationIn(request);
         replies.Array(((last - first) / keys.Step) + (target > 0 ? 2 : 1));
         if (target > 0 && target < first)
             replies.Bulk(request[target]);

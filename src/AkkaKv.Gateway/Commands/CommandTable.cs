@@ -21,7 +21,7 @@ internal static class CommandTable
 {
     private const int NameBytesMax = 32;
 
-    private static readonly ImmutableArray<Declaration> Known = Subcommands.Group(
+    private static readonly ImmutableArray<CommandSpec> Known = Subcommands.Group(
     [
         .. OperationTable.All.Where(operation => !operation.Is(CommandFlags.Internal | CommandFlags.Composed)),
         .. ConnectionCommands.Commands, .. AccessCommands.Commands, .. ClientCommands.Commands, .. TrackingCommands.Commands,
@@ -30,36 +30,36 @@ internal static class CommandTable
         .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
     ]);
 
-    private static readonly FrozenDictionary<string, Declaration> ByName =
+    private static readonly FrozenDictionary<string, CommandSpec> ByName =
         Known.ToFrozenDictionary(command => command.Name, StringComparer.Ordinal);
 
-    private static readonly FrozenDictionary<string, Declaration>.AlternateLookup<ReadOnlySpan<char>> BySpan =
+    private static readonly FrozenDictionary<string, CommandSpec>.AlternateLookup<ReadOnlySpan<char>> BySpan =
         ByName.GetAlternateLookup<ReadOnlySpan<char>>();
 
     /// <summary>The supported commands, as COMMAND lists them. The remaining table entries only return an explanatory error.</summary>
-    public static readonly ImmutableArray<Declaration> All = [.. Known.Where(command => !command.Flags.HasFlag(CommandFlags.NotOffered))];
+    public static readonly ImmutableArray<CommandSpec> All = [.. Known.Where(command => !command.Flags.HasFlag(CommandFlags.Unlisted))];
 
     /// <summary>The supported commands and their subcommands.</summary>
-    public static IEnumerable<Declaration> AllWithSubcommands =>
+    public static IEnumerable<CommandSpec> AllWithSubcommands =>
         All.SelectMany(static entry => (entry as LocalCommand)?.Subcommands.Prepend(entry) ?? [entry]);
 
     /// <summary>The placeholder for any name that is not in the table, so that dispatch needs no null check.</summary>
-    public static readonly Declaration Unknown =
+    public static readonly CommandSpec Unknown =
         new LocalCommand("", "unknown [argument ...]", "", CommandFlags.NoAuth, static (_, _) => { });
 
-    public static readonly Declaration Get = Find("get"u8)!;
+    public static readonly CommandSpec Get = Find("get"u8)!;
 
-    public static readonly Declaration Put = Find("put"u8)!;
+    public static readonly CommandSpec Put = Find("put"u8)!;
 
-    public static readonly Declaration Multi = Find("multi"u8)!;
+    public static readonly CommandSpec Multi = Find("multi"u8)!;
 
-    public static readonly Declaration Exec = Find("exec"u8)!;
+    public static readonly CommandSpec Exec = Find("exec"u8)!;
 
-    public static readonly Declaration Select = Find("select"u8)!;
+    public static readonly CommandSpec Select = Find("select"u8)!;
 
-    public static readonly Declaration Watch = Find("watch"u8)!;
+    public static readonly CommandSpec Watch = Find("watch"u8)!;
 
-    public static readonly Declaration Tracking = AllWithSubcommands.Single(static entry => entry.Name == "client|tracking");
+    public static readonly CommandSpec Tracking = AllWithSubcommands.Single(static entry => entry.Name == "client|tracking");
 
     /// <summary>Returns true if an ACL rule names an existing command or subcommand.</summary>
     public static bool IsKnown(CommandRule rule) => ByName.TryGetValue(rule.Command, out var command)
@@ -67,7 +67,7 @@ internal static class CommandTable
             || parent.Subcommands.Any(entry => entry.Name == rule.Name));
 
     /// <summary>Returns the command or subcommand of a request; null if the command is unknown.</summary>
-    public static Declaration? Find(RequestArguments arguments)
+    public static CommandSpec? Find(RequestArguments arguments)
     {
         var command = Find(arguments[0]);
         return command is LocalCommand { Subcommands.IsEmpty: false } parent && arguments.Count > 1
@@ -76,7 +76,7 @@ internal static class CommandTable
     }
 
     /// <summary>Looks up a name case-insensitively, without allocating. Returns null if the command is unknown.</summary>
-    public static Declaration? Find(ReadOnlySpan<byte> name)
+    public static CommandSpec? Find(ReadOnlySpan<byte> name)
     {
         if (name.Length > NameBytesMax)
             return null;

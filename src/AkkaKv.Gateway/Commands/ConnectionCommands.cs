@@ -14,7 +14,7 @@ internal static class ConnectionCommands
 {
     private const CommandFlags BaseFlags = CommandFlags.Loading | CommandFlags.Stale | CommandFlags.Fast;
     private const CommandFlags HandshakeFlags = BaseFlags | CommandFlags.NoScript | CommandFlags.NoAuth;
-    private const CommandFlags TeardownFlags = HandshakeFlags | CommandFlags.WhileSubscribed | CommandFlags.AtOnce;
+    private const CommandFlags TeardownFlags = HandshakeFlags | CommandFlags.WhileSubscribed | CommandFlags.Immediate;
 
     private static readonly User DummyUser = new("");
 

@@ -18,7 +18,7 @@ internal static class InfoCommand
     /// The Redis version whose commands are supported. From 8.4, StackExchange.Redis implements locks with SET IFEQ and DELEX IFEQ, which
     /// are cheaper than transactions.
     /// </summary>
-    public static string RedisVersion { get; } = Declaration.RedisVersion.ToString();
+    public static string RedisVersion { get; } = CommandSpec.RedisVersion.ToString();
 
     /// <summary>The sections, spelled and ordered as in Redis. Clients name them case-insensitively.</summary>
     private static readonly (string Heading, Action<GatewayContext, StringBuilder> Write)[] Sections =

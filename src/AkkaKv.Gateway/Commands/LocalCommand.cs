@@ -26,8 +26,8 @@ internal delegate ComposedRequest? Composer(ClientSession session, RequestArgume
 /// </summary>
 internal sealed class LocalCommand(
     string group, string syntax, string summary, CommandFlags flags, LocalHandler run, RequestPredicate? isSlow = null,
-    KeyPlaces keys = default, WaitPredicate? isDone = null)
-    : Declaration(group, syntax, summary, flags, keys)
+    KeySpec keys = default, WaitPredicate? isDone = null)
+    : CommandSpec(group, syntax, summary, flags, keys)
 {
     public LocalHandler Run { get; } = run;
 
@@ -49,16 +49,16 @@ internal sealed class LocalCommand(
         static arguments => RespNumber.TryParse(arguments[arguments.Count - 1], out var timeout) && timeout >= 0 ? timeout : null;
 
     /// <summary>The subcommands, if this command is only their container.</summary>
-    public ImmutableArray<Declaration> Subcommands { get; init; } = [];
+    public ImmutableArray<CommandSpec> Subcommands { get; init; } = [];
 
-    /// <inheritdoc cref="Declaration.Categories"/>
+    /// <inheritdoc cref="CommandSpec.Categories"/>
     public new Categories Categories
     {
         get => base.Categories;
         init => base.Categories = value | (base.Categories & (Categories.Fast | Categories.Slow));
     }
 
-    /// <inheritdoc cref="Declaration.Channels"/>
+    /// <inheritdoc cref="CommandSpec.Channels"/>
     public new ChannelUse Channels
     {
         get => base.Channels;

@@ -40,9 +40,9 @@ internal static class ServerCommands
             session.Replies.Array(0)),
         new("cluster", "CLUSTER INFO|HELP [argument ...]", "Reports that cluster mode is off: every server serves all keys.",
             CommandFlags.None, Cluster),
-        new("cluster", "ASKING", "", CommandFlags.NotOffered,
+        new("cluster", "ASKING", "", CommandFlags.Unlisted,
             static (session, _) => session.Replies.Error("ERR This instance has cluster support disabled")),
-        new("sentinel", "SENTINEL subcommand [argument ...]", "", CommandFlags.NotOffered,
+        new("sentinel", "SENTINEL subcommand [argument ...]", "", CommandFlags.Unlisted,
             static (session, arguments) => session.Replies.Error(UnknownNoSentinel(arguments))),
     ];
 

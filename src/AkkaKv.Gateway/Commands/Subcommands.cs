@@ -14,13 +14,13 @@ namespace AkkaKv.Gateway.Commands;
 internal static class Subcommands
 {
     /// <summary>Returns the top-level commands, including a generated container for each group of subcommands.</summary>
-    public static ImmutableArray<Declaration> Group(Declaration[] commands) =>
+    public static ImmutableArray<CommandSpec> Group(CommandSpec[] commands) =>
     [
         .. commands.Where(command => command.Parent is null),
         .. commands.Where(command => command.Parent is not null).GroupBy(command => command.Parent!).Select(ParentOf),
     ];
 
-    public static Declaration? Find(LocalCommand parent, ReadOnlySpan<byte> name)
+    public static CommandSpec? Find(LocalCommand parent, ReadOnlySpan<byte> name)
     {
         foreach (var command in parent.Subcommands)
         {
@@ -35,7 +35,7 @@ internal static class Subcommands
     public static string? Validate(LocalCommand parent, RequestArguments arguments) =>
         ArgumentText.Is(arguments[1], "HELP"u8) ? null : Errors.UnknownSubcommand(arguments, parent.Name);
 
-    private static LocalCommand ParentOf(IGrouping<string, Declaration> commands)
+    private static LocalCommand ParentOf(IGrouping<string, CommandSpec> commands)
     {
         var name = commands.Key.ToUpperInvariant();
         var syntax = string.Create(CultureInfo.InvariantCulture, $"{name} subcommand [argument ...]");
@@ -51,6 +51,6 @@ internal static class Subcommands
         session.Replies.Lines([.. parent.Subcommands.SelectMany(LinesOf)]);
     }
 
-    private static string[] LinesOf(Declaration command) =>
+    private static string[] LinesOf(CommandSpec command) =>
         [$"{command.Name.Replace('|', ' ').ToUpperInvariant()} {command.Syntax}".TrimEnd(), "    " + command.Summary];
 }

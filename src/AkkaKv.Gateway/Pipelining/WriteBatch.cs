@@ -103,7 +103,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
         Operation operation, RequestArguments arguments, int level, string? rejection, int database, bool isSuppressed, User user)
     {
         var settings = gateway.Settings;
-        var error = operation.Objection(arguments, settings.KeyBytesMax, settings.ValueBytesMax, level);
+        var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, level);
         if (operation.Is(CommandFlags.DenyOutOfMemory))
             error ??= rejection;
         if (error is not null)
@@ -188,7 +188,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
 
         RemoveReplied(index, specials);
         _deferred = IsEmpty ? 0 : _submittedCount - executed;
-        _submitted = IsEmpty ? default : new OperationReader().RestOf(_submitted, executed, replies, gateway.WideScripts);
+        _submitted = IsEmpty ? default : new OperationReader().RemainderOf(_submitted, executed, replies, gateway.WideScripts);
     }
 
     private void RemoveReplied(int commands, int specials)

@@ -44,17 +44,17 @@ internal static class PubSubCommands
 
     /// <summary>Returns true if the client has so many subscriptions that removing them all is slow.</summary>
     public static bool HasManySubscriptions(ClientSession session, RequestArguments arguments) =>
-        session.Client.Subscriptions?.Total > Findings.QuickKeysMax;
+        session.Client.Subscriptions?.Total > ReadSet.InlineKeysMax;
 
     /// <summary>
     /// Returns true if publishing is slow. A message is copied for the other servers, for the subscribers, and once per matching pattern.
     /// </summary>
     private static bool IsExpensivePublish(ClientSession session, RequestArguments arguments) =>
-        arguments[2].Length > Findings.QuickBytesMax || session.Gateway.Channels.IsMatchingExpensive(arguments[1].Length);
+        arguments[2].Length > ReadSet.InlineBytesMax || session.Gateway.Channels.IsMatchingExpensive(arguments[1].Length);
 
     private static bool IsExpensiveQuery(ClientSession session, RequestArguments arguments) =>
-        (ArgumentText.Is(arguments[1], "CHANNELS"u8) && session.Gateway.Channels[ChannelKind.Channel].Names > Findings.QuickKeysMax)
-        || (ArgumentText.Is(arguments[1], "SHARDCHANNELS"u8) && session.Gateway.Channels[ChannelKind.Shard].Names > Findings.QuickKeysMax);
+        (ArgumentText.Is(arguments[1], "CHANNELS"u8) && session.Gateway.Channels[ChannelKind.Channel].Names > ReadSet.InlineKeysMax)
+        || (ArgumentText.Is(arguments[1], "SHARDCHANNELS"u8) && session.Gateway.Channels[ChannelKind.Shard].Names > ReadSet.InlineKeysMax);
 
     private static void Subscribe(ClientSession session, RequestArguments arguments, ChannelKind kind, string command)
     {

@@ -11,7 +11,7 @@ internal sealed record ClientPause(long Until, bool IncludesReads)
     /// <summary>
     /// Returns true if CLIENT PAUSE WRITE delays a command: one that may write, or one of the few others that Redis replicates.
     /// </summary>
-    public static bool IsWrite(Declaration command, RequestArguments arguments) =>
+    public static bool IsWrite(CommandSpec command, RequestArguments arguments) =>
         command.Name is "publish" or "spublish" or "pfcount"
-        || (command is Operation operation && !operation.Is(CommandFlags.ReadOnly) && !operation.OnlyReads(arguments));
+        || (command is Operation operation && !operation.Is(CommandFlags.ReadOnly) && !operation.IsReadOnly(arguments));
 }

@@ -97,7 +97,7 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>Returns the NOAUTH or NOPERM error for a command, or null if the client may run it.</summary>
-    private string? CheckPermissions(Declaration command, RequestArguments arguments)
+    private string? CheckPermissions(CommandSpec command, RequestArguments arguments)
     {
         if (Client.User is not { } user)
             return command.Is(CommandFlags.NoAuth) ? null : "NOAUTH Authentication required.";
@@ -109,7 +109,7 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>Returns the error that rejects a command before execution, or null if there is none.</summary>
-    private string? Validate(Declaration command, RequestArguments arguments)
+    private string? Validate(CommandSpec command, RequestArguments arguments)
     {
         if (command == CommandTable.Unknown)
             return UnknownCommand(arguments);
@@ -118,7 +118,7 @@ internal sealed partial class ClientSession
         if (command is LocalCommand { Subcommands.IsEmpty: false } parent && Subcommands.Validate(parent, arguments) is { } error)
             return error;
         if (command is Operation { Level: > 1 } newer && newer.Level > Gateway.View.State.Level)
-            return Errors.NotYet(command.Name);
+            return Errors.NotYetSupported(command.Name);
         if (Client.User is not { MayDoAll: true } && CheckPermissions(command, arguments) is { } rejection)
             return rejection;
         if (Client.IsSubscriber && !command.Is(CommandFlags.WhileSubscribed))

@@ -43,7 +43,7 @@ internal sealed partial class ClientSession
     /// <summary>
     /// Looks up the command of the request just parsed. A read that is followed by more input prefetches the keys of the next reads.
     /// </summary>
-    private Declaration FindCommand()
+    private CommandSpec FindCommand()
     {
         var command = CommandTable.Find(CurrentArguments) ?? CommandTable.Unknown;
         if (_scannedRequests == 0 && _input.UnreadBytes > 2 * _currentBytes && command.Is(CommandFlags.ReadOnly) && _batch.IsEmpty)

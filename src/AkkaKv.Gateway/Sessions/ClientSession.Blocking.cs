@@ -66,20 +66,20 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>Returns the next step for a blocking command, or null to execute it like any other command.</summary>
-    private SessionStep? ExecuteBlocking(Operation operation, IAwaiting blocking, RequestArguments arguments)
+    private SessionStep? ExecuteBlocking(Operation operation, IBlockingCommand blocking, RequestArguments arguments)
     {
         if (_blocked is null)
         {
             var settings = Gateway.Settings;
-            if (operation.Objection(arguments, settings.KeyBytesMax, settings.ValueBytesMax, Gateway.View.State.Level) is not null)
+            if (operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, Gateway.View.State.Level) is not null)
                 return null;
-            if (blocking.PatienceIn(arguments) is not { } timeout)
+            if (blocking.TimeoutIn(arguments) is not { } timeout)
                 return null;
             if (!_batch.IsEmpty)
                 return SessionStep.Submit;
             if (Replies.Length > 0)
                 return SessionStep.Send; // A client that does not read its replies must not hold up a wait queue.
-            if (!_isResolved && blocking.MeansNow(arguments) && !TryResolveArguments())
+            if (!_isResolved && blocking.HasRelativeIds(arguments) && !TryResolveArguments())
                 return SessionStep.ReadStoreOnReplica;
 
             arguments = CurrentArguments;
@@ -121,11 +121,11 @@ internal sealed partial class ClientSession
     /// <summary>Resolves the command's relative arguments against a state. May run several times; the last result counts.</summary>
     private void ResolveArguments(KeyValueState state)
     {
-        if (_current is not IAwaiting blocking)
+        if (_current is not IBlockingCommand blocking)
             return;
         if (!IsBlocked)
             _resolvedArguments = null;
-        _resolvedArguments = blocking.Fix(CurrentArguments, state, Client.Database);
+        _resolvedArguments = blocking.ResolveRelativeIds(CurrentArguments, state, Client.Database);
     }
 
     /// <summary>Completes the resolution after the replica has replied. Returns false if the reply is for another kind of read.</summary>
@@ -153,9 +153,9 @@ internal sealed partial class ClientSession
         return SessionStep.Yield;
     }
 
-    private void Block(IAwaiting blocking, RequestArguments arguments, long timeout)
+    private void Block(IBlockingCommand blocking, RequestArguments arguments, long timeout)
     {
-        var keySpec = blocking.AwaitedKeys;
+        var keySpec = blocking.BlockingKeys;
         var first = keySpec.FirstIn(arguments);
         var keys = new byte[((keySpec.LastIn(arguments) - first) / keySpec.Step) + 1][];
         for (var i = 0; i < keys.Length; i++)
@@ -172,7 +172,7 @@ internal sealed partial class ClientSession
     /// <summary>Submits one attempt to the log. Returns null for a read-only command, which is executed like any other read.</summary>
     private SessionStep? SubmitAttempt(Operation operation, RequestArguments arguments)
     {
-        if (operation.OnlyReads(arguments))
+        if (operation.IsReadOnly(arguments))
             return null;
         var rejection = operation.Is(CommandFlags.DenyOutOfMemory) ? StatusErrors.ForGrowth(Gateway.View.Status) : null;
         if (rejection is not null)
@@ -251,13 +251,13 @@ internal sealed partial class ClientSession
     private bool AreKeysProvenEmpty()
     {
         var blocked = _blocked!;
-        if (blocked.Keys.Length > Findings.QuickKeysMax || ChangeLog.IsReadBy(_current!, CurrentArguments))
+        if (blocked.Keys.Length > ReadSet.InlineKeysMax || ChangeLog.IsReadBy(_current!, CurrentArguments))
             return false;
         for (var i = 0; i < blocked.Keys.Length; i++)
         {
             if (!Gateway.View.Reads.TryGet(blocked.Keys[i], PinItem, blocked.Database))
                 return false;
-            var available = blocked.Command.OfferIn(CurrentArguments, i, _found, Gateway.View.State.AppliedIndex);
+            var available = blocked.Command.CountAvailable(CurrentArguments, i, _found, Gateway.View.State.AppliedIndex);
             _found = null;
             if (available > 0)
                 return false;

@@ -84,5 +84,5 @@ internal sealed partial class ClientSession
             Replies.Error(error);
     }
 
-    private static bool IsClientSubcommand(Declaration command) => command.Name.StartsWith("client|", StringComparison.Ordinal);
+    private static bool IsClientSubcommand(CommandSpec command) => command.Name.StartsWith("client|", StringComparison.Ordinal);
 }

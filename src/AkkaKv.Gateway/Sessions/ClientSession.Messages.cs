@@ -88,7 +88,7 @@ internal sealed partial class ClientSession
     /// Delays a command until earlier invalidations are written. As in Redis, a tracking client receives the invalidation for a write
     /// before the reply to any request sent after that write was acknowledged. Returns null when the command may run.
     /// </summary>
-    private SessionStep? WaitForInvalidations(Declaration command)
+    private SessionStep? WaitForInvalidations(CommandSpec command)
     {
         if (_invalidationMark is not { } mark || !_batch.IsEmpty || IsBlocked)
             return null;
@@ -179,7 +179,7 @@ internal sealed partial class ClientSession
         ReleaseLargeMessage();
         if (Client.Subscriptions is not { Total: > 0 } subscriptions)
             return;
-        if (subscriptions.Total <= Findings.QuickKeysMax)
+        if (subscriptions.Total <= ReadSet.InlineKeysMax)
             subscriptions.Clear();
         else
             ThreadPool.UnsafeQueueUserWorkItem(static all => all.Clear(), subscriptions, preferLocal: false);

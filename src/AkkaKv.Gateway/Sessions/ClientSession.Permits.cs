@@ -49,8 +49,8 @@ internal sealed partial class ClientSession
     /// </summary>
     private bool TryAdmitRead()
     {
-        var isExpensive = _readSet?.IsLong == true
-            || (_current is Operation operation ? operation.AsksForMuch(CurrentArguments) : _current!.Is(CommandFlags.Walks));
+        var isExpensive = _readSet?.IsSlow == true
+            || (_current is Operation operation ? operation.IsExpensiveRead(CurrentArguments) : _current!.Is(CommandFlags.IteratesKeys));
         if (!isExpensive || _limiter is not null || TryAcquirePermit(Gateway.ExpensiveReads))
             return true;
         _readSet?.Dispose();

@@ -28,13 +28,13 @@ internal sealed partial class ClientSession
     private const int WorkPerCommand = 4096;
 
     private readonly Action<Item?> _readKey;
-    private Declaration? _current;
-    private Declaration? _last;
+    private CommandSpec? _current;
+    private CommandSpec? _last;
     private int _currentBytes;
     private int _replyStart;
 
     /// <summary>The items that the current command reads, pinned while the slow part of the read runs on the thread pool.</summary>
-    private Findings? _readSet;
+    private ReadSet? _readSet;
 
     /// <summary>True if the current command is a read-only script that is too slow to run outside the log.</summary>
     private bool _belongsInLog;
@@ -98,7 +98,7 @@ internal sealed partial class ClientSession
         }
     }
 
-    private SessionStep Execute(Declaration command)
+    private SessionStep Execute(CommandSpec command)
     {
         if (_users is null && ResolveUser() is { } first)
             return first;
@@ -121,7 +121,7 @@ internal sealed partial class ClientSession
             return queued;
         }
 
-        if (validationError is null && command is IAwaiting blocking
+        if (validationError is null && command is IBlockingCommand blocking
             && ExecuteBlocking((Operation)command, blocking, arguments) is { } blockingStep)
         {
             return blockingStep;
@@ -157,7 +157,7 @@ internal sealed partial class ClientSession
                 ? SessionStep.RunOnThreadPool
                 : SessionStep.ReadStoreOnReplica;
         }
-        else if (IsSlowRequest(command, arguments) || (command == CommandTable.Exec && Client.Transaction?.Count > Findings.QuickKeysMax))
+        else if (IsSlowRequest(command, arguments) || (command == CommandTable.Exec && Client.Transaction?.Count > ReadSet.InlineKeysMax))
         {
             step = SessionStep.RunOnThreadPool;
         }
@@ -183,7 +183,7 @@ internal sealed partial class ClientSession
     /// always do, because their permissions are checked in the log. A fast single-key read joins a non-empty batch unless it is tracked or
     /// may notify a miss; otherwise a mixed pipeline would wait for the disk before every read.
     /// </summary>
-    private bool GoesThroughLog(Operation operation, RequestArguments arguments) => operation.OnlyReads(arguments)
+    private bool GoesThroughLog(Operation operation, RequestArguments arguments) => operation.IsReadOnly(arguments)
         ? !_batch.IsEmpty && operation.Is(CommandFlags.Fast) && IsSingleKey(operation, arguments)
             && !NotifiesMisses && ActiveTracker is null
         : operation is not ScriptOperation { IsTriedOutside: true } || _belongsInLog || !Client.User!.MayDoAll;
@@ -193,7 +193,7 @@ internal sealed partial class ClientSession
     {
         var wasFound = _readSet is not null;
         var step = wasFound ? SessionStep.RunOnThreadPool : ExecuteLocally(_current!, CurrentArguments);
-        if (!wasFound && _limiter is null && _readSet?.IsLong == true)
+        if (!wasFound && _limiter is null && _readSet?.IsSlow == true)
             return step; // The read turned out to be expensive, and needs a permit first.
         if (step is SessionStep.Next or SessionStep.RunOnThreadPool)
             FinishRead(ReplyStatus.Committed);
@@ -201,14 +201,14 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>Returns true if a request is too slow for the event loop's thread.</summary>
-    private bool IsSlowRequest(Declaration command, RequestArguments arguments) =>
-        arguments.Count > Findings.QuickKeysMax || command.Is(CommandFlags.TakesLong)
+    private bool IsSlowRequest(CommandSpec command, RequestArguments arguments) =>
+        arguments.Count > ReadSet.InlineKeysMax || command.Is(CommandFlags.Slow)
         || (command is LocalCommand { IsSlow: { } isSlow } && isSlow(this, arguments));
 
     /// <summary>
     /// Executes a command that does not write, or returns the step that it needs first: a replica read, the thread pool or a wait.
     /// </summary>
-    private SessionStep ExecuteLocally(Declaration command, RequestArguments arguments)
+    private SessionStep ExecuteLocally(CommandSpec command, RequestArguments arguments)
     {
         if (ChangeLog.IsReadBy(command, arguments))
             return ReadLog(arguments);
@@ -231,7 +231,7 @@ internal sealed partial class ClientSession
         {
             Replies.Error(error);
         }
-        else if (operation.Is(CommandFlags.Walks))
+        else if (operation.Is(CommandFlags.IteratesKeys))
         {
             return SessionStep.ReadStoreOnReplica; // Only the replica's thread can open a point-in-time view.
         }
@@ -259,10 +259,10 @@ internal sealed partial class ClientSession
     private static bool IsSingleKey(Operation operation, RequestArguments arguments)
     {
         var first = operation.Keys.FirstIn(arguments);
-        return first > 0 && first == operation.Keys.LastIn(arguments) && !operation.Keys.AreNotAll;
+        return first > 0 && first == operation.Keys.LastIn(arguments) && !operation.Keys.IsIncomplete;
     }
 
-    private static ReadOnlySpan<byte> FirstKey(Declaration command, RequestArguments arguments) =>
+    private static ReadOnlySpan<byte> FirstKey(CommandSpec command, RequestArguments arguments) =>
         arguments[command.Keys.FirstIn(arguments)];
 
     /// <summary>Runs the current single-key read, or its fast part. May run several times.</summary>
@@ -272,16 +272,16 @@ internal sealed partial class ClientSession
         _readSet = null;
         _keys = (1, item is null ? 0 : 1);
         var operation = (Operation)_current!;
-        if (Findings.IsQuickFor(operation, CurrentArguments, item))
+        if (ReadSet.CanRunInline(operation, CurrentArguments, item))
         {
-            var isDone = operation.TryReadQuickly(CurrentArguments, item, Replies, EnvironmentFor(operation), out var work);
+            var isDone = operation.TryReadInline(CurrentArguments, item, Replies, EnvironmentFor(operation), out var work);
             CountWork(work);
             if (isDone)
                 return;
             Replies.Truncate(_replyStart);
         }
 
-        _readSet = Findings.Of(operation, item!);
+        _readSet = ReadSet.Of(operation, item!);
     }
 
     /// <summary>
@@ -315,11 +315,11 @@ internal sealed partial class ClientSession
 
         Replies.Truncate(_replyStart);
         _belongsInLog = false;
-        var readSet = Findings.Of(operation, arguments, state, Client.Database);
+        var readSet = ReadSet.Of(operation, arguments, state, Client.Database);
         _keys = readSet.CountKeys();
-        if (readSet.IsQuick)
+        if (readSet.IsInline)
         {
-            var isDone = operation.TryReadQuickly(arguments, readSet, Replies, EnvironmentFor(operation), out var work);
+            var isDone = operation.TryReadInline(arguments, readSet, Replies, EnvironmentFor(operation), out var work);
             CountWork(work);
             _readSet = null;
             if (isDone)
@@ -335,11 +335,11 @@ internal sealed partial class ClientSession
     /// <summary>Charges read work to the time slice, so that expensive commands with short replies also yield.</summary>
     private void CountWork(long work) => _commandsLeft -= (int)Math.Min(work / WorkPerCommand, CommandsPerTimeSlice);
 
-    private Circumstances EnvironmentFor(Operation operation) => operation.Is(CommandFlags.Varies)
+    private ReadEnvironment EnvironmentFor(Operation operation) => operation.Is(CommandFlags.Nondeterministic)
         ? FullEnvironment
         : new(Gateway.Settings.ReplyBytesMax, 0, Random.Shared.NextInt64(), Gateway.View.State.UsageClock, Client.NoTouch);
 
-    private Circumstances FullEnvironment => new(
+    private ReadEnvironment FullEnvironment => new(
         Gateway.Settings.ReplyBytesMax, Gateway.View.UnixMicroseconds / 1000, Random.Shared.NextInt64(), Gateway.View.State.UsageClock,
         Client.NoTouch, Gateway.View.Status.EvictionPolicy, ActiveTracker);
 

@@ -24,13 +24,13 @@ internal sealed partial class ClientSession
     private readonly ClientLoop _loop;
 
     /// <summary>The commands of the write batch in order, run-length encoded.</summary>
-    private readonly List<(Declaration Command, int Count)> _writes = [];
+    private readonly List<(CommandSpec Command, int Count)> _writes = [];
 
     /// <summary>The element of <see cref="_writes"/> that had the last error, and the number of commands up to its end.</summary>
     private (int Index, int End) _failing = (-1, 0);
 
     /// <summary>The command that was completed since the clock was last read; <see cref="_completedCount"/> counts how often.</summary>
-    private Declaration? _completed;
+    private CommandSpec? _completed;
     private int _completedCount;
     private long _since;
 
@@ -126,7 +126,7 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>Records that the current command has joined the write batch.</summary>
-    private void CountWrite(Declaration command)
+    private void CountWrite(CommandSpec command)
     {
         if (_writes.Count > 0 && _writes[^1].Command == command)
             _writes[^1] = (command, _writes[^1].Count + 1);
@@ -153,7 +153,7 @@ internal sealed partial class ClientSession
         else _misses++;
     }
 
-    private void CountError(Declaration command, ReadOnlySpan<byte> error, bool isRejected)
+    private void CountError(CommandSpec command, ReadOnlySpan<byte> error, bool isRejected)
     {
         if (CommandActivities.HasListeners)
             _error ??= Encoding.ASCII.GetString(error[1..Math.Max(1, error.IndexOfAny(" \r"u8))]);
@@ -177,7 +177,7 @@ internal sealed partial class ClientSession
     private bool IsSlow(long ticks) => Gateway.SlowLog.IsSlow(ticks * MicrosecondsPerSecond / Stopwatch.Frequency)
         || Gateway.Latency.IsSpike(ticks * 1000.0 / Stopwatch.Frequency);
 
-    private void RecordIfSlow(long ticks, Declaration command, RequestArguments arguments)
+    private void RecordIfSlow(long ticks, CommandSpec command, RequestArguments arguments)
     {
         if (!IsSlow(ticks))
             return;

@@ -26,7 +26,7 @@ internal sealed partial class ClientSession
     /// <summary>
     /// Handles a command that opens, belongs to or ends a transaction. Returns null for a command that is executed normally.
     /// </summary>
-    private SessionStep? HandleTransaction(Declaration command, RequestArguments arguments, string? validationError)
+    private SessionStep? HandleTransaction(CommandSpec command, RequestArguments arguments, string? validationError)
     {
         if (_batch.IsFull(_currentBytes))
             return SessionStep.Submit;
@@ -43,7 +43,7 @@ internal sealed partial class ClientSession
 
         if (validationError is null && command == CommandTable.Exec)
             return HandleExec(transaction);
-        if (validationError is null && command.Is(CommandFlags.AtOnce))
+        if (validationError is null && command.Is(CommandFlags.Immediate))
             return null;
 
         var isSlowLocal = command is LocalCommand && !command.Is(CommandFlags.PubSub) && validationError is null
@@ -122,7 +122,7 @@ internal sealed partial class ClientSession
         }
 
         var isOnLoop = _phase == SessionPhase.Running; // True on the event loop's thread.
-        var work = Client.Transaction!.Read(state, Replies, isOnLoop ? FullEnvironment.Quickly : FullEnvironment);
-        _isExecSlow = isOnLoop && !Findings.WasQuick(work, Replies.Length - _replyStart);
+        var work = Client.Transaction!.Read(state, Replies, isOnLoop ? FullEnvironment.Inline : FullEnvironment);
+        _isExecSlow = isOnLoop && !ReadSet.FitsInlineBudget(work, Replies.Length - _replyStart);
     }
 }

@@ -75,7 +75,7 @@ internal sealed partial class ClientSession : IThreadPoolWorkItem
     /// <summary>
     /// Returns true if CLIENT PAUSE delays the command. CLIENT and authentication commands are exempt, so that a pause can always be ended.
     /// </summary>
-    private bool IsPaused(ClientPause pause, Declaration command, RequestArguments arguments)
+    private bool IsPaused(ClientPause pause, CommandSpec command, RequestArguments arguments)
     {
         if (Loop.Now >= pause.Until || _isDraining || !command.Accepts(arguments.Count))
             return false;

@@ -15,7 +15,7 @@ internal static class MonitoringCommands
     public static readonly LocalCommand[] Commands =
     [
         new("server", "SLOWLOG|GET [count]", "Returns the most recent slow log entries.", BaseFlags, GetSlow,
-            static (session, _) => session.Gateway.SlowLog.Count > Findings.QuickKeysMax),
+            static (session, _) => session.Gateway.SlowLog.Count > ReadSet.InlineKeysMax),
         new("server", "SLOWLOG|LEN", "Returns the length of the slow log.", BaseFlags,
             static (session, _) => session.Replies.Integer(session.Gateway.SlowLog.Count)),
         new("server", "SLOWLOG|RESET", "Clears the slow log.", BaseFlags, ResetSlow),
@@ -25,7 +25,7 @@ internal static class MonitoringCommands
         new("server", "LATENCY|RESET [event ...]", "Clears the recorded latency spikes.", BaseFlags | CommandFlags.NoScript, ResetLatency),
         new("server", "LATENCY|DOCTOR", "Summarizes the recorded latency spikes.", BaseFlags | CommandFlags.NoScript, Diagnose),
         new("server", "LATENCY|HISTOGRAM [command ...]", "Returns the latency distribution of commands.",
-            BaseFlags | CommandFlags.NoScript | CommandFlags.TakesLong, Histogram),
+            BaseFlags | CommandFlags.NoScript | CommandFlags.Slow, Histogram),
         new("server", "MONITOR", "Streams the commands sent to this server.", BaseFlags | CommandFlags.NoScript | CommandFlags.NoMulti,
             Monitor),
     ];

@@ -49,7 +49,7 @@ internal sealed class Monitors(GatewayContext gateway)
     }
 
     /// <summary>Sends a command to all monitors. Administrative commands are omitted, as in Redis.</summary>
-    public void Publish(ClientSession sender, Declaration command, RequestArguments arguments)
+    public void Publish(ClientSession sender, CommandSpec command, RequestArguments arguments)
     {
         if (command.Is(CommandFlags.Admin))
             return;

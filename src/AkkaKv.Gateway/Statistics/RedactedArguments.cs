@@ -13,7 +13,7 @@ internal static class RedactedArguments
     /// <summary>Returns the arguments to display.</summary>
     /// <param name="bytesMax">The length at which an argument is truncated.</param>
     /// <param name="countMax">The maximum number of arguments; the last one summarizes any that are omitted.</param>
-    public static byte[][] Of(Declaration command, RequestArguments arguments, int bytesMax, int countMax)
+    public static byte[][] Of(CommandSpec command, RequestArguments arguments, int bytesMax, int countMax)
     {
         // A command decoded from the log has no name argument, and the arguments of EXEC are the whole encoded transaction.
         var commandName = (command.Parent ?? command.Name).ToUpperInvariant();
@@ -35,7 +35,7 @@ internal static class RedactedArguments
     private static byte[] Truncate(ReadOnlySpan<byte> argument, int bytesMax) => argument.Length <= bytesMax ? argument.ToArray()
         : [.. argument[..bytesMax], .. Encoding.ASCII.GetBytes($"... ({argument.Length - bytesMax} more bytes)")];
 
-    private static bool IsSecret(Declaration command, RequestArguments arguments, int i) => command.Name switch
+    private static bool IsSecret(CommandSpec command, RequestArguments arguments, int i) => command.Name switch
     {
         "auth" => i > 0,
         "hello" => (i > 1 && ArgumentText.Is(arguments[i - 1], "AUTH"u8)) || (i > 2 && ArgumentText.Is(arguments[i - 2], "AUTH"u8)),

@@ -14,12 +14,12 @@ internal static class TransactionCommands
     [
         new("transactions", "MULTI", "Starts a transaction: queues commands until EXEC.", Flags | CommandFlags.Fast | CommandFlags.NoMulti,
             static (_, _) => { }),
-        new("transactions", "EXEC", "Executes the queued commands atomically.", Flags | CommandFlags.AtOnce,
+        new("transactions", "EXEC", "Executes the queued commands atomically.", Flags | CommandFlags.Immediate,
             static (session, _) => session.Replies.Error("ERR EXEC without MULTI")),
         new("transactions", "DISCARD", "Discards the queued commands and unwatches all keys.",
-            Flags | CommandFlags.Fast | CommandFlags.AtOnce, Discard),
+            Flags | CommandFlags.Fast | CommandFlags.Immediate, Discard),
         new("transactions", "WATCH key [key ...]", "Makes the next EXEC abort if any of the keys changes.",
-            Flags | CommandFlags.Fast | CommandFlags.NoMulti | CommandFlags.Blind, static (_, _) => { }, keys: KeyPlaces.Every),
+            Flags | CommandFlags.Fast | CommandFlags.NoMulti | CommandFlags.HidesContents, static (_, _) => { }, keys: KeySpec.All),
         new("transactions", "UNWATCH", "Unwatches all keys.", Flags | CommandFlags.Fast, Unwatch),
     ];
 

@@ -81,14 +81,14 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>
     /// Returns the error that prevents a command from being queued, or null. Later commands can still be queued after an error.
     /// </summary>
-    public string? Validate(Declaration command, RequestArguments arguments, int requestBytes)
+    public string? Validate(CommandSpec command, RequestArguments arguments, int requestBytes)
     {
         if (Bytes + requestBytes > BytesMax)
             return $"ERR a transaction cannot have more than {BytesMax} bytes";
         if (Count == Limits.CommandsPerRequestMax)
             return $"ERR a transaction cannot have more than {Limits.CommandsPerRequestMax} commands";
         if (command is Operation operation)
-            return operation.Misfit(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax);
+            return operation.ValidateShape(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax);
         return LocalCommands?.Count == LocalCommandsMax
             ? $"ERR a transaction cannot have more than {LocalCommandsMax} connection or server commands"
             : null;
@@ -98,15 +98,15 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <param name="command">The command.</param>
     /// <param name="arguments">The request's arguments, which are copied.</param>
     /// <param name="requestBytes">The size of the request.</param>
-    public void Add(Declaration command, RequestArguments arguments, int requestBytes)
+    public void Add(CommandSpec command, RequestArguments arguments, int requestBytes)
     {
         if (command is Operation operation)
         {
             _commands.Write(operation, arguments, gateway.Settings.ValueBytesMax, _database);
             _hasScripts |= operation is ScriptOperation;
-            OnlyReads &= operation.OnlyReads(arguments);
+            OnlyReads &= operation.IsReadOnly(arguments);
             Writes |= ClientPause.IsWrite(operation, arguments);
-            NeedsMemory |= operation.Is(CommandFlags.DenyOutOfMemory | CommandFlags.Grows);
+            NeedsMemory |= operation.Is(CommandFlags.DenyOutOfMemory | CommandFlags.GrowsValue);
             return;
         }
 
@@ -179,13 +179,13 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     /// <summary>Executes a read-only transaction against the state; see <see cref="OnlyReads"/>.</summary>
     /// <returns>The work done, in the units that reads report.</returns>
-    public long Read(KeyValueState state, ReplyWriter replies, in Circumstances environment)
+    public long Read(KeyValueState state, ReplyWriter replies, in ReadEnvironment environment)
     {
         var writer = new OperationWriter();
         WriteTo(writer);
         var written = writer.Written;
         Invariant.Holds(new OperationReader().TryRead(ref written, out var transaction));
-        using var readSet = Findings.Of(transaction.Operation, transaction.Arguments, state);
+        using var readSet = ReadSet.Of(transaction.Operation, transaction.Arguments, state);
         return transaction.Operation.Read(transaction.Arguments, readSet, replies, environment);
     }
 

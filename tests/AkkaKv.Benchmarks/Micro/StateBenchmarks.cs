@@ -45,7 +45,7 @@ public class StateBenchmarks
     public int RunGet()
     {
         Replies.Clear();
-        _get.Read(new RequestArguments(_key, _argumentRanges), _item, Replies, new Circumstances(int.MaxValue));
+        _get.Read(new RequestArguments(_key, _argumentRanges), _item, Replies, new ReadEnvironment(int.MaxValue));
         return Replies.Length;
     }
 

@@ -78,7 +78,7 @@ public sealed class CodecTests
         writer.Add(name, new string('k', first), new string('v', second));
         var rest = writer.Written;
         Assert.True(_reader.TryRead(ref rest, out var command));
-        Assert.Equal(objection, command.Operation.Objection(command.Arguments, 20, 30));
+        Assert.Equal(objection, command.Operation.Validate(command.Arguments, 20, 30));
     }
 
     [Fact]
@@ -148,18 +148,18 @@ public sealed class CodecTests
     [Fact]
     public void Runs_of_ok_share_their_memory()
     {
-        var writer = ReplyRun.NewWriter();
+        var writer = RecordedReplies.NewWriter();
         for (var i = 0; i < 100; i++) writer.Ok();
-        var first = ReplyRun.Take(writer);
+        var first = RecordedReplies.Take(writer);
         for (var i = 0; i < 50; i++) writer.Ok();
-        Assert.True(ReplyRun.Take(writer).Span.Overlaps(first.Span));
+        Assert.True(RecordedReplies.Take(writer).Span.Overlaps(first.Span));
         Assert.Equal(500, first.Length);
         for (var i = 0; i < 5_000; i++) writer.Ok();
-        Assert.Equal(25_000, ReplyRun.Take(writer).Length);
+        Assert.Equal(25_000, RecordedReplies.Take(writer).Length);
         writer.Ok();
         writer.Integer(7);
-        Assert.Equal("+OK\r\n:7\r\n", Text(ReplyRun.Take(writer).Span));
-        Assert.True(ReplyRun.Take(writer).IsEmpty);
+        Assert.Equal("+OK\r\n:7\r\n", Text(RecordedReplies.Take(writer).Span));
+        Assert.True(RecordedReplies.Take(writer).IsEmpty);
     }
 
     private static bool IsReadOfTheStore(Operation operation) =>

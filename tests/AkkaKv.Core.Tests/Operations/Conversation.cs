@@ -28,7 +28,7 @@ internal static class Conversation
         writer.Add(command.Split(' '));
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
-        return frame.Operation.Objection(frame.Arguments, keyBytesMax: 100, valueBytesMax: 100);
+        return frame.Operation.Validate(frame.Arguments, keyBytesMax: 100, valueBytesMax: 100);
     }
 
     /// <summary>What a read of one key looks at, in bytes.</summary>
@@ -39,7 +39,7 @@ internal static class Conversation
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
         using var reply = new ReplyWriter { IsResp3 = true };
-        return frame.Operation.Read(frame.Arguments, log.State.Find(frame.Arguments[1]), reply, new Circumstances(1_000_000));
+        return frame.Operation.Read(frame.Arguments, log.State.Find(frame.Arguments[1]), reply, new ReadEnvironment(1_000_000));
     }
 
     private static string Sorted(string array) => $"[{string.Join(", ", array[1..^1].Split(", ").Order(StringComparer.Ordinal))}]";

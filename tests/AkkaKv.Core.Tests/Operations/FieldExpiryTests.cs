@@ -191,7 +191,7 @@ public sealed class FieldExpiryTests
         {
             ReadOnlySpan<byte> command = bytes;
             new Core.Operations.OperationReader().TryRead(ref command, out var read);
-            read.Operation.Read(read.Arguments, item, reply, new Core.Operations.Circumstances(1_000));
+            read.Operation.Read(read.Arguments, item, reply, new Core.Operations.ReadEnvironment(1_000));
         }, out _));
         return ResultsText(reply.Written.Span);
     }

@@ -56,7 +56,7 @@ public sealed class FormerRequestsTests
             var words = new List<string> { command.Operation.Name.ToUpperInvariant() };
             for (var place = 1; place < command.Arguments.Count; place++) words.Add(Text(command.Arguments[place]));
             Assert.Equal(today, string.Join(' ', words));
-            if (command.Operation.Is(CommandFlags.Grows)) Assert.Equal(10, command.ValueBytesMax);
+            if (command.Operation.Is(CommandFlags.GrowsValue)) Assert.Equal(10, command.ValueBytesMax);
         }
     }
 

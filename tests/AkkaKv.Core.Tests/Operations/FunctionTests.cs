@@ -116,9 +116,9 @@ public sealed class FunctionTests
         writer.Add("FUNCTION", "DUMP");
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var command));
-        using var findings = Findings.Of(command.Operation, command.Arguments, log.State);
+        using var findings = ReadSet.Of(command.Operation, command.Arguments, log.State);
         using var reply = new ReplyWriter();
-        command.Operation.Read(command.Arguments, findings, reply, new Circumstances(1_000_000));
+        command.Operation.Read(command.Arguments, findings, reply, new ReadEnvironment(1_000_000));
         var text = TestLog.Text(reply.Written.Span);
         return text[(text.IndexOf('\n', StringComparison.Ordinal) + 1)..^2];
     }

@@ -105,8 +105,8 @@ public sealed class GeoTests
         writer.Add(command.Split(' '));
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
-        Assert.Equal(onlyReads, frame.Operation.OnlyReads(frame.Arguments));
-        Assert.Equal(onlyReads ? 0 : frame.Arguments.Count - 1, frame.Operation.Keys.TargetIn(frame.Arguments));
+        Assert.Equal(onlyReads, frame.Operation.IsReadOnly(frame.Arguments));
+        Assert.Equal(onlyReads ? 0 : frame.Arguments.Count - 1, frame.Operation.Keys.DestinationIn(frame.Arguments));
     }
 
     [Theory]

@@ -172,7 +172,7 @@ public sealed class HashTests
         var counts = new int[300];
         for (var seed = 0L; seed < 3_000; seed++)
         {
-            var numbers = new Core.Operations.Chances(seed).Distinct(10, 300);
+            var numbers = new Core.Operations.DeterministicRandom(seed).NextDistinct(10, 300);
             Assert.Equal(numbers.Distinct().Order(), numbers);
             foreach (var number in numbers) counts[number]++;
         }

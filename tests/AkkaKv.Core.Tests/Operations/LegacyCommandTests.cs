@@ -31,7 +31,7 @@ public sealed class LegacyCommandTests
         Assert.True(new OperationReader().TryRead(ref command, out var frame));
         using var reply = new ReplyWriter();
 
-        frame.Operation.Read(frame.Arguments, log.State.Find("k"u8), reply, new Circumstances(1000));
+        frame.Operation.Read(frame.Arguments, log.State.Find("k"u8), reply, new ReadEnvironment(1000));
 
         Assert.Equal("$1\r\na\r\n", TestLog.Text(reply.Written.Span));
     }

@@ -28,10 +28,10 @@ public sealed class LongValueTests
         using var reply = new ReplyWriter { IsChunked = true };
 
         var before = GC.GetAllocatedBytesForCurrentThread();
-        var findings = Findings.Of(frame.Operation, frame.Arguments, _log.State);
-        frame.Operation.Read(frame.Arguments, findings, reply, new Circumstances(int.MaxValue));
+        var findings = ReadSet.Of(frame.Operation, frame.Arguments, _log.State);
+        frame.Operation.Read(frame.Arguments, findings, reply, new ReadEnvironment(int.MaxValue));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
-        Assert.True(findings.IsQuick);
+        Assert.True(findings.IsInline);
         Assert.InRange(reply.Length, times * Length, (times * Length) + 200);
 
         // The reply is still on its way.

@@ -21,7 +21,8 @@ public sealed class ObjectTests
     [InlineData("IDLETIME", EvictionPolicy.AllKeysLru, ":600")]
     [InlineData("IDLETIME", EvictionPolicy.AllKeysLfu, "-ERR An LFU maxmemory policy is selected, idle time not tracked.")]
     public void What_is_known_depends_on_the_policy(string what, EvictionPolicy policy, string reply) => Assert.StartsWith(
-        reply, Read($"OBJECT {what} a", new Circumstances(1000, UsageClock: Usage.ClockAfter(TimeSpan.FromSeconds(600.5)), Policy: policy)),
+        reply,
+        Read($"OBJECT {what} a", new ReadEnvironment(1000, UsageClock: Usage.ClockAfter(TimeSpan.FromSeconds(600.5)), Policy: policy)),
         StringComparison.Ordinal);
 
     /// <summary>Every server counts for itself, and all must write the same reply.</summary>
@@ -35,15 +36,15 @@ public sealed class ObjectTests
     public void Who_only_glances_leaves_no_trace_unless_he_says_TOUCH()
     {
         var later = Usage.ClockAfter(TimeSpan.FromMinutes(1));
-        Read("GET a", new Circumstances(1000, UsageClock: later, IsGlance: true));
+        Read("GET a", new ReadEnvironment(1000, UsageClock: later, NoTouch: true));
         Assert.Equal(60, IdleSeconds(later), 0.1);
-        Read("TOUCH a", new Circumstances(1000, UsageClock: later, IsGlance: true));
+        Read("TOUCH a", new ReadEnvironment(1000, UsageClock: later, NoTouch: true));
         Assert.Equal(0, IdleSeconds(later));
     }
 
     private double IdleSeconds(uint clock) => _log.State.Find(TestLog.Bytes("a"))!.Usage.IdleAt(clock).TotalSeconds;
 
-    private string Read(string command, Circumstances circumstances)
+    private string Read(string command, ReadEnvironment circumstances)
     {
         var writer = new OperationWriter();
         writer.Add(command.Split(' '));

@@ -205,7 +205,7 @@ public sealed class ScriptTests
         for (var i = 0; i < 3; i++) commands.Add("EVAL", $"redis.call('set', 'hidden' .. {i}, 1)", "0");
         commands.Add("SET", "a", "1");
         var reader = new OperationReader();
-        ReadOnlySpan<byte> rest = reader.RestOf(commands.Take(), 1, ScriptOnAnyKeys.Mark, new WideScripts()).Span;
+        ReadOnlySpan<byte> rest = reader.RemainderOf(commands.Take(), 1, ScriptOnAnyKeys.Mark, new UndeclaredKeyScripts()).Span;
         var names = new List<string>();
         while (reader.TryRead(ref rest, out var command)) names.Add(command.Operation.Name);
         Assert.Equal(["scriptonanykeys", "scriptonanykeys", "set"], names);

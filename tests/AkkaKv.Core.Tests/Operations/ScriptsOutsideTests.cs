@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Tests.Operations;
 /// <summary>Scripts that only read, on the threads of sessions.</summary>
 public sealed class ScriptsOutsideTests
 {
-    private const int QuickMax = Findings.QuickWorkMax;
+    private const int QuickMax = ReadSet.InlineWorkMax;
 
     private readonly TestLog _log = new();
 
@@ -81,8 +81,8 @@ public sealed class ScriptsOutsideTests
         var request = writer.Written;
         Assert.True(new OperationReader().TryRead(ref request, out var command));
         using var reply = new ReplyWriter();
-        var findings = Findings.Of(command.Operation, command.Arguments, _log.State);
-        return command.Operation.TryReadQuickly(command.Arguments, findings, reply, new Circumstances(QuickMax), out _)
+        var findings = ReadSet.Of(command.Operation, command.Arguments, _log.State);
+        return command.Operation.TryReadInline(command.Arguments, findings, reply, new ReadEnvironment(QuickMax), out _)
             ? System.Text.Encoding.Latin1.GetString(reply.Written.Span)
             : null;
     }

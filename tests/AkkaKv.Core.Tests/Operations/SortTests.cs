@@ -71,7 +71,7 @@ public sealed class SortTests
     [InlineData("SORT_RO l GET w_*", false)]
     [InlineData("SORT l STORE to", false)]
     public void Only_what_looks_at_one_key_is_answered_without_the_log(string command, bool onlyReads) =>
-        Assert.Equal(onlyReads, Read(command).Operation.OnlyReads(Read(command).Arguments));
+        Assert.Equal(onlyReads, Read(command).Operation.IsReadOnly(Read(command).Arguments));
 
     [Theory]
     [InlineData("SORT l STORE to", "to")]
@@ -81,7 +81,7 @@ public sealed class SortTests
     public void Readers_wait_for_what_is_stored(string command, string? target)
     {
         var frame = Read(command);
-        var place = frame.Operation.Keys.TargetIn(frame.Arguments);
+        var place = frame.Operation.Keys.DestinationIn(frame.Arguments);
         Assert.Equal(target, place == 0 ? null : TestLog.Text(frame.Arguments[place]));
     }
 

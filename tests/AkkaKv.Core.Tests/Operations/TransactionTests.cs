@@ -149,7 +149,7 @@ public sealed class TransactionTests
         AkkaKv.Core.Operations.Transactions.Transaction.Begin(writer, queue, 0);
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
-        Assert.Equal("ERR malformed transaction", frame.Operation.Objection(frame.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax));
+        Assert.Equal("ERR malformed transaction", frame.Operation.Validate(frame.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax));
     }
 
     private static string Describe(KeyValueState state)

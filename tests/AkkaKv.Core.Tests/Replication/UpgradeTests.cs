@@ -26,7 +26,7 @@ public sealed class UpgradeTests
         cluster.Servers[nextLeader].Lead();
         cluster.Run(1000);
         CheckAllServe(cluster);
-        Assert.All(cluster.Servers, static server => Assert.Equal(OperationSet.Ours.Level, server.Replica!.State.Level));
+        Assert.All(cluster.Servers, static server => Assert.Equal(OperationSet.Supported.Level, server.Replica!.State.Level));
 
         for (var slot = 0; slot < 2; slot++)
         {
@@ -92,7 +92,7 @@ public sealed class UpgradeTests
     private TestCluster Start(int leader)
     {
         var cluster = new TestCluster(configure: settings =>
-            settings with { Operations = _isUpgraded[settings.Self.Slot] ? Next : OperationSet.Ours });
+            settings with { Operations = _isUpgraded[settings.Self.Slot] ? Next : OperationSet.Supported });
         foreach (var server in cluster.Servers) server.Start();
         cluster.Servers[leader].Lead();
         cluster.Run(1000);
@@ -100,7 +100,7 @@ public sealed class UpgradeTests
     }
 
     private sealed class Novelty() : Operation(
-        Number, "string", "NOVELTY key", "What the next version can do.", CommandFlags.Write, KeyPlaces.One)
+        Number, "string", "NOVELTY key", "What the next version can do.", CommandFlags.Write, KeySpec.One)
     {
         public const int Number = 499;
 
@@ -108,7 +108,7 @@ public sealed class UpgradeTests
 
         internal override void Run(ref Execution x)
         {
-            x.Write(x.Aim(x[1]), "new"u8, Item.NoExpiry);
+            x.Write(x.LookupForWrite(x[1]), "new"u8, Item.NoExpiry);
             x.Reply.Ok();
         }
     }

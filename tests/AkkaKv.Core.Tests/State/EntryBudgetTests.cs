@@ -78,9 +78,9 @@ public sealed class EntryBudgetTests
     [Fact]
     public void What_is_only_looked_at_counts_beside_what_is_made()
     {
-        var x = new Execution(new Databases(TestLog.Cluster), new SessionTable(), new LogIndex(1), 1, ReplyRun.NewWriter());
-        x.Visit(1000);
-        x.Write(x.Aim("k"u8), new byte[500], Item.NoExpiry);
+        var x = new Execution(new Databases(TestLog.Cluster), new SessionTable(), new LogIndex(1), 1, RecordedReplies.NewWriter());
+        x.ChargeElements(1000);
+        x.Write(x.LookupForWrite("k"u8), new byte[500], Item.NoExpiry);
         x.Reply.Ok();
 
         Assert.Equal((1000 * Limits.ElementWorkBytes) + 500 + "+OK\r\n".Length, x.Work);

@@ -12,13 +12,13 @@ internal static class StartupHook
     public static void Initialize() => OperationTable.Added = [new FutureCommand()];
 
     private sealed class FutureCommand() : Operation(
-        499, "string", "NOVELTY key value", "A command that only the next version has.", CommandFlags.Write, KeyPlaces.One)
+        499, "string", "NOVELTY key value", "A command that only the next version has.", CommandFlags.Write, KeySpec.One)
     {
         public override int Level => FeatureLevel.Current + 1;
 
         internal override void Run(ref Execution x)
         {
-            x.Write(x.Aim(x[1]), x[2], Item.NoExpiry);
+            x.Write(x.LookupForWrite(x[1]), x[2], Item.NoExpiry);
             x.Reply.Ok();
         }
     }

@@ -126,7 +126,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
             // The entry's budget was used up, or a script went beyond its keys. What was not executed is asked for again, as sessions do.
             _operations.RemoveRange(0, executed);
             _fresh.RemoveRange(0, executed);
-            WriteAt(_server!, new OperationReader(Upgrades.Next).RestOf(_commands, executed, results, new WideScripts()));
+            WriteAt(_server!, new OperationReader(Upgrades.Next).RemainderOf(_commands, executed, results, new UndeclaredKeyScripts()));
             return;
         }
 

@@ -72,7 +72,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         }
 
         // The entry's budget was used up, or a script went beyond its keys.
-        _commands = new OperationReader(Upgrades.Next).RestOf(_commands, executed, results, new WideScripts());
+        _commands = new OperationReader(Upgrades.Next).RemainderOf(_commands, executed, results, new UndeclaredKeyScripts());
         _count -= executed;
         Submit();
     }

@@ -59,7 +59,7 @@ internal sealed partial class SimulatedServer
     {
         if (IsUp) return;
         var isCurrent = _cluster.Plan.IsCurrentLevel || _cluster.Plan.Scripters + _cluster.Plan.Watchers > 0;
-        Software = IsUpgraded ? Upgrades.Next : isCurrent ? OperationSet.Ours : Upgrades.First;
+        Software = IsUpgraded ? Upgrades.Next : isCurrent ? OperationSet.Supported : Upgrades.First;
         DurableStore? store = null;
         var options = Options() with { DiscardDamagedInto = _discards ? $"damaged-{++_discarded}" : null };
         try

@@ -44,7 +44,7 @@ internal sealed partial class SimulatedServer
     public int Life { get; private set; }
 
     /// <summary>What the process that runs knows.</summary>
-    public OperationSet Software { get; private set; } = OperationSet.Ours;
+    public OperationSet Software { get; private set; } = OperationSet.Supported;
 
     /// <summary>It has the next version from its next start on.</summary>
     public bool IsUpgraded { get; private set; }

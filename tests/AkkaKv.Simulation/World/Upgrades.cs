@@ -49,7 +49,7 @@ internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
     });
 
     private sealed class Novelty() : Operation(
-        Number, "string", "NOVELTY key value", "What the next version can do.", CommandFlags.Write, KeyPlaces.One)
+        Number, "string", "NOVELTY key value", "What the next version can do.", CommandFlags.Write, KeySpec.One)
     {
         public const int Number = 499;
 
@@ -57,7 +57,7 @@ internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
 
         internal override void Run(ref Execution x)
         {
-            x.Write(x.Aim(x[1]), x[2], Item.NoExpiry);
+            x.Write(x.LookupForWrite(x[1]), x[2], Item.NoExpiry);
             x.Reply.Ok();
         }
     }

@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Operations.Geo;
 /// <summary>ZADD, with places instead of scores.</summary>
 internal sealed class GeoAdd() : Operation(
     250, "geo", "GEOADD key [NX|XX] [CH] longitude latitude member [longitude latitude member ...]", "Adds places to a sorted set.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.One)
 {
     private protected override string EventName => "zadd";
 
@@ -28,7 +28,7 @@ internal sealed class GeoAdd() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set)) return;
+        if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set)) return;
         var options = AddOptions.Read(x.Arguments);
         using var adding = new Adding(set, x.Arguments.From(options.End + 2), 3);
         for (var i = options.End; i < x.Count; i += 3)
@@ -44,7 +44,7 @@ internal sealed class GeoAdd() : Operation(
 
 internal sealed class GeoDist() : Operation(
     251, "geo", "GEODIST key member1 member2 [M|KM|FT|MI]", "Returns the distance between two members.",
-    CommandFlags.ReadOnly | CommandFlags.Glances, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.ConstantCost, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
         arguments.Count > 5 ? Errors.Syntax : arguments.Count == 5 && !Unit.TryRead(arguments[4], out _) ? Unit.Error : null;
@@ -62,8 +62,9 @@ internal sealed class GeoDist() : Operation(
 }
 
 internal sealed class GeoHash() : Operation(
-    252, "geo", "GEOHASH key [member ...]", "Returns the places of members as geohashes.", CommandFlags.ReadOnly | CommandFlags.Glances,
-    KeyPlaces.One)
+    252, "geo", "GEOHASH key [member ...]", "Returns the places of members as geohashes.", CommandFlags.ReadOnly
+        | CommandFlags.ConstantCost,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -79,7 +80,7 @@ internal sealed class GeoHash() : Operation(
 
 internal sealed class GeoPos() : Operation(
     253, "geo", "GEOPOS key [member ...]", "Returns the longitudes and latitudes of members.",
-    CommandFlags.ReadOnly | CommandFlags.Glances, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.ConstantCost, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {

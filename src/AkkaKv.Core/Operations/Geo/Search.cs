@@ -6,30 +6,30 @@ namespace AkkaKv.Core.Operations.Geo;
 
 internal sealed class GeoSearch() : SearchOperation(
     254, "GEOSEARCH key" + Area + Options + With, "Returns the members in an area.", SearchForm.Search, CommandFlags.ReadOnly,
-    KeyPlaces.One);
+    KeySpec.One);
 
 internal sealed class GeoSearchStore() : SearchOperation(
     255, "GEOSEARCHSTORE destination source" + Area + Options + " [STOREDIST]", "Stores the members in an area.", SearchForm.SearchStore,
-    Writes | CommandFlags.Blind, KeyPlaces.Two with { Roles = KeyRoles.IntoFirst });
+    Writes | CommandFlags.HidesContents, KeySpec.Two with { Roles = KeyRoles.IntoFirst });
 
 internal sealed class GeoRadius() : SearchOperation(
     256, "GEORADIUS key longitude latitude radius M|KM|FT|MI" + Options + With + Store, "The old name of GEOSEARCH and GEOSEARCHSTORE.",
-    SearchForm.Radius, Writes, KeyPlaces.One with { StoreFrom = 6 });
+    SearchForm.Radius, Writes, KeySpec.One with { StoreFrom = 6 });
 
 internal sealed class GeoRadiusByMember() : SearchOperation(
     257, "GEORADIUSBYMEMBER key member radius M|KM|FT|MI" + Options + With + Store, "The old name of GEOSEARCH and GEOSEARCHSTORE.",
-    SearchForm.RadiusByMember, Writes, KeyPlaces.One with { StoreFrom = 5 });
+    SearchForm.RadiusByMember, Writes, KeySpec.One with { StoreFrom = 5 });
 
 internal sealed class GeoRadiusRo() : SearchOperation(
     258, "GEORADIUS_RO key longitude latitude radius M|KM|FT|MI" + Options + With, "The old name of GEOSEARCH.", SearchForm.Radius,
-    CommandFlags.ReadOnly, KeyPlaces.One);
+    CommandFlags.ReadOnly, KeySpec.One);
 
 internal sealed class GeoRadiusByMemberRo() : SearchOperation(
     259, "GEORADIUSBYMEMBER_RO key member radius M|KM|FT|MI" + Options + With, "The old name of GEOSEARCH.", SearchForm.RadiusByMember,
-    CommandFlags.ReadOnly, KeyPlaces.One);
+    CommandFlags.ReadOnly, KeySpec.One);
 
 /// <summary>Answers the members, or how many there are where they are stored.</summary>
-internal abstract class SearchOperation(int code, string syntax, string summary, SearchForm form, CommandFlags flags, KeyPlaces keys)
+internal abstract class SearchOperation(int code, string syntax, string summary, SearchForm form, CommandFlags flags, KeySpec keys)
     : Operation(code, "geo", syntax, summary, flags, keys)
 {
     protected const CommandFlags Writes = CommandFlags.Write | CommandFlags.DenyOutOfMemory;
@@ -44,7 +44,7 @@ internal abstract class SearchOperation(int code, string syntax, string summary,
 
     private protected override string EventName => form == SearchForm.SearchStore ? Name : "georadiusstore";
 
-    public sealed override bool OnlyReads(RequestArguments arguments) => Read(arguments).Target == 0;
+    public sealed override bool IsReadOnly(RequestArguments arguments) => Read(arguments).Target == 0;
 
     public sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
@@ -61,7 +61,7 @@ internal abstract class SearchOperation(int code, string syntax, string summary,
 
         var area = options.AreaAround(options.Member > 0 ? Coordinates.Of(center) : null);
         var stretches = set.IsEmpty ? [] : area.Find(set);
-        if (options.Target > 0 && !x.TryVisit(WorkOfDistance * stretches.Sum(static stretch => stretch.Count))) return;
+        if (options.Target > 0 && !x.TryChargeElements(WorkOfDistance * stretches.Sum(static stretch => stretch.Count))) return;
         var found = Find(ref x, options, area, set, stretches);
         if (options.Target > 0) Put(ref x, options, set, found);
         else Answer(ref x, options, set, found);
@@ -79,9 +79,9 @@ internal abstract class SearchOperation(int code, string syntax, string summary,
         foreach (var stretch in stretches)
         {
             var place = set.Ranking.Order.At(stretch.Start);
-            for (var rank = stretch.Start; rank < stretch.End && found.Count < enough && !x.IsReplyTooLarge; rank++, place.MoveNext())
+            for (var rank = stretch.Start; rank < stretch.End && found.Count < enough && !x.IsOverBudget; rank++, place.MoveNext())
             {
-                if (options.Target == 0) x.Visit(WorkOfDistance);
+                if (options.Target == 0) x.ChargeElements(WorkOfDistance);
                 if (area.Has(Coordinates.Of(SortedSetValue.ScoreAt(place)), out var distance)) found.Add(new Found(distance, rank));
             }
         }
@@ -98,8 +98,8 @@ internal abstract class SearchOperation(int code, string syntax, string summary,
         x.Reply.Array(found.Count);
         foreach (var (distance, rank) in found)
         {
-            if (x.IsReplyTooLarge) return;
-            x.Visit(Elements.WorkOfLookup);
+            if (x.IsOverBudget) return;
+            x.ChargeElements(ElementReplies.WorkOfLookup);
             var place = set.Ranking.Order.At(rank);
             if (details > 0) x.Reply.Array(1 + details);
             x.Reply.Bulk(Ranking.NameAt(place));
@@ -111,7 +111,7 @@ internal abstract class SearchOperation(int code, string syntax, string summary,
 
     private static void Put(ref Execution x, in SearchOptions options, SortedSetValue set, List<Found> found)
     {
-        if (!x.TryVisit(Stretch.WorkOfWrite * (long)found.Count)) return;
+        if (!x.TryChargeElements(Stretch.WorkOfWrite * (long)found.Count)) return;
         using var edit = new RankingEdit(default, found.Count);
         foreach (var (distance, rank) in found)
         {
@@ -120,7 +120,7 @@ internal abstract class SearchOperation(int code, string syntax, string summary,
             edit.Put(Ranking.NameAt(place), SortedSetValue.NumberOf(score));
         }
 
-        x.Replace(x.Aim(x[options.Target]), new SortedSetValue(edit.Complete()));
+        x.Replace(x.LookupForWrite(x[options.Target]), new SortedSetValue(edit.Complete()));
         x.Reply.Integer(found.Count);
     }
 

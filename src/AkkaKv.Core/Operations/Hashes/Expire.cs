@@ -23,7 +23,7 @@ internal sealed class HPExpireAt() : FieldExpireOperation(
 /// </summary>
 internal abstract class FieldExpireOperation(int code, string syntax, string summary, bool isSeconds, bool isAbsolute) : Operation(
     code, "hash", syntax + " [NX|XX|GT|LT] FIELDS numfields field [field ...]", summary,
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "hexpire";
 
@@ -35,7 +35,7 @@ internal abstract class FieldExpireOperation(int code, string syntax, string sum
     internal sealed override void Run(ref Execution x)
     {
         var options = FieldOptions.OfExpire(x.Arguments);
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
+        if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
         var time = isSeconds ? x.Integer(2) * 1000 : x.Integer(2);
         var expireAt = (isAbsolute ? Expiry.At(time) : Expiry.After(time)).Resolve(x.Now);
         var named = options.FieldsIn(x.Arguments);
@@ -60,13 +60,13 @@ internal abstract class FieldExpireOperation(int code, string syntax, string sum
 /// <summary>Replies for each field with -2 if it is missing, -1 if it had no expiry, or 1 if the expiry was removed.</summary>
 internal sealed class HPersist() : Operation(
     164, "hash", "HPERSIST key FIELDS numfields field [field ...]", "Removes the expiry of fields.",
-    CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => FieldList.Check(arguments);
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
+        if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
         var fields = x.Arguments.From(4);
         var firsts = FieldList.FirstOccurrences(fields);
         var areChanged = new bool[fields.Count];
@@ -97,7 +97,7 @@ internal sealed class HPExpireTime() : FieldTtlOperation(
 /// <summary>Replies with -2 for a missing field and -1 for a field without an expiry. Seconds are rounded up, as in Redis.</summary>
 internal abstract class FieldTtlOperation(int code, string name, string summary, bool isSeconds, bool isRelative) : Operation(
     code, "hash", name + " key FIELDS numfields field [field ...]", summary,
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances | (isRelative ? CommandFlags.Varies : 0), KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost | (isRelative ? CommandFlags.Nondeterministic : 0), KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) => FieldList.Check(arguments);
 

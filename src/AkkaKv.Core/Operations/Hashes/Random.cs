@@ -6,17 +6,17 @@ namespace AkkaKv.Core.Operations.Hashes;
 /// <summary>With a negative count, a field may be returned more than once.</summary>
 internal sealed class HRandField() : Operation(
     148, "hash", "HRANDFIELD key [count [WITHVALUES]]", "Returns random fields of a hash.",
-    CommandFlags.ReadOnly | CommandFlags.Varies | CommandFlags.TakesLong, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Nondeterministic | CommandFlags.Slow, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => Chances.CheckCountWith(arguments, "WITHVALUES"u8);
+    public override string? Check(RequestArguments arguments) => DeterministicRandom.CheckCountWith(arguments, "WITHVALUES"u8);
 
-    public override bool AsksForMuch(RequestArguments arguments) => Chances.IsLargeCount(arguments, 2);
+    public override bool IsExpensiveRead(RequestArguments arguments) => DeterministicRandom.IsLargeCount(arguments, 2);
 
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
         var liveIndexes = hash.PlacesHere();
-        if (liveIndexes is not null) x.Visit(2 * hash.Elements.Count); // Every field and its expiry were read.
-        x.Some(hash.Elements, liveIndexes);
+        if (liveIndexes is not null) x.ChargeElements(2 * hash.Elements.Count); // Every field and its expiry were read.
+        x.RandomElements(hash.Elements, liveIndexes);
     }
 }

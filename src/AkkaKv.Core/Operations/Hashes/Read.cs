@@ -3,8 +3,8 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Operations.Hashes;
 
 internal sealed class HGet() : Operation(
-    140, "hash", "HGET key field", "Returns the value of a field.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances,
-    KeyPlaces.One)
+    140, "hash", "HGET key field", "Returns the value of a field.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -14,20 +14,20 @@ internal sealed class HGet() : Operation(
 
 internal sealed class HMGet() : Operation(
     141, "hash", "HMGET key field [field ...]", "Returns the values of several fields.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances,
-    KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count && !x.IsReplyTooLarge; i++) x.Reply.ValueOf(hash.Find(x[i]));
+        for (var i = 2; i < x.Count && !x.IsOverBudget; i++) x.Reply.ValueOf(hash.Find(x[i]));
     }
 }
 
 internal sealed class HLen() : Operation(
-    142, "hash", "HLEN key", "Counts the fields of a hash.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures,
-    KeyPlaces.One)
+    142, "hash", "HLEN key", "Counts the fields of a hash.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -37,8 +37,8 @@ internal sealed class HLen() : Operation(
 
 internal sealed class HStrLen() : Operation(
     143, "hash", "HSTRLEN key field", "Returns the length of a field's value in bytes.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures,
-    KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -50,8 +50,8 @@ internal sealed class HStrLen() : Operation(
 
 internal sealed class HExists() : Operation(
     144, "hash", "HEXISTS key field", "Checks whether a hash has a field.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures,
-    KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -60,14 +60,14 @@ internal sealed class HExists() : Operation(
 }
 
 internal sealed class HGetAll() : Operation(
-    145, "hash", "HGETALL key", "Returns all fields of a hash and their values.", CommandFlags.ReadOnly, KeyPlaces.One)
+    145, "hash", "HGETALL key", "Returns all fields of a hash and their values.", CommandFlags.ReadOnly, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
-        x.Visit(hash.Elements.Count);
+        x.ChargeElements(hash.Elements.Count);
         x.Reply.Map((int)hash.Count);
-        for (var fields = hash.Walk(); fields.IsFound && !x.IsReplyTooLarge; fields.MoveNext())
+        for (var fields = hash.Walk(); fields.IsFound && !x.IsOverBudget; fields.MoveNext())
         {
             x.Reply.Bulk(Names.At(fields.Field));
             x.Reply.Bulk(fields.Field.Value);
@@ -76,25 +76,25 @@ internal sealed class HGetAll() : Operation(
 }
 
 internal sealed class HKeys() : Operation(
-    146, "hash", "HKEYS key", "Returns all fields of a hash.", CommandFlags.ReadOnly, KeyPlaces.One)
+    146, "hash", "HKEYS key", "Returns all fields of a hash.", CommandFlags.ReadOnly, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
-        x.Visit(hash.Elements.Count);
+        x.ChargeElements(hash.Elements.Count);
         x.Reply.Array((int)hash.Count);
-        for (var fields = hash.Walk(); fields.IsFound && !x.IsReplyTooLarge; fields.MoveNext()) x.Reply.Bulk(Names.At(fields.Field));
+        for (var fields = hash.Walk(); fields.IsFound && !x.IsOverBudget; fields.MoveNext()) x.Reply.Bulk(Names.At(fields.Field));
     }
 }
 
 internal sealed class HVals() : Operation(
-    147, "hash", "HVALS key", "Returns all values of a hash.", CommandFlags.ReadOnly, KeyPlaces.One)
+    147, "hash", "HVALS key", "Returns all values of a hash.", CommandFlags.ReadOnly, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
-        x.Visit(hash.Elements.Count);
+        x.ChargeElements(hash.Elements.Count);
         x.Reply.Array((int)hash.Count);
-        for (var fields = hash.Walk(); fields.IsFound && !x.IsReplyTooLarge; fields.MoveNext()) x.Reply.Bulk(fields.Field.Value);
+        for (var fields = hash.Walk(); fields.IsFound && !x.IsOverBudget; fields.MoveNext()) x.Reply.Bulk(fields.Field.Value);
     }
 }

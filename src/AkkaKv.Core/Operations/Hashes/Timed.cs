@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Operations.Hashes;
 
 internal sealed class HGetDel() : Operation(
     169, "hash", "HGETDEL key FIELDS numfields field [field ...]", "Returns the values of fields and deletes them.",
-    CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "hdel";
 
@@ -14,7 +14,7 @@ internal sealed class HGetDel() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
+        if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
         var fields = x.Arguments.From(4);
         var firsts = FieldList.FirstOccurrences(fields);
         x.Reply.Array(fields.Count);
@@ -28,7 +28,7 @@ internal sealed class HGetDel() : Operation(
 /// <summary>Without an option, the expiry times are preserved.</summary>
 internal sealed class HGetEx() : Operation(
     170, "hash", "HGETEX key [" + ExpiryOption.Syntax + "|PERSIST] FIELDS numfields field [field ...]",
-    "Returns the values of fields and sets their expiry.", CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    "Returns the values of fields and sets their expiry.", CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "hexpire";
 
@@ -38,7 +38,7 @@ internal sealed class HGetEx() : Operation(
     {
         var options = FieldOptions.OfGet(x.Arguments);
         var expiry = options.Expiry;
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
+        if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
         var expireAt = expiry.Kind is ExpiryKind.None or ExpiryKind.Keep ? Item.NoExpiry : expiry.Resolve(x.Now);
         var fields = options.FieldsIn(x.Arguments);
         var firsts = FieldList.FirstOccurrences(fields);
@@ -60,7 +60,7 @@ internal sealed class HGetEx() : Operation(
 /// <summary>Sets all of the fields or none: with FNX only if none exists, with FXX only if all do. Replies with 1 or 0.</summary>
 internal sealed class HSetEx() : Operation(
     171, "hash", "HSETEX key [FNX|FXX] [" + ExpiryOption.Syntax + "|KEEPTTL] FIELDS numfields field value [field value ...]",
-    "Sets fields with an expiry.", CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    "Sets fields with an expiry.", CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "hset";
 
@@ -70,7 +70,7 @@ internal sealed class HSetEx() : Operation(
     {
         var options = FieldOptions.OfSet(x.Arguments);
         var fields = options.FieldsIn(x.Arguments);
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash)) return;
+        if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
         for (var i = 0; i < fields.Count && options.MustExist is { } mustExist; i += 2)
         {
             if (hash.Find(fields[i]).IsFound == mustExist) continue;
@@ -83,7 +83,7 @@ internal sealed class HSetEx() : Operation(
             hash = hash.Expire(fields, step: 2, options.Expiry.Kind == ExpiryKind.None ? Item.NoExpiry : options.Expiry.Resolve(x.Now));
         x.Write(target, hash, fields.Count / 2);
         x.Event = "hexpire";
-        if (options.Expiry.Kind is not (ExpiryKind.None or ExpiryKind.Keep)) x.AlsoTell(x[1], ItemType.Hash);
+        if (options.Expiry.Kind is not (ExpiryKind.None or ExpiryKind.Keep)) x.AlsoNotify(x[1], ItemType.Hash);
         x.Reply.Integer(1);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class HMSet() : HashSetOperation(131, "HMSET", "Deprecated form 
 /// <summary>If a field is repeated, its last value wins.</summary>
 internal abstract class HashSetOperation(int code, string name, string summary) : Operation(
     code, "hash", name + " key field value [field value ...]", summary,
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "hset";
 
@@ -34,7 +34,7 @@ internal abstract class HashSetOperation(int code, string name, string summary) 
     protected static bool TryPut(ref Execution x, out long added)
     {
         added = 0;
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return false;
+        if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash, out var writer)) return false;
         var before = hash.Count;
         var pairs = x.Arguments.From(2);
         hash = pairs.Count == 2 ? hash.Put(pairs[0], pairs[1], writer: writer) : hash.Put(pairs).Expire(pairs, step: 2, Item.NoExpiry);
@@ -46,13 +46,13 @@ internal abstract class HashSetOperation(int code, string name, string summary) 
 
 internal sealed class HSetNx() : Operation(
     132, "hash", "HSETNX key field value", "Sets a field only if it does not exist.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "hset";
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return;
+        if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var isNew = !hash.Find(x[2]).IsFound;
         if (isNew) x.Write(target, hash.Put(x[2], x[3], writer: writer), 1);
         x.Reply.Integer(isNew ? 1 : 0);
@@ -61,11 +61,11 @@ internal sealed class HSetNx() : Operation(
 
 /// <summary>Replies with the number of fields deleted.</summary>
 internal sealed class HDel() : Operation(
-    133, "hash", "HDEL key field [field ...]", "Deletes fields from a hash.", CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+    133, "hash", "HDEL key field [field ...]", "Deletes fields from a hash.", CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return;
+        if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var before = hash.Count;
         hash = hash.Remove(x.Arguments.From(2), writer: writer);
         x.Write(target, hash, before - hash.Count);
@@ -76,14 +76,14 @@ internal sealed class HDel() : Operation(
 /// <summary>A missing field counts as 0. The field's expiry is preserved.</summary>
 internal sealed class HIncrBy() : Operation(
     134, "hash", "HINCRBY key field increment", "Increments the integer in a field.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[3], out _) ? null : Errors.NotAnInteger;
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return;
+        if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var field = hash.Find(x[2]);
         var current = 0L;
         if (field.IsFound && !RespNumber.TryParse(field.Value, out current))
@@ -107,14 +107,14 @@ internal sealed class HIncrBy() : Operation(
 /// <summary>Uses decimal arithmetic, like INCRBYFLOAT.</summary>
 internal sealed class HIncrByFloat() : Operation(
     135, "hash", "HINCRBYFLOAT key field increment", "Increments the decimal number in a field.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
-        DecimalText.Objection(arguments[3], "ERR value is NaN or Infinity");
+        DecimalText.Validate(arguments[3], "ERR value is NaN or Infinity");
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<HashValue>(x[1], out var target, out var hash, out var writer)) return;
+        if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var field = hash.Find(x[2]);
         var current = 0m;
         if (!DecimalText.TryParse(x[3], out var increment)) return; // Check has already validated the increment.

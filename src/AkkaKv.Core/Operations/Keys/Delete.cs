@@ -10,7 +10,7 @@ internal sealed class Unlink() : DeleteOperation(33, "UNLINK key [key ...]", Com
 
 /// <summary>Replies with the number of keys deleted.</summary>
 internal abstract class DeleteOperation(int code, string syntax, CommandFlags flags) : Operation(
-    code, "generic", syntax, "Deletes one or more keys atomically.", flags, KeyPlaces.Every)
+    code, "generic", syntax, "Deletes one or more keys atomically.", flags, KeySpec.All)
 {
     internal sealed override void Run(ref Execution x)
     {
@@ -28,7 +28,7 @@ internal abstract class DeleteOperation(int code, string syntax, CommandFlags fl
 
 internal sealed class DelEx() : Operation(
     34, "generic", "DELEX key [IFEQ value|IFNE value|IFDEQ digest|IFDNE digest]", "Deletes a key if its value meets a condition.",
-    CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => arguments.Count switch
     {
@@ -57,7 +57,7 @@ internal sealed class DelEx() : Operation(
 /// <summary>Valkey's equivalent of DELEX with IFEQ. Clients use it to release a lock only if they still hold it.</summary>
 internal sealed class DelIfEq() : Operation(
     82, "string", "DELIFEQ key value", "Deletes a key if it has the given value.",
-    CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {

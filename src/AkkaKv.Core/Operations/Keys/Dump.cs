@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Operations.Keys;
 /// <summary>Replies with nil for a missing key. The payload does not include the key's expiry.</summary>
 internal sealed class Dump() : Operation(
     83, "generic", "DUMP key", "Serializes a value for RESTORE, in Redis's format.", CommandFlags.ReadOnly,
-    KeyPlaces.One)
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -19,7 +19,7 @@ internal sealed class Dump() : Operation(
 internal sealed class Restore() : Operation(
     84, "generic", "RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
     "Creates a key from a DUMP payload.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Dangerous | CommandFlags.Grows, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Dangerous | CommandFlags.GrowsValue, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => CheckOptions(arguments) ?? DumpFormat.Check(arguments[3]);
 
@@ -28,7 +28,7 @@ internal sealed class Restore() : Operation(
     internal override void Run(ref Execution x)
     {
         var options = RestoreOptions.Read(x.Arguments);
-        var target = x.Aim(x[1]);
+        var target = x.LookupForWrite(x[1]);
         if (target.Item is not null && !options.Replaces)
         {
             x.Reply.Error("BUSYKEY Target key name already exists.");

@@ -80,7 +80,7 @@ internal static class DumpFormat
 
         var rules = DumpRules.Restore(x.RulesLevel, x.ValueBytesMax);
         var decoded = DecodedCollection.Decode((DumpType)dump[0], type, ContentOf(dump), rules, x.ExpiryTime);
-        x.Visit(decoded.Work);
+        x.ChargeElements(decoded.Work);
         if (decoded.Error is not null) return decoded.Error;
         var (elements, index) = (decoded.Elements, decoded.Index);
         if (type == ItemType.List) x.Replace(target, ListValue.Of(elements, index, x.ExpiryTime), expireAt);
@@ -120,7 +120,7 @@ internal static class DumpFormat
     {
         var writer = NewWriter(type);
         writer.WriteNumber(elements.Count);
-        for (var cursor = elements.First; cursor.IsFound && !x.IsTooMuch(writer.Length); cursor.MoveNext())
+        for (var cursor = elements.First; cursor.IsFound && !x.WouldExceedBudget(writer.Length); cursor.MoveNext())
             writer.WriteString(hasNames ? Names.At(cursor) : cursor.Value);
         return writer;
     }
@@ -129,7 +129,7 @@ internal static class DumpFormat
     {
         var writer = NewWriter(DumpType.SortedSet);
         writer.WriteNumber(scores.Count);
-        for (var cursor = scores.First; cursor.IsFound && !x.IsTooMuch(writer.Length); cursor.MoveNext())
+        for (var cursor = scores.First; cursor.IsFound && !x.WouldExceedBudget(writer.Length); cursor.MoveNext())
         {
             writer.WriteString(Names.At(cursor));
             writer.WriteInt64(BitConverter.DoubleToInt64Bits(SortedSetValue.ScoreOfElement(cursor)));
@@ -146,7 +146,7 @@ internal static class DumpFormat
         var writer = NewWriter(hasTimes ? DumpType.TimesAndHash : DumpType.Hash);
         if (hasTimes) writer.WriteInt64(earliest);
         writer.WriteNumber(hash.Count);
-        for (var fields = hash.Walk(); fields.IsFound && !x.IsTooMuch(writer.Length); fields.MoveNext())
+        for (var fields = hash.Walk(); fields.IsFound && !x.WouldExceedBudget(writer.Length); fields.MoveNext())
         {
             if (hasTimes)
             {

@@ -8,11 +8,11 @@ internal sealed class Exists() : PresenceOperation(43, "EXISTS key [key ...]", "
 
 internal sealed class Touch() : PresenceOperation(44, "TOUCH key [key ...]", "Marks keys as accessed and counts those that exist.")
 {
-    internal override bool IsUse => true;
+    internal override bool CountsAsAccess => true;
 }
 
 internal abstract class PresenceOperation(int code, string syntax, string summary) : Operation(
-    code, "generic", syntax, summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures, KeyPlaces.Every)
+    code, "generic", syntax, summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize, KeySpec.All)
 {
     internal sealed override void Run(ref Execution x)
     {
@@ -24,7 +24,7 @@ internal abstract class PresenceOperation(int code, string syntax, string summar
 
 internal sealed class KeyType() : Operation(
     45, "generic", "TYPE key", "Returns the type of a key, or none.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize, KeySpec.One)
 {
     internal override void Run(ref Execution x) => x.Reply.SimpleString(x.Find(x[1]) is { } item ? item.Type.Name() : "none"u8);
 }
@@ -32,7 +32,7 @@ internal sealed class KeyType() : Operation(
 /// <summary>OBJECT, which tools use to inspect keys. The encoding and reference count are emulated.</summary>
 internal sealed class ObjectDetails() : Operation(
     50, "generic", "OBJECT ENCODING|REFCOUNT|IDLETIME|FREQ|HELP [key]", "Returns details of a key.",
-    CommandFlags.ReadOnly | CommandFlags.Measures | CommandFlags.Varies, KeyPlaces.OneOfSubcommand)
+    CommandFlags.ReadOnly | CommandFlags.ReturnsSize | CommandFlags.Nondeterministic, KeySpec.OneOfSubcommand)
 {
     private const string PolicyNote =
         " Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";

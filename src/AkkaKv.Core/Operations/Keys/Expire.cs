@@ -17,7 +17,7 @@ internal sealed class PExpireAt() : ExpireOperation(
 
 /// <summary>An expiry in the past deletes the key. Replies with 1 if the expiry was set or the key deleted, otherwise 0.</summary>
 internal abstract class ExpireOperation(int code, string syntax, string summary, bool isSeconds, bool isAbsolute) : Operation(
-    code, "generic", syntax + " [NX|XX|GT|LT]", summary, CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+    code, "generic", syntax + " [NX|XX|GT|LT]", summary, CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments)
     {
@@ -31,7 +31,7 @@ internal abstract class ExpireOperation(int code, string syntax, string summary,
         var time = x.Integer(2);
         var milliseconds = isSeconds ? time * 1000 : time;
         var expireAt = (isAbsolute ? Expiry.At(milliseconds) : Expiry.After(milliseconds)).Resolve(x.Now);
-        var target = x.Aim(x[1]);
+        var target = x.LookupForWrite(x[1]);
         var holds = target.Item is not null && conditions.Hold(target.Item.ExpireAt, expireAt);
         if (holds) x.Write(target, target.Item!, expireAt);
         x.Reply.Integer(holds ? 1 : 0);
@@ -39,11 +39,11 @@ internal abstract class ExpireOperation(int code, string syntax, string summary,
 }
 
 internal sealed class Persist() : Operation(
-    39, "generic", "PERSIST key", "Removes a key's expiry.", CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+    39, "generic", "PERSIST key", "Removes a key's expiry.", CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
-        var target = x.Aim(x[1]);
+        var target = x.LookupForWrite(x[1]);
         var persists = target.Item is not null && target.Item.ExpireAt != Item.NoExpiry;
         if (persists) x.Write(target, target.Item!, Item.NoExpiry);
         x.Reply.Integer(persists ? 1 : 0);

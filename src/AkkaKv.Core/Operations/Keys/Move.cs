@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Operations.Keys;
 /// Replies with 1, or with 0 if the key is missing in the source database or exists in the destination. The expiry is preserved.
 /// </summary>
 internal sealed class Move() : Operation(
-    64, "generic", "MOVE key db", "Moves a key to another database.", CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    64, "generic", "MOVE key db", "Moves a key to another database.", CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "move_to";
 
@@ -22,12 +22,12 @@ internal sealed class Move() : Operation(
         }
 
         var item = x.Find(x[1]);
-        x.Use(destination);
-        var target = x.Aim(x[1]);
+        x.SelectDatabase(destination);
+        var target = x.LookupForWrite(x[1]);
         var moves = item is not null && target.Item is null;
-        x.Use(source);
+        x.SelectDatabase(source);
         if (moves) x.Remove(item!, "move_from");
-        x.Use(destination);
+        x.SelectDatabase(destination);
         if (moves) x.Write(target, item!, item!.ExpireAt);
         x.Reply.Integer(moves ? 1 : 0);
     }

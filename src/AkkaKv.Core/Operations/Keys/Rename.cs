@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Operations.Keys;
 
 /// <summary>The expiry is preserved.</summary>
 internal sealed class Rename() : Operation(
-    40, "generic", "RENAME key newkey", "Renames a key.", CommandFlags.Write, KeyPlaces.FromAndTo)
+    40, "generic", "RENAME key newkey", "Renames a key.", CommandFlags.Write, KeySpec.SourceAndDestination)
 {
     private protected override string EventName => "rename_to";
 
@@ -18,7 +18,7 @@ internal sealed class Rename() : Operation(
 
 internal sealed class RenameNx() : Operation(
     41, "generic", "RENAMENX key newkey", "Renames a key unless the new name exists.",
-    CommandFlags.Write | CommandFlags.Fast, KeyPlaces.FromAndTo)
+    CommandFlags.Write | CommandFlags.Fast, KeySpec.SourceAndDestination)
 {
     private protected override string EventName => "rename_to";
 
@@ -32,7 +32,7 @@ internal sealed class RenameNx() : Operation(
 /// <summary>The copy has the same expiry as the source.</summary>
 internal sealed class Copy() : Operation(
     42, "generic", "COPY source destination [DB destination-db] [REPLACE]", "Copies a key.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory, KeyPlaces.Two with { Roles = KeyRoles.IntoLast })
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory, KeySpec.Two with { Roles = KeyRoles.IntoLast })
 {
     private protected override string EventName => "copy_to";
 
@@ -64,8 +64,8 @@ internal sealed class Copy() : Operation(
         }
 
         var source = x.Find(x[1]);
-        x.Use(database);
-        var target = x.Aim(x[2]);
+        x.SelectDatabase(database);
+        var target = x.LookupForWrite(x[2]);
         var copies = source is not null && (target.Item is null || replaces);
         if (copies) x.Write(target, source!, source!.ExpireAt);
         x.Reply.Integer(copies ? 1 : 0);
@@ -81,7 +81,7 @@ file static class KeyRenaming
     public static bool? RenameKey(this ref Execution x, bool replaces)
     {
         if (x.Find(x[1]) is not { } item) return null;
-        var target = x.Aim(x[2]);
+        var target = x.LookupForWrite(x[2]);
         if (target.Item is not null && !replaces) return false;
         if (ReferenceEquals(target.Item, item)) return true;
         x.Remove(item, "rename_from");

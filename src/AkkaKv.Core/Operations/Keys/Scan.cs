@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Operations.Keys;
 /// <summary>KEYS. Iterates over a point-in-time view, so the replica continues to apply entries meanwhile.</summary>
 internal sealed class AllKeys() : Operation(
     51, "generic", "KEYS pattern", "Returns all keys that match a pattern, from a point-in-time view.",
-    CommandFlags.ReadOnly | CommandFlags.Dangerous | CommandFlags.Walks, KeyPlaces.WholeStore)
+    CommandFlags.ReadOnly | CommandFlags.Dangerous | CommandFlags.IteratesKeys, KeySpec.WholeStore)
 {
     public override string? Check(RequestArguments arguments) => ScanOptions.CheckPattern(arguments[1]);
 
@@ -15,24 +15,24 @@ internal sealed class AllKeys() : Operation(
     {
         var found = new List<Item>();
         var (bytes, cursor) = (0L, 0L);
-        while (!x.IsTooMuch(bytes) && x.TryWalk(ref cursor, out var items))
+        while (!x.WouldExceedBudget(bytes) && x.TryIterate(ref cursor, out var items))
         {
             foreach (var item in items.Span)
             {
-                if ((x.Capture is { } capture && item.IsExpired(capture.ExpiryTime)) || !x.Matches(x[1], item.Key)) continue;
+                if ((x.View is { } capture && item.IsExpired(capture.ExpiryTime)) || !x.Matches(x[1], item.Key)) continue;
                 found.Add(item);
                 bytes += item.Key.Length;
             }
         }
 
         x.Reply.Array(found.Count);
-        for (var i = 0; i < found.Count && !x.IsReplyTooLarge; i++) x.Reply.Bulk(found[i].Key);
+        for (var i = 0; i < found.Count && !x.IsOverBudget; i++) x.Reply.Bulk(found[i].Key);
     }
 }
 
 internal sealed class Scan() : Operation(
     52, "generic", "SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]", "Iterates over the keys with a cursor.",
-    CommandFlags.ReadOnly | CommandFlags.TakesLong, KeyPlaces.WholeStore)
+    CommandFlags.ReadOnly | CommandFlags.Slow, KeySpec.WholeStore)
 {
     public override string? Check(RequestArguments arguments) => ScanOptions.Read(arguments, 1, "TYPE").Error;
 
@@ -45,7 +45,7 @@ internal sealed class Scan() : Operation(
         foreach (var item in items)
         {
             var isOfType = options.Type == 0 || x.Arguments.Is(options.Type, item.Type.Name());
-            if (isOfType && options.IsWanted(ref x, item.Key)) matching.Add(item);
+            if (isOfType && options.Matches(ref x, item.Key)) matching.Add(item);
         }
 
         x.Reply.Array(2);
@@ -56,16 +56,16 @@ internal sealed class Scan() : Operation(
 }
 
 internal sealed class RandomKey() : Operation(
-    53, "generic", "RANDOMKEY", "Returns a random key.", CommandFlags.ReadOnly | CommandFlags.Varies, KeyPlaces.WholeStore)
+    53, "generic", "RANDOMKEY", "Returns a random key.", CommandFlags.ReadOnly | CommandFlags.Nondeterministic, KeySpec.WholeStore)
 {
     internal override void Run(ref Execution x)
     {
         var items = new List<Item>();
-        var next = x.Chance % KeyValueState.ScanCursors;
+        var next = x.RandomSeed % KeyValueState.ScanCursors;
 
         // Scan to the end, then once more from the start, because many buckets may be empty or hold only expired keys.
         for (var ends = 0; items.Count == 0 && ends < 2; ends += next == 0 ? 1 : 0) next = x.Scan(next, 1, items);
         if (items.Count == 0) x.Reply.Null();
-        else x.Reply.Bulk(items[(int)(x.Chance / KeyValueState.ScanCursors % items.Count)].Key);
+        else x.Reply.Bulk(items[(int)(x.RandomSeed / KeyValueState.ScanCursors % items.Count)].Key);
     }
 }

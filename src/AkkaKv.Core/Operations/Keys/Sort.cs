@@ -6,30 +6,31 @@ namespace AkkaKv.Core.Operations.Keys;
 
 internal sealed class Sort() : SortOperation(
     300, "SORT" + Options + " [STORE destination]", CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Dangerous
-        | CommandFlags.TakesLong,
-    KeyPlaces.One with { StoreFrom = 2 });
+        | CommandFlags.Slow,
+    KeySpec.One with { StoreFrom = 2 });
 
 internal sealed class SortReadOnly() : SortOperation(
-    301, "SORT_RO" + Options, CommandFlags.ReadOnly | CommandFlags.Dangerous | CommandFlags.TakesLong, KeyPlaces.One);
+    301, "SORT_RO" + Options, CommandFlags.ReadOnly | CommandFlags.Dangerous | CommandFlags.Slow, KeySpec.One);
 
 /// <summary>
 /// With BY or GET patterns, SORT reads keys whose names depend on the elements, so a read cannot know which in-flight writes to wait for.
 /// Such a request goes through the log, which orders it relative to all writes.
 /// </summary>
-internal abstract class SortOperation(int code, string syntax, CommandFlags flags, KeyPlaces keys) : Operation(
+internal abstract class SortOperation(int code, string syntax, CommandFlags flags, KeySpec keys) : Operation(
     code, "generic", syntax, "Sorts the elements of a list, a set or a sorted set.", flags, keys)
 {
     protected const string Options = " key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC|DESC] [ALPHA]";
 
-    internal sealed override bool IsUse => true;
+    internal sealed override bool CountsAsAccess => true;
 
     private protected sealed override string EventName => "sortstore";
 
     private protected sealed override KeyEvents EventKind => KeyEvents.List;
 
-    public sealed override bool OnlyReads(RequestArguments arguments) => Read(arguments) is { ReadsOtherKeys: false, Store: 0 };
+    public sealed override bool IsReadOnly(RequestArguments arguments) => Read(arguments) is { ReadsOtherKeys: false, Store: 0 };
 
-    public sealed override string? OptionAboutOthers(RequestArguments arguments) => Read(arguments) is not { ReadsOtherKeys: true } options
+    public sealed override string? UndeclaredKeyOption(RequestArguments arguments) =>
+        Read(arguments) is not { ReadsOtherKeys: true } options
         ? null : options is { Sorts: true, By: > 0 } ? "BY option of SORT" : "GET option of SORT";
 
     public sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
@@ -42,7 +43,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         var work = !options.Sorts ? end - start : WorkOfSorting(x) * elements.Count;
         if (options.Sorts && options.By > 0) work += elements.Count * SortPattern.WorkOf(x[options.By]);
         foreach (var get in options.Gets) work += (end - start) * SortPattern.WorkOf(x[get]);
-        if (!x.TryVisit(work)) return;
+        if (!x.TryChargeElements(work)) return;
 
         // Without sorting, the collection's own order applies and only the requested range is read.
         var isBackward = !options.Sorts && options.IsReversed;
@@ -62,7 +63,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
     private SortOptions Read(RequestArguments arguments) => SortOptions.Read(arguments, mayStore: Is(CommandFlags.Write));
 
     /// <summary>Returns the cost of sorting one element, in elements. The cost is 1 when no other client waits for the command.</summary>
-    private static long WorkOfSorting(in Execution x) => x.OthersWait ? 16 : 1;
+    private static long WorkOfSorting(in Execution x) => x.BlocksOthers ? 16 : 1;
 
     /// <summary>Gets the elements of the key, in score order for a sorted set. Returns false after writing an error reply.</summary>
     private static bool TryOpen(ref Execution x, out ItemType type, out Tree elements)
@@ -97,7 +98,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
             return false;
         }
 
-        return x.TryVisit(WorkOfSorting(x) * comparisonWork);
+        return x.TryChargeElements(WorkOfSorting(x) * comparisonWork);
     }
 
     private static SortedElement[] Sorted(SortedElement[] elements, in SortOptions options)
@@ -114,7 +115,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         var (begin, bytes) = (x.Reply.Length, 0L);
         var list = options.Store > 0 ? new TreeBuilder() : null;
         if (list is null) x.Reply.Array(elements.Length * gets);
-        for (var i = 0; i < elements.Length * gets && !x.IsReplyTooLarge; i++)
+        for (var i = 0; i < elements.Length * gets && !x.IsOverBudget; i++)
         {
             var value = elements[i / gets].Text;
             var isFound = options.Gets.Count == 0 || SortPattern.TryResolve(ref x, x[options.Gets[i % gets]], value, out value);
@@ -132,7 +133,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         }
 
         if (list is null) return;
-        x.Replace(x.Aim(x[options.Store]), new ListValue(list.Complete()));
+        x.Replace(x.LookupForWrite(x[options.Store]), new ListValue(list.Complete()));
         x.Reply.Integer(elements.Length * gets);
     }
 }

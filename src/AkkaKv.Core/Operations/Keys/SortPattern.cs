@@ -15,7 +15,7 @@ internal static class SortPattern
     /// Returns the cost of resolving a pattern once, in elements. The cost grows with the pattern's length because a key is built from it.
     /// </summary>
     public static long WorkOf(ReadOnlySpan<byte> pattern) =>
-        HasStar(pattern) ? Elements.WorkOfLookup + (pattern.Length / Limits.ElementBytes) : 1;
+        HasStar(pattern) ? ElementReplies.WorkOfLookup + (pattern.Length / Limits.ElementBytes) : 1;
 
     public static bool TryResolve(
         ref Execution x, scoped ReadOnlySpan<byte> pattern, ReadOnlyMemory<byte> element, out ReadOnlyMemory<byte> value)

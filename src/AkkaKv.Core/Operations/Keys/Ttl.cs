@@ -18,7 +18,7 @@ internal sealed class PExpireTime() : TtlOperation(
 /// <summary>Base class of the commands that read a key's expiry. The result is rounded to the nearest unit.</summary>
 internal abstract class TtlOperation(int code, string syntax, string summary, long unit, bool isRelative) : Operation(
     code, "generic", syntax, summary,
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances | (isRelative ? CommandFlags.Varies : 0), KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost | (isRelative ? CommandFlags.Nondeterministic : 0), KeySpec.One)
 {
     internal sealed override void Run(ref Execution x)
     {

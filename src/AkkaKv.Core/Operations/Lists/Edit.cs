@@ -6,13 +6,13 @@ namespace AkkaKv.Core.Operations.Lists;
 
 internal sealed class LSet() : Operation(
     282, "list", "LSET key index element", "Replaces the element at an index.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2);
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<ListValue>(x[1], out var target, out var list)) return;
+        if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
         var cursor = list.At(x.Integer(2));
         if (!cursor.IsFound)
         {
@@ -28,14 +28,14 @@ internal sealed class LSet() : Operation(
 /// <summary>Replies with the new length, 0 if the key is missing, or -1 if the pivot is not found.</summary>
 internal sealed class LInsert() : Operation(
     283, "list", "LINSERT key BEFORE|AFTER pivot element", "Inserts an element before or after another.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
         arguments.Is(2, "BEFORE"u8) || arguments.Is(2, "AFTER"u8) ? null : Errors.Syntax;
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<ListValue>(x[1], out var target, out var list)) return;
+        if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
         var search = new Search(list, x[3], isBackward: false, Limits.CommandElementsMax);
         if (search.MoveNext(ref x))
         {
@@ -57,7 +57,7 @@ internal sealed class LInsert() : Operation(
 /// <summary>Replies with the number of elements removed.</summary>
 internal sealed class LRem() : Operation(
     284, "list", "LREM key count element", "Removes occurrences of an element; from the tail if the count is negative.",
-    CommandFlags.WriteOnly, KeyPlaces.One)
+    CommandFlags.WriteOnly, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var count) ? Errors.NotAnInteger
@@ -66,7 +66,7 @@ internal sealed class LRem() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<ListValue>(x[1], out var target, out var list)) return;
+        if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
         var count = x.Integer(2);
         var search = new Search(list, x[3], isBackward: count < 0, Limits.CommandElementsMax);
         var found = new List<long>();
@@ -78,7 +78,7 @@ internal sealed class LRem() : Operation(
         }
 
         if (count < 0) found.Reverse();
-        x.Visit(found.Count);
+        x.ChargeElements(found.Count);
         if (found.Count > 0) x.Write(target, new ListValue(list.Elements.Without(CollectionsMarshal.AsSpan(found))), 1);
         x.Reply.Integer(found.Count);
     }
@@ -86,13 +86,13 @@ internal sealed class LRem() : Operation(
 
 internal sealed class LTrim() : Operation(
     285, "list", "LTRIM key start stop", "Trims a list to a range of indexes.", CommandFlags.WriteOnly,
-    KeyPlaces.One)
+    KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2) ?? ListIndex.Check(arguments, 3);
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<ListValue>(x[1], out var target, out var list)) return;
+        if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
         var (start, end) = x.Arguments.Range(list, 2);
         if (end - start < list.Count) x.Write(target, list.Between(start, end), 1);
         else if (target.Item is not null && x.RulesLevel >= FeatureLevel.V3) x.Write(target, list, 1); // As in Redis, WATCH sees it.

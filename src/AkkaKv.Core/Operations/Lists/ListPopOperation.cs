@@ -9,7 +9,7 @@ internal sealed class LPop() : ListPopOperation(274, "LPOP", "Pops elements from
 internal sealed class RPop() : ListPopOperation(275, "RPOP", "Pops elements from the tail of a list.", isLeft: false);
 
 internal abstract class ListPopOperation(int code, string name, string summary, bool isLeft) : Operation(
-    code, "list", name + " key [count]", summary, CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    code, "list", name + " key [count]", summary, CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) =>
         arguments.Count > 3 ? Errors.WrongNumberOfArguments(Name)
@@ -20,7 +20,7 @@ internal abstract class ListPopOperation(int code, string name, string summary, 
 
     internal sealed override void Run(ref Execution x)
     {
-        if (!x.TryAim<ListValue>(x[1], out var target, out var list)) return;
+        if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
         if (list.IsEmpty)
         {
             if (x.Count == 2) x.Reply.Null();
@@ -43,7 +43,7 @@ internal sealed class LMPop() : ListMultiPopOperation(
 /// <summary>Base class of LMPOP and BLMPOP. The reply includes the key.</summary>
 /// <param name="countAt">The argument index of numkeys.</param>
 internal abstract class ListMultiPopOperation(int code, string syntax, string summary, CommandFlags flags, int countAt) : Operation(
-    code, "list", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeyPlaces(countAt + 1, 0, 1, countAt))
+    code, "list", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeySpec(countAt + 1, 0, 1, countAt))
 {
     public override string? Check(RequestArguments arguments)
     {
@@ -62,7 +62,7 @@ internal abstract class ListMultiPopOperation(int code, string syntax, string su
         var isLeft = x.IsLeft(end);
         for (var i = countAt + 1; i < end; i++)
         {
-            if (!x.TryAim<ListValue>(x[i], out var target, out var list)) return;
+            if (!x.TryLookupForWrite<ListValue>(x[i], out var target, out var list)) return;
             if (list.IsEmpty) continue;
             var count = end + 1 == x.Count ? 1 : Math.Min(x.Integer(end + 2), list.Count);
             if (!x.TryTake(list, count, isLeft, out var remaining)) return;
@@ -95,25 +95,25 @@ internal sealed class RPopLPush() : ListMoveOperation(
 
 /// <summary>If the source and destination are the same list, it is rotated.</summary>
 internal abstract class ListMoveOperation(int code, string syntax, string summary, CommandFlags flags = CommandFlags.None) : Operation(
-    code, "list", syntax, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory | flags, KeyPlaces.FromAndTo)
+    code, "list", syntax, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory | flags, KeySpec.SourceAndDestination)
 {
     protected static void Run(ref Execution x, bool fromLeft, bool toLeft)
     {
-        if (!x.TryAim<ListValue>(x[1], out var source, out var from)) return;
+        if (!x.TryLookupForWrite<ListValue>(x[1], out var source, out var from)) return;
         if (from.IsEmpty)
         {
             x.Reply.Null();
             return;
         }
 
-        if (!x.TryAim<ListValue>(x[2], out var target, out var to)) return;
+        if (!x.TryLookupForWrite<ListValue>(x[2], out var target, out var to)) return;
         var element = from.Elements.At(fromLeft ? 0 : from.Count - 1);
         var remaining = new ListValue(element.Remove());
         var isRotation = x[1].SequenceEqual(x[2]);
         x.Event = toLeft ? "lpush" : "rpush";
         x.Write(target, (isRotation ? remaining : to).Push(element.Value, toLeft), 1);
         x.Event = fromLeft ? "lpop" : "rpop";
-        if (isRotation) x.AlsoTell(x[1], ItemType.List);
+        if (isRotation) x.AlsoNotify(x[1], ItemType.List);
         else x.Write(source, remaining, 1);
         x.Reply.Bulk(element.Value);
     }
@@ -134,7 +134,7 @@ internal static class ListEnds
     {
         remaining = list.Without(count, isLeft);
         var bytes = list.Elements.Bytes - remaining.Elements.Bytes;
-        return count <= 1 || x.TryVisit(count + (bytes / Limits.ElementWorkBytes));
+        return count <= 1 || x.TryChargeElements(count + (bytes / Limits.ElementWorkBytes));
     }
 
     /// <summary>Replies with <paramref name="count"/> elements, starting from one end.</summary>

@@ -16,7 +16,7 @@ internal sealed class RPushX() : ListPushOperation(
 /// <summary>Replies with the new length of the list.</summary>
 internal abstract class ListPushOperation(int code, string name, string summary, bool isLeft, bool createsList = true) : Operation(
     code, "list", name + " key element [element ...]", summary,
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => isLeft ? "lpush" : "rpush";
 
@@ -24,7 +24,7 @@ internal abstract class ListPushOperation(int code, string name, string summary,
 
     internal sealed override void Run(ref Execution x)
     {
-        if (!x.TryAim<ListValue>(x[1], out var target, out var list, out var writer)) return;
+        if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list, out var writer)) return;
         if (createsList || !list.IsEmpty)
         {
             for (var i = 2; i < x.Count; i++) list = list.Push(x[i], isLeft, writer);

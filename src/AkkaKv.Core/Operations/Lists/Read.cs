@@ -5,8 +5,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Lists;
 
 internal sealed class LLen() : Operation(
-    279, "list", "LLEN key", "Counts the elements of a list.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures,
-    KeyPlaces.One)
+    279, "list", "LLEN key", "Counts the elements of a list.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -16,7 +16,7 @@ internal sealed class LLen() : Operation(
 
 internal sealed class LIndex() : Operation(
     280, "list", "LINDEX key index", "Returns the element at a place of a list; -1 is the last one.",
-    CommandFlags.ReadOnly | CommandFlags.Glances, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.ConstantCost, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2);
 
@@ -27,7 +27,7 @@ internal sealed class LIndex() : Operation(
 }
 
 internal sealed class LRange() : Operation(
-    281, "list", "LRANGE key start stop", "Returns the elements of a list from one place to another.", CommandFlags.ReadOnly, KeyPlaces.One)
+    281, "list", "LRANGE key start stop", "Returns the elements of a list from one place to another.", CommandFlags.ReadOnly, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2) ?? ListIndex.Check(arguments, 3);
 

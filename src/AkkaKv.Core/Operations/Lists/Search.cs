@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations.Lists;
 /// </summary>
 internal sealed class LPos() : Operation(
     286, "list", "LPOS key element [RANK rank] [COUNT count] [MAXLEN len]", "Returns the places where a list has an element.",
-    CommandFlags.ReadOnly, KeyPlaces.One)
+    CommandFlags.ReadOnly, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => Options.Read(arguments).Error;
 
@@ -111,11 +111,11 @@ internal ref struct Search(ListValue list, ReadOnlySpan<byte> element, bool isBa
     /// <summary>Goes on to the next one; false when there is none.</summary>
     public bool MoveNext(ref Execution x)
     {
-        while (_next.IsFound && _looks < looksMax && !x.IsReplyTooLarge)
+        while (_next.IsFound && _looks < looksMax && !x.IsOverBudget)
         {
             var value = _next.Value;
             var looks = 1 + (value.Length == _element.Length ? value.Length / Limits.ElementBytes : 0);
-            x.Visit(looks);
+            x.ChargeElements(looks);
             _looks += looks;
             Index = _nextIndex;
             _nextIndex += isBackward ? -1 : 1;

@@ -4,15 +4,16 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
-/// <summary>A command that scripts may say and that is about no data: for clients it is the gateway's.</summary>
-internal sealed class ConnectionCommand : Declaration
+/// <summary>A connection or pub/sub command that scripts may call. For clients, the gateway implements these.</summary>
+internal sealed class ConnectionCommand : CommandSpec
 {
     /// <summary>
-    /// It is copied several times on its way. One script may publish no more than a server can tell its clients before the next one runs.
+    /// A message is copied several times. This cost keeps a script from publishing more than a server can deliver before the next script
+    /// runs.
     /// </summary>
-    private const int WorkOfMessageByte = 4;
+    private const int WorkPerMessageByte = 4;
 
-    /// <summary>What they are about is not the same for all servers.</summary>
+    /// <summary>Commands whose results depend on the server or the connection.</summary>
     private const string NotForScripts = "acl asking auth backup bgrewriteaof bgsave client cluster command config debug discard exec "
         + "function hello info lastsave latency lolwut memory module monitor multi psubscribe pubsub punsubscribe quit readonly readwrite "
         + "reset role save script sentinel slowlog ssubscribe subscribe sunsubscribe unsubscribe unwatch wait waitaof watch";
@@ -25,17 +26,17 @@ internal sealed class ConnectionCommand : Declaration
         new("connection", "SELECT index", CommandFlags.Fast, Select),
         new("pubsub", "PUBLISH channel message", CommandFlags.PubSub | CommandFlags.Fast, Publish) { Channels = ChannelUse.First },
         new("pubsub", "SPUBLISH shardchannel message", CommandFlags.PubSub | CommandFlags.Fast, Publish) { Channels = ChannelUse.First },
-        .. NotForScripts.Split(' ').Select(static name => new ConnectionCommand("server", name, CommandFlags.NoScript, NotRun)),
+        .. NotForScripts.Split(' ').Select(static name => new ConnectionCommand("server", name, CommandFlags.NoScript, ThrowNotAllowed)),
     ];
 
     private readonly Handler _run;
 
     private ConnectionCommand(string group, string line, CommandFlags flags, Handler run)
-        : base(group, line, "", flags, KeyPlaces.None) => _run = run;
+        : base(group, line, "", flags, KeySpec.None) => _run = run;
 
-    private delegate void Handler(RequestArguments arguments, ScriptLoan loan, ReplyWriter reply);
+    private delegate void Handler(RequestArguments arguments, ScriptContext context, ReplyWriter reply);
 
-    /// <summary>Null when there is no such command.</summary>
+    /// <summary>Returns the command that a request names, or null.</summary>
     public static ConnectionCommand? Find(RequestArguments arguments)
     {
         foreach (var command in All)
@@ -43,49 +44,49 @@ internal sealed class ConnectionCommand : Declaration
         return null;
     }
 
-    /// <summary>Why a request with as many arguments as there must be cannot be tried; null when it can.</summary>
-    public string? Objection(RequestArguments arguments) =>
+    /// <summary>Returns the error for an invalid request with a valid arity; otherwise null.</summary>
+    public string? Validate(RequestArguments arguments) =>
         Name == "select" ? DatabaseIndex.Check(arguments, 1)
         : Is(CommandFlags.PubSub) && arguments[1].Length > Limits.KeyBytesMax ? Errors.TooLong("channel", Limits.KeyBytesMax)
         : null;
 
-    /// <summary>Carries out a request to which there is no objection.</summary>
-    /// <returns>What it took, in bytes of a new value.</returns>
-    public long Run(RequestArguments arguments, ScriptLoan loan, ReplyWriter reply)
+    /// <summary>Executes a valid request.</summary>
+    /// <returns>Its cost, in the units of <see cref="Execution.Work"/>.</returns>
+    public long Run(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
-        _run(arguments, loan, reply);
+        _run(arguments, context, reply);
         if (!Is(CommandFlags.PubSub)) return 0;
-        return Limits.ElementWriteBytes + (WorkOfMessageByte * ((long)arguments[1].Length + arguments[2].Length));
+        return Limits.ElementWriteBytes + (WorkPerMessageByte * ((long)arguments[1].Length + arguments[2].Length));
     }
 
-    private static void NotRun(RequestArguments arguments, ScriptLoan loan, ReplyWriter reply) =>
-        throw new InvariantException("A script says what it may not.");
+    private static void ThrowNotAllowed(RequestArguments arguments, ScriptContext context, ReplyWriter reply) =>
+        throw new InvariantException("A script called a command that is not allowed in scripts.");
 
-    private static void Time(RequestArguments arguments, ScriptLoan loan, ReplyWriter reply)
+    private static void Time(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
         reply.Array(2);
-        reply.Bulk((loan.Now / 1000).ToString(CultureInfo.InvariantCulture));
-        reply.Bulk((loan.Now % 1000 * 1000).ToString(CultureInfo.InvariantCulture));
+        reply.Bulk((context.Now / 1000).ToString(CultureInfo.InvariantCulture));
+        reply.Bulk((context.Now % 1000 * 1000).ToString(CultureInfo.InvariantCulture));
     }
 
-    private static void Ping(RequestArguments arguments, ScriptLoan loan, ReplyWriter reply)
+    private static void Ping(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
         if (arguments.Count == 1) reply.SimpleString("PONG"u8);
         else if (arguments.Count == 2) reply.Bulk(arguments[1]);
         else reply.Error(Errors.WrongNumberOfArguments("ping"));
     }
 
-    private static void Select(RequestArguments arguments, ScriptLoan loan, ReplyWriter reply)
+    private static void Select(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
-        loan.Database = RespNumber.TryParse(arguments[1], out var database) ? (int)database : 0;
+        context.Database = RespNumber.TryParse(arguments[1], out var database) ? (int)database : 0;
         reply.Ok();
     }
 
     /// <summary>Subscribers differ between servers, so the reply is the count that the client's server logged with the script.</summary>
-    private static void Publish(RequestArguments arguments, ScriptLoan loan, ReplyWriter reply)
+    private static void Publish(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
         var isSharded = arguments.Is(0, "SPUBLISH"u8);
-        loan.Databases!.Notes.Publish(isSharded, arguments[1], arguments[2]);
-        reply.Integer(loan.Subscribers?.Of(arguments[1], isSharded) ?? 0);
+        context.Databases!.Notes.Publish(isSharded, arguments[1], arguments[2]);
+        reply.Integer(context.Subscribers?.Of(arguments[1], isSharded) ?? 0);
     }
 }

@@ -5,14 +5,14 @@ namespace AkkaKv.Core.Operations.Scripts;
 
 internal sealed class Eval() : EvalSource(350, "EVAL", "Runs a script.", WritesData);
 
-internal sealed class EvalRo() : EvalSource(351, "EVAL_RO", "Runs a script that only reads.", CommandFlags.ReadOnly);
+internal sealed class EvalRo() : EvalSource(351, "EVAL_RO", "Runs a read-only script.", CommandFlags.ReadOnly);
 
-internal sealed class EvalSha() : EvalHash(352, "EVALSHA", "Runs a script that the servers know by its SHA-1.", WritesData);
+internal sealed class EvalSha() : EvalHash(352, "EVALSHA", "Runs a cached script by its SHA-1.", WritesData);
 
 internal sealed class EvalShaRo() : EvalHash(
-    353, "EVALSHA_RO", "Runs a script that only reads, and that the servers know by its SHA-1.", CommandFlags.ReadOnly);
+    353, "EVALSHA_RO", "Runs a cached read-only script by its SHA-1.", CommandFlags.ReadOnly);
 
-/// <summary>The servers remember the script for a while, so that the next client need not send it again.</summary>
+/// <summary>EVAL and EVAL_RO. The servers cache the script, so that EVALSHA can call it afterwards.</summary>
 internal abstract class EvalSource(int code, string name, string summary, CommandFlags flags) : ScriptOperation(
     code, name + " script numkeys [key ...] [arg ...]", summary, flags)
 {
@@ -21,9 +21,9 @@ internal abstract class EvalSource(int code, string name, string summary, Comman
     private protected sealed override void Run(ref Execution x, ScriptEngine engine)
     {
         if (engine.Compiled.Open(ref x, x[1]) is not { } script) return;
-        if (x.IsInLog) x.Remember(script.Id, x[1]);
-        else if (!x.TryFindScript(script.Id, out _)) x.IsPutOff = true; // Clients rely on it that the servers know it from now on.
-        if (!x.IsPutOff) Run(ref x, engine, script);
+        if (x.IsInLog) x.CacheScript(script.Id, x[1]);
+        else if (!x.TryFindScript(script.Id, out _)) x.IsDeferred = true; // Caching the script is a write, on which clients rely.
+        if (!x.IsDeferred) Run(ref x, engine, script);
     }
 }
 
@@ -40,43 +40,44 @@ internal abstract class EvalHash(int code, string name, string summary, CommandF
 }
 
 /// <summary>
-/// What runs a script with keys and other arguments. It may touch keys that it does not name, see <see cref="ScriptOnAnyKeys"/>.
+/// The base of commands that run a script. A script may access keys that it does not declare, see <see cref="ScriptOnAnyKeys"/>.
 /// </summary>
 public abstract class ScriptOperation : Operation
 {
     private protected ScriptOperation(int code, string line, string summary, CommandFlags flags) : base(
     code, "scripting", line, summary, flags | Common,
-    new KeyPlaces(FirstKey, 0, 1, CountAt: 2) { AreNotAll = true })
+    new KeySpec(FirstKey, 0, 1, CountAt: 2) { IsIncomplete = true })
     {
-        // As in Redis: who may not write may run scripts, and is refused what they write.
+        // As in Redis, a user without write permission may run scripts, and their writes are refused.
         Categories &= ~Access.Categories.Write;
     }
 
-    private const CommandFlags Common = CommandFlags.Script | CommandFlags.NoScript | CommandFlags.MovableKeys | CommandFlags.Varies;
+    private const CommandFlags Common = CommandFlags.Script | CommandFlags.NoScript | CommandFlags.MovableKeys
+        | CommandFlags.Nondeterministic;
 
-    protected const CommandFlags WritesData = CommandFlags.Write | CommandFlags.Grows;
+    protected const CommandFlags WritesData = CommandFlags.Write | CommandFlags.GrowsValue;
 
     /// <summary>The index of the first argument after the script and the number of keys.</summary>
     public const int FirstKey = 3;
 
-    /// <summary>Said when it is not a number how many keys there are.</summary>
-    private protected virtual string NoNumberOfKeys => Errors.NotAnInteger;
+    /// <summary>The error for a number of keys that is not an integer.</summary>
+    private protected virtual string InvalidKeyCount => Errors.NotAnInteger;
 
-    /// <summary>Place of the first argument that is no key.</summary>
-    public static int BehindKeys(RequestArguments arguments) =>
+    /// <summary>Returns the index of the first argument after the keys.</summary>
+    public static int EndOfKeys(RequestArguments arguments) =>
         FirstKey + (RespNumber.TryParse(arguments[2], out var keys) ? (int)keys : 0);
 
     public static readonly string TooLong =
         string.Create(CultureInfo.InvariantCulture, $"ERR a script cannot have more than {Limits.ScriptBytesMax} bytes");
 
-    /// <summary>What is wrong with the length of a source; null when it is good.</summary>
+    /// <summary>Returns the error for a source that is too long; otherwise null.</summary>
     public static string? CheckSource(ReadOnlySpan<byte> source) => source.Length <= Limits.ScriptBytesMax ? null : TooLong;
 
     /// <summary>
-    /// What only reads is tried beside the log. If it is not quickly done, it reads at its place in the log, too: there its time is bounded
-    /// by what one entry may do.
+    /// Always false. A read-only script is tried outside the log first (<see cref="IsTriedOutside"/>), and goes through the log if it
+    /// exceeds the inline budget.
     /// </summary>
-    public sealed override bool OnlyReads(RequestArguments arguments) => false;
+    public sealed override bool IsReadOnly(RequestArguments arguments) => false;
 
     public bool IsTriedOutside => Is(CommandFlags.ReadOnly);
 
@@ -88,15 +89,15 @@ public abstract class ScriptOperation : Operation
             return;
         }
 
-        var engine = x.Readers.Take();
+        var engine = x.ReadOnlyEngines.Rent();
         Run(ref x, engine);
-        x.Readers.Give(engine);
+        x.ReadOnlyEngines.Return(engine);
     }
 
     private protected abstract void Run(ref Execution x, ScriptEngine engine);
 
     public override string? Check(RequestArguments arguments) =>
-        !RespNumber.TryParse(arguments[2], out var keys) ? NoNumberOfKeys
+        !RespNumber.TryParse(arguments[2], out var keys) ? InvalidKeyCount
         : keys < 0 ? "ERR Number of keys can't be negative"
         : keys > arguments.Count - FirstKey ? "ERR Number of keys can't be greater than number of args"
         : LengthOf(arguments) > Limits.TransactionWorkBytesMax ? Errors.TooMuchWork
@@ -112,7 +113,7 @@ public abstract class ScriptOperation : Operation
     private protected void Run(ref Execution x, ScriptEngine engine, CompiledScript script)
     {
         var onlyReads = Is(CommandFlags.ReadOnly);
-        if (onlyReads && script.Head.OnlyReads == false) x.Reply.Error(ScriptEngine.WritesInSpite);
-        else engine.Run(ref x, script, onlyReads || script.Head.OnlyReads == true);
+        if (onlyReads && script.Shebang.OnlyReads == false) x.Reply.Error(ScriptEngine.WriteScriptInReadOnlyCommand);
+        else engine.Run(ref x, script, onlyReads || script.Shebang.OnlyReads == true);
     }
 }

@@ -6,23 +6,25 @@ internal sealed class FCall() : FunctionCall(354, "FCALL", "Calls a function.", 
 
 internal sealed class FCallRo() : FunctionCall(355, "FCALL_RO", "Calls a function that only reads.", CommandFlags.ReadOnly);
 
-/// <summary>A library has no memory: it begins anew with each call, so that all servers agree whatever they called before.</summary>
+/// <summary>
+/// FCALL and FCALL_RO. A library is run again for each call and keeps no state, so that all replicas agree whatever they ran before.
+/// </summary>
 internal abstract class FunctionCall(int code, string name, string summary, CommandFlags flags) : ScriptOperation(
     code, name + " function numkeys [key ...] [arg ...]", summary, flags)
 {
-    private protected sealed override string NoNumberOfKeys => "ERR Bad number of keys provided";
+    private protected sealed override string InvalidKeyCount => "ERR Bad number of keys provided";
 
     private protected sealed override void Run(ref Execution x, ScriptEngine engine)
     {
         var name = Encoding.UTF8.GetString(x[1]);
-        var owner = x.OnShelf(Libraries.Functions).Find(Libraries.KeyOf(name));
+        var owner = x.GetScriptTable(Libraries.Functions).Find(Libraries.KeyOf(name));
         if (!owner.IsFound)
         {
             x.Reply.Error("ERR Function not found");
             return;
         }
 
-        var library = LibraryRecord.Read(x.OnShelf(Libraries.All).Find(owner.Value).Value);
+        var library = LibraryRecord.Read(x.GetScriptTable(Libraries.All).Find(owner.Value).Value);
         if (engine.Compiled.Open(ref x, library.Source, isLibrary: true) is { } compiled)
             engine.Run(ref x, compiled, name, Is(CommandFlags.ReadOnly));
     }

@@ -7,12 +7,12 @@ namespace AkkaKv.Core.Operations.Scripts;
 
 internal sealed class FunctionLoad() : Operation(
     360, "scripting", "FUNCTION|LOAD [REPLACE] function-code", "Adds a library of functions, and returns its name.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeyPlaces.None)
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeySpec.None)
 {
     public override string? Check(RequestArguments arguments)
     {
         if (arguments.Count > 4 || (arguments.Count == 4 && !arguments.Is(2, "REPLACE"u8)))
-            return $"ERR Unknown option given: {Errors.Shown(arguments[2])}";
+            return $"ERR Unknown option given: {Errors.Quote(arguments[2])}";
         return ScriptOperation.CheckSource(arguments[arguments.Count - 1]);
     }
 
@@ -24,7 +24,7 @@ internal sealed class FunctionLoad() : Operation(
 
 internal sealed class FunctionDelete() : Operation(
     361, "scripting", "FUNCTION|DELETE library-name", "Removes a library with its functions.",
-    CommandFlags.Write | CommandFlags.NoScript, KeyPlaces.None)
+    CommandFlags.Write | CommandFlags.NoScript, KeySpec.None)
 {
     internal override void Run(ref Execution x)
     {
@@ -34,7 +34,7 @@ internal sealed class FunctionDelete() : Operation(
 }
 
 internal sealed class FunctionFlush() : Operation(
-    362, "scripting", "FUNCTION|FLUSH [ASYNC|SYNC]", "Removes all libraries.", CommandFlags.Write | CommandFlags.NoScript, KeyPlaces.None)
+    362, "scripting", "FUNCTION|FLUSH [ASYNC|SYNC]", "Removes all libraries.", CommandFlags.Write | CommandFlags.NoScript, KeySpec.None)
 {
     public override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "ASYNC"u8) || arguments.Is(2, "SYNC"u8)))
@@ -50,29 +50,29 @@ internal sealed class FunctionFlush() : Operation(
 
 internal sealed class FunctionList() : Operation(
     363, "scripting", "FUNCTION|LIST [LIBRARYNAME library-name-pattern] [WITHCODE]", "Lists libraries and their functions.",
-    CommandFlags.ReadOnly | CommandFlags.NoScript | CommandFlags.TakesLong, KeyPlaces.WholeStore)
+    CommandFlags.ReadOnly | CommandFlags.NoScript | CommandFlags.Slow, KeySpec.WholeStore)
 {
     public override string? Check(RequestArguments arguments) => Options.Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {
         var options = Options.Read(x.Arguments);
-        var libraries = x.OnShelf(Libraries.All).Elements;
+        var libraries = x.GetScriptTable(Libraries.All).Elements;
         var count = 0;
-        for (var place = libraries.First; place.IsFound; place.MoveNext())
-            if (options.Pattern == 0 || x.Matches(x[options.Pattern], Names.At(place))) count++;
+        for (var cursor = libraries.First; cursor.IsFound; cursor.MoveNext())
+            if (options.Pattern == 0 || x.Matches(x[options.Pattern], Names.At(cursor))) count++;
 
         x.Reply.Array(count);
-        for (var place = libraries.First; place.IsFound && !x.IsReplyTooLarge; place.MoveNext())
-            if (options.Pattern == 0 || x.Matches(x[options.Pattern], Names.At(place))) Write(x.Reply, place, options.HasCode);
+        for (var cursor = libraries.First; cursor.IsFound && !x.IsOverBudget; cursor.MoveNext())
+            if (options.Pattern == 0 || x.Matches(x[options.Pattern], Names.At(cursor))) Write(x.Reply, cursor, options.HasCode);
     }
 
-    private static void Write(ReplyWriter reply, in Place place, bool hasCode)
+    private static void Write(ReplyWriter reply, in Place cursor, bool hasCode)
     {
-        var library = LibraryRecord.Read(place.Value);
+        var library = LibraryRecord.Read(cursor.Value);
         reply.Map(hasCode ? 4 : 3);
         reply.Bulk("library_name"u8);
-        reply.Bulk(Names.At(place));
+        reply.Bulk(Names.At(cursor));
         reply.Bulk("engine"u8);
         reply.Bulk("LUA"u8);
         reply.Bulk("functions"u8);
@@ -98,7 +98,7 @@ internal sealed class FunctionList() : Operation(
 
     private struct Options
     {
-        /// <summary>Place of the pattern; 0 for none.</summary>
+        /// <summary>The index of the pattern; 0 if there is none.</summary>
         public int Pattern;
         public bool HasCode;
         public string? Error;
@@ -110,7 +110,7 @@ internal sealed class FunctionList() : Operation(
             {
                 if (arguments.Is(i, "WITHCODE"u8) && !options.HasCode) options.HasCode = true;
                 else if (!arguments.Is(i, "LIBRARYNAME"u8) || options.Pattern > 0)
-                    options.Error = $"ERR Unknown argument {Errors.Shown(arguments[i])}";
+                    options.Error = $"ERR Unknown argument {Errors.Quote(arguments[i])}";
                 else if (++i == arguments.Count) options.Error = "ERR library name argument was not given";
                 else options.Error = ScanOptions.CheckPattern(arguments[options.Pattern = i]);
             }
@@ -122,7 +122,7 @@ internal sealed class FunctionList() : Operation(
 
 internal sealed class FunctionStats() : Operation(
     364, "scripting", "FUNCTION|STATS", "Counts libraries and functions.", CommandFlags.ReadOnly | CommandFlags.NoScript,
-    KeyPlaces.WholeStore)
+    KeySpec.WholeStore)
 {
     internal override void Run(ref Execution x)
     {
@@ -134,34 +134,35 @@ internal sealed class FunctionStats() : Operation(
         x.Reply.Bulk("LUA"u8);
         x.Reply.Map(2);
         x.Reply.Bulk("libraries_count"u8);
-        x.Reply.Integer(x.OnShelf(Libraries.All).Count);
+        x.Reply.Integer(x.GetScriptTable(Libraries.All).Count);
         x.Reply.Bulk("functions_count"u8);
-        x.Reply.Integer(x.OnShelf(Libraries.Functions).Count);
+        x.Reply.Integer(x.GetScriptTable(Libraries.Functions).Count);
     }
 }
 
-/// <summary>Answers the sources, in a form that Redis reads, too.</summary>
+/// <summary>Replies with the sources in Redis's format.</summary>
 internal sealed class FunctionDump() : Operation(
     365, "scripting", "FUNCTION|DUMP", "Returns all libraries in a form that FUNCTION RESTORE takes.",
-    CommandFlags.ReadOnly | CommandFlags.NoScript | CommandFlags.TakesLong, KeyPlaces.WholeStore)
+    CommandFlags.ReadOnly | CommandFlags.NoScript | CommandFlags.Slow, KeySpec.WholeStore)
 {
     internal override void Run(ref Execution x)
     {
         var dump = new DumpWriter();
-        for (var place = x.OnShelf(Libraries.All).Elements.First; place.IsFound && !x.IsTooMuch(dump.Length); place.MoveNext())
+        for (var cursor = x.GetScriptTable(Libraries.All).Elements.First; cursor.IsFound && !x.WouldExceedBudget(dump.Length);
+            cursor.MoveNext())
         {
             dump.WriteType(DumpType.Library);
-            dump.WriteString(LibraryRecord.Read(place.Value).Source);
+            dump.WriteString(LibraryRecord.Read(cursor.Value).Source);
         }
 
         x.Reply.Bulk(dump.Complete(DumpFormat.VersionOfLibraries));
     }
 }
 
-/// <summary>All of them or none.</summary>
+/// <summary>Restores all libraries or none.</summary>
 internal sealed class FunctionRestore() : Operation(
     366, "scripting", "FUNCTION|RESTORE serialized-value [FLUSH|APPEND|REPLACE]", "Adds the libraries that FUNCTION DUMP returned.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeyPlaces.None)
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeySpec.None)
 {
     public override string? Check(RequestArguments arguments)
     {
@@ -180,19 +181,19 @@ internal sealed class FunctionRestore() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var whole = x.BeginWhole();
-        var isGood = true;
+        var scope = x.BeginAtomic();
+        var isValid = true;
         if (x.Count == 4 && x.Arguments.Is(3, "FLUSH"u8)) Libraries.Clear(ref x);
-        for (var rest = DumpFormat.ContentOf(x[2], hasType: false); !rest.IsEmpty && isGood && !x.IsReplyTooLarge;)
+        for (var rest = DumpFormat.ContentOf(x[2], hasType: false); !rest.IsEmpty && isValid && !x.IsOverBudget;)
         {
             Invariant.Holds(TryTake(ref rest, out var text));
             Invariant.Holds(text.TryOpen(out var source));
-            isGood = Libraries.TryAdd(ref x, source, replaces: x.Count == 4 && x.Arguments.Is(3, "REPLACE"u8)) is not null;
+            isValid = Libraries.TryAdd(ref x, source, replaces: x.Count == 4 && x.Arguments.Is(3, "REPLACE"u8)) is not null;
         }
 
-        var error = isGood ? default : x.Reply.From(whole.Begin).ToArray();
-        if (x.EndWhole(whole, !isGood)) x.Reply.Ok();
-        else if (isGood) x.Reply.Error(Errors.TooMuchWork);
+        var error = isValid ? default : x.Reply.From(scope.Begin).ToArray();
+        if (x.EndAtomic(scope, !isValid)) x.Reply.Ok();
+        else if (isValid) x.Reply.Error(Errors.TooMuchWork);
         else x.Reply.Raw(error);
     }
 

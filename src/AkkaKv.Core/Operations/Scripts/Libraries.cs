@@ -3,36 +3,36 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
-/// <summary>Libraries of functions, as they come and go.</summary>
+/// <summary>Adds and removes function libraries.</summary>
 internal static class Libraries
 {
-    /// <summary>See <see cref="LibraryRecord"/>, by the name of the library.</summary>
+    /// <summary>The hash that maps library names to <see cref="LibraryRecord"/>s.</summary>
     public static ReadOnlySpan<byte> All => "libraries"u8;
 
-    /// <summary>The name of the library that has a function, by the name of the function in lower case.</summary>
+    /// <summary>The hash that maps lower-case function names to library names.</summary>
     public static ReadOnlySpan<byte> Functions => "functions"u8;
 
-    /// <summary>The name of a function by which it is found.</summary>
+    /// <summary>Returns the field under which a function is stored.</summary>
     public static byte[] KeyOf(string name) => Encoding.ASCII.GetBytes(name.ToLowerInvariant());
 
-    /// <summary>Adds a library, and gives its name. Null when that cannot be; then it is answered, and nothing was changed.</summary>
-    /// <param name="source">Its source.</param>
-    /// <param name="replaces">It may take the place of another one.</param>
+    /// <summary>Adds a library and returns its name. On failure, it changes nothing, replies with the error and returns null.</summary>
+    /// <param name="source">The library's source.</param>
+    /// <param name="replaces">True if it may replace a library of the same name.</param>
     public static string? TryAdd(ref Execution x, scoped ReadOnlySpan<byte> source, bool replaces)
     {
         if (x.Scripts.Compiled.Open(ref x, source, isLibrary: true) is not { } compiled) return null;
-        var name = compiled.Head.Library!;
-        var isThere = x.OnShelf(All).Find(Encoding.ASCII.GetBytes(name)).IsFound;
-        if (isThere && !replaces)
+        var name = compiled.Shebang.Library!;
+        var exists = x.GetScriptTable(All).Find(Encoding.ASCII.GetBytes(name)).IsFound;
+        if (exists && !replaces)
         {
             x.Reply.Error($"ERR Library '{name}' already exists");
             return null;
         }
 
         if (x.Scripts.FunctionsOf(ref x, compiled) is not { } functions) return null;
-        var (before, owners) = (x.OnShelf(All), x.OnShelf(Functions));
-        if (isThere) Remove(ref x, name);
-        var (libraries, known) = (x.OnShelf(All), x.OnShelf(Functions));
+        var (before, owners) = (x.GetScriptTable(All), x.GetScriptTable(Functions));
+        if (exists) Remove(ref x, name);
+        var (libraries, known) = (x.GetScriptTable(All), x.GetScriptTable(Functions));
         var record = LibraryRecord.Write(compiled.Id, functions, source);
         var error = libraries.Count >= Limits.ScriptsMax || libraries.Elements.Bytes + record.Length > Limits.ScriptsBytesMax
             ? "ERR there are too many functions; FUNCTION DELETE removes a library"
@@ -43,34 +43,34 @@ internal static class Libraries
             known = known.Put(KeyOf(function.Name), Encoding.ASCII.GetBytes(name));
         }
 
-        x.Spend(record.Length + (functions.Count * Limits.ElementWriteBytes));
-        x.PutOnShelf(All, error is null ? libraries.Put(Encoding.ASCII.GetBytes(name), record) : before);
-        x.PutOnShelf(Functions, error is null ? known : owners);
+        x.ChargeBytes(record.Length + (functions.Count * Limits.ElementWriteBytes));
+        x.SetScriptTable(All, error is null ? libraries.Put(Encoding.ASCII.GetBytes(name), record) : before);
+        x.SetScriptTable(Functions, error is null ? known : owners);
         if (error is null) return name;
         x.Reply.Error(error);
         return null;
     }
 
-    /// <summary>Removes a library with its functions; false when there is none.</summary>
+    /// <summary>Removes a library and its functions. Returns false if it does not exist.</summary>
     public static bool Remove(ref Execution x, string name)
     {
-        var (libraries, functions) = (x.OnShelf(All), x.OnShelf(Functions));
-        var place = libraries.Find(Encoding.UTF8.GetBytes(name));
-        if (!place.IsFound) return false;
-        foreach (var function in LibraryRecord.Read(place.Value).Functions)
+        var (libraries, functions) = (x.GetScriptTable(All), x.GetScriptTable(Functions));
+        var cursor = libraries.Find(Encoding.UTF8.GetBytes(name));
+        if (!cursor.IsFound) return false;
+        foreach (var function in LibraryRecord.Read(cursor.Value).Functions)
         {
-            x.Spend(Limits.ElementWriteBytes);
+            x.ChargeBytes(Limits.ElementWriteBytes);
             functions = functions.Remove(KeyOf(function.Name));
         }
 
-        x.PutOnShelf(Functions, functions);
-        x.PutOnShelf(All, new HashValue(place.Remove(), default, x.Now));
+        x.SetScriptTable(Functions, functions);
+        x.SetScriptTable(All, new HashValue(cursor.Remove(), default, x.Now));
         return true;
     }
 
     public static void Clear(ref Execution x)
     {
-        x.PutOnShelf(All, default);
-        x.PutOnShelf(Functions, default);
+        x.SetScriptTable(All, default);
+        x.SetScriptTable(Functions, default);
     }
 }

@@ -4,8 +4,8 @@ using System.Text;
 namespace AkkaKv.Core.Operations.Scripts;
 
 /// <summary>
-/// What is kept of a library under its name: the hash of its source, the number of its functions, of each its flags (u8), its name and its
-/// description, and the source. In front of texts stands their length and one more, as a varint; 0 is for none.
+/// The stored form of a library: the SHA-1 of its source; the length of the function list as a varint; for each function its flags (u8),
+/// name and description; and the source. Each text is preceded by its length plus one as a varint, or by 0 if it is absent.
 /// </summary>
 internal readonly ref struct LibraryRecord
 {

@@ -2,10 +2,10 @@ using AkkaKv.Lua;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
-/// <summary>What scripts find under <c>redis</c>.</summary>
+/// <summary>The <c>redis</c> table that scripts use.</summary>
 internal static class RedisLibrary
 {
-    /// <summary>All that scripts find when they begin; shared by all threads.</summary>
+    /// <summary>Creates the initial globals of scripts, which all threads share.</summary>
     public static LuaEnvironment CreateEnvironment()
     {
         var environment = new LuaEnvironment(isLikeRedis: true);
@@ -19,7 +19,7 @@ internal static class RedisLibrary
         Add(redis, "log", Log);
         Add(redis, "register_function", Registration.Register);
         Add(redis, "replicate_commands", static (ref call) => call.Return(true));
-        Add(redis, "acl_check_cmd", CheckRights);
+        Add(redis, "acl_check_cmd", CheckPermission);
         Add(redis, "breakpoint", static (ref call) => call.Return(false));
         Add(redis, "set_repl", static (ref _) => { });
         Add(redis, "debug", static (ref _) => { });
@@ -29,7 +29,7 @@ internal static class RedisLibrary
         redis["REPL_AOF"] = 1;
         redis["REPL_SLAVE"] = redis["REPL_REPLICA"] = 2;
         redis["REPL_ALL"] = 3;
-        var version = Declaration.RedisVersion;
+        var version = CommandSpec.RedisVersion;
         redis["REDIS_VERSION"] = version.ToString();
         redis["REDIS_VERSION_NUM"] = (version.Major << 16) | (version.Minor << 8) | version.Build;
         environment.Globals["redis"] = environment.Globals["server"] = redis;
@@ -62,7 +62,7 @@ internal static class RedisLibrary
         call.Return(reply);
     }
 
-    /// <summary>An error begins with a word in capitals: where the script gives text of one word, that is ERR.</summary>
+    /// <summary>An error starts with an upper-case code. A text of one word gets ERR as its code.</summary>
     private static LuaValue ErrorOf(ref LuaCall call, LuaString text)
     {
         var error = text.Span;
@@ -70,9 +70,9 @@ internal static class RedisLibrary
         return call.NewString(error.Contains((byte)' ') ? error : [.. "ERR "u8, .. error]);
     }
 
-    private static void CheckRights(ref LuaCall call)
+    private static void CheckPermission(ref LuaCall call)
     {
-        if (((ScriptCalls)call.Host!).MayRun(ref call) is { } may) call.Return(may);
+        if (((ScriptCalls)call.Host!).IsPermitted(ref call) is { } may) call.Return(may);
         else Fail(ref call, "ERR Invalid command passed to redis.acl_check_cmd()");
     }
 
@@ -96,7 +96,7 @@ internal static class RedisLibrary
         else ((ScriptCalls)call.Host!).IsResp3 = call.Number(0) == 3;
     }
 
-    /// <summary>Replicas would all say the same, and whoever floods their logs hurts others: nothing is written.</summary>
+    /// <summary>Validates the arguments and logs nothing: every replica would log the same, and a client could flood their logs.</summary>
     private static void Log(ref LuaCall call)
     {
         if (call.Count < 2) Fail(ref call, "ERR redis.log() requires two arguments or more.");

@@ -3,18 +3,18 @@ using AkkaKv.Lua;
 namespace AkkaKv.Core.Operations.Scripts;
 
 /// <summary>A function that a library has registered.</summary>
-/// <param name="Flags">Places in <see cref="FunctionFlags.Names"/>, as bits.</param>
+/// <param name="Flags">One bit for each index of <see cref="FunctionFlags.Names"/>.</param>
 internal sealed record RegisteredFunction(string Name, LuaValue Callback, int Flags, string? Description)
 {
     public bool OnlyReads => (Flags & 1) != 0;
 }
 
-/// <summary>What <c>redis.register_function</c> does: while a library is made, and never otherwise.</summary>
+/// <summary>Implements <c>redis.register_function</c>, which is allowed only while a library is loaded.</summary>
 internal static class Registration
 {
     public static void Register(ref LuaCall call)
     {
-        call.Work(((ScriptCalls)call.Host!).Registered?.Count ?? 0); // Names are compared with all that came before.
+        call.Work(((ScriptCalls)call.Host!).Registered?.Count ?? 0); // The name is compared with all earlier ones.
         if (((ScriptCalls)call.Host!).Registered is not { } functions)
             Fail(ref call, "redis.register_function can only be called on FUNCTION LOAD command");
         else if (Read(call, out var function) is { } error)
@@ -35,7 +35,7 @@ internal static class Registration
         if (call.Count == 1)
         {
             if (!call[0].TryGetTable(out var fields))
-                return OnlyNamed;
+                return NamedArgumentsOnly;
             name = callback = LuaValue.Nil;
             for (var key = LuaValue.Nil; fields.TryNext(key, out key, out var value);)
             {
@@ -43,9 +43,9 @@ internal static class Registration
                 var field = key.TryGetString(out var text) ? text.ToString() : "";
                 if (field == "function_name") name = value;
                 else if (field == "callback") callback = value;
-                else if (field == "description" && value.TryGetString(out var words)) description = words.ToString();
+                else if (field == "description" && value.TryGetString(out var descriptionText)) description = descriptionText.ToString();
                 else if (field == "flags" && value.TryGetTable(out var list) && TryRead(call, list, out flags)) continue;
-                else return Objection(field);
+                else return ErrorFor(field);
             }
 
             if (name.IsNil) return "redis.register_function must get a function name argument";
@@ -60,10 +60,10 @@ internal static class Registration
         return FunctionName.Check(shown);
     }
 
-    private const string OnlyNamed = "calling redis.register_function with a single argument is only applicable to Lua table "
+    private const string NamedArgumentsOnly = "calling redis.register_function with a single argument is only applicable to Lua table "
         + "(representing named arguments).";
 
-    private static string Objection(string field) => field switch
+    private static string ErrorFor(string field) => field switch
     {
         "description" => "description argument given to redis.register_function must be a string",
         "flags" => "unknown flag given",
@@ -76,9 +76,9 @@ internal static class Registration
         for (var i = 1; !names[i].IsNil; i++)
         {
             call.Work(10);
-            var place = names[i].TryGetString(out var name) ? Array.IndexOf(FunctionFlags.Names, name.ToString()) : -1;
-            if (place < 0) return false;
-            flags |= 1 << place;
+            var bit = names[i].TryGetString(out var name) ? Array.IndexOf(FunctionFlags.Names, name.ToString()) : -1;
+            if (bit < 0) return false;
+            flags |= 1 << bit;
         }
 
         return true;

@@ -5,8 +5,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Scripts;
 
 internal sealed class ScriptLoad() : Operation(
-    356, "scripting", "SCRIPT|LOAD script", "Has all servers know a script, and returns its SHA-1.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeyPlaces.None)
+    356, "scripting", "SCRIPT|LOAD script", "Stores a script on all servers and returns its SHA-1.",
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeySpec.None)
 {
     public override string? Check(RequestArguments arguments) => ScriptOperation.CheckSource(arguments[2]);
 
@@ -19,8 +19,8 @@ internal sealed class ScriptLoad() : Operation(
 }
 
 internal sealed class ScriptExists() : Operation(
-    357, "scripting", "SCRIPT|EXISTS sha1 [sha1 ...]", "Says which scripts the servers know.",
-    CommandFlags.ReadOnly | CommandFlags.NoScript, KeyPlaces.WholeStore)
+    357, "scripting", "SCRIPT|EXISTS sha1 [sha1 ...]", "Reports which scripts are cached.",
+    CommandFlags.ReadOnly | CommandFlags.NoScript, KeySpec.WholeStore)
 {
     internal override void Run(ref Execution x)
     {
@@ -30,7 +30,7 @@ internal sealed class ScriptExists() : Operation(
 }
 
 internal sealed class ScriptShow() : Operation(
-    358, "scripting", "SCRIPT|SHOW sha1", "Returns a script.", CommandFlags.ReadOnly | CommandFlags.NoScript, KeyPlaces.WholeStore)
+    358, "scripting", "SCRIPT|SHOW sha1", "Returns a script.", CommandFlags.ReadOnly | CommandFlags.NoScript, KeySpec.WholeStore)
 {
     internal override void Run(ref Execution x)
     {
@@ -40,7 +40,7 @@ internal sealed class ScriptShow() : Operation(
 }
 
 internal sealed class ScriptFlush() : Operation(
-    359, "scripting", "SCRIPT|FLUSH [ASYNC|SYNC]", "Forgets all scripts.", CommandFlags.Write | CommandFlags.NoScript, KeyPlaces.None)
+    359, "scripting", "SCRIPT|FLUSH [ASYNC|SYNC]", "Removes all cached scripts.", CommandFlags.Write | CommandFlags.NoScript, KeySpec.None)
 {
     public override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "ASYNC"u8) || arguments.Is(2, "SYNC"u8)))
@@ -49,32 +49,32 @@ internal sealed class ScriptFlush() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        x.PutOnShelf(ScriptShelf.Loaded, default);
-        x.PutOnShelf(ScriptShelf.Recent, default);
+        x.SetScriptTable(ScriptStore.Loaded, default);
+        x.SetScriptTable(ScriptStore.Recent, default);
         x.Reply.Ok();
     }
 }
 
 /// <summary>
-/// Where a script ends is part of what the log means, so this is a setting of the whole store, and older entries keep the limit that they
-/// had, which is the long one (rule R24). Answers which holds now.
+/// Gets or sets the instruction prices of scripts. They decide where a script is aborted, so the setting is replicated, and entries below
+/// level 2 keep the long limit (rule R24).
 /// </summary>
 internal sealed class ScriptLimit() : Operation(
-    368, "scripting", "SCRIPT|LIMIT [SHORT|LONG]", "Says or sets whether scripts may compute for so long that others notice.",
-    CommandFlags.Write | CommandFlags.Admin | CommandFlags.NoScript, KeyPlaces.None)
+    368, "scripting", "SCRIPT|LIMIT [SHORT|LONG]", "Gets or sets how script instructions are priced.",
+    CommandFlags.Write | CommandFlags.Admin | CommandFlags.NoScript, KeySpec.None)
 {
     public override int Level => FeatureLevel.V2;
 
-    /// <summary>What the instructions of a script cost that runs now.</summary>
+    /// <summary>Returns the instruction prices that currently apply.</summary>
     public static LuaPrices PricesIn(in Execution x) =>
-        x.Level >= FeatureLevel.V2 && x.OnShelf(ScriptShelf.LongLimit).IsEmpty ? LuaPrices.ByTime : LuaPrices.Flat;
+        x.Level >= FeatureLevel.V2 && x.GetScriptTable(ScriptStore.LongLimit).IsEmpty ? LuaPrices.ByTime : LuaPrices.Flat;
 
     public override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "SHORT"u8) || arguments.Is(2, "LONG"u8))) ? null : Errors.Syntax;
 
     internal override void Run(ref Execution x)
     {
-        if (x.Count == 3) x.PutOnShelf(ScriptShelf.LongLimit, x.Arguments.Is(2, "LONG"u8) ? default(HashValue).Put([], []) : default);
+        if (x.Count == 3) x.SetScriptTable(ScriptStore.LongLimit, x.Arguments.Is(2, "LONG"u8) ? default(HashValue).Put([], []) : default);
         x.Reply.Bulk(PricesIn(x) == LuaPrices.Flat ? "long"u8 : "short"u8);
     }
 }

@@ -3,24 +3,24 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
-/// <summary>Runs scripts, one after another. Nothing of one is left for the next but that it need not be compiled again.</summary>
+/// <summary>Runs scripts one at a time. Only compiled code is retained between them.</summary>
 internal sealed class ScriptEngine
 {
-    /// <summary>A step takes as long as so many bytes of a new value. What a script may do as a whole is some 40 ms of steps.</summary>
-    public const int WorkBytesOfStep = 4;
+    /// <summary>The work of one script step. The budget of an atomic scope is about 40 ms of steps.</summary>
+    public const int WorkPerStep = 4;
 
-    private const string TooMuch =
+    private const string BudgetExceeded =
         "ERR the script asks for more than can be done at one moment; nothing of it was executed, do less at once";
 
     private static readonly LuaEnvironment Environment = RedisLibrary.CreateEnvironment();
     private static readonly LuaValue KeysName = "KEYS";
     private static readonly LuaValue ArgumentsName = "ARGV";
 
-    /// <summary>Writes the reply where the costs of the script still count.</summary>
-    private static readonly LuaHostFunction Answer = new("answer", static (ref call) =>
+    /// <summary>Converts the result to a reply inside the run, so that the conversion is charged to the script.</summary>
+    private static readonly LuaHostFunction WriteResult = new("answer", static (ref call) =>
     {
         var calls = (ScriptCalls)call.Host!;
-        ScriptReplies.Write(ref call, call[0], calls.Answer!, calls.IsResp3);
+        ScriptReplies.Write(ref call, call[0], calls.Output!, calls.IsResp3);
     });
 
     private readonly LuaMachine _machine = new(Environment);
@@ -28,74 +28,74 @@ internal sealed class ScriptEngine
 
     public ScriptEngine() => _machine.Host = _calls;
 
-    public CompiledScripts Compiled { get; } = new();
+    public ScriptCache Compiled { get; } = new();
 
     public ConfiguredUserCache ConfiguredUsers { get; } = new();
 
-    /// <inheritdoc cref="ScriptLoan.Subscribers"/>
+    /// <inheritdoc cref="ScriptContext.Subscribers"/>
     public SubscriberCounts? Subscribers
     {
-        get => _calls.Loan.Subscribers;
-        set => _calls.Loan.Subscribers = value;
+        get => _calls.Context.Subscribers;
+        set => _calls.Context.Subscribers = value;
     }
 
-    /// <summary>Runs a script, and answers what it returns.</summary>
+    /// <summary>Runs a script and replies with its result.</summary>
     /// <param name="script">The script.</param>
-    /// <param name="onlyReads">It must not write.</param>
+    /// <param name="onlyReads">True if it must not write.</param>
     public void Run(ref Execution x, CompiledScript script, bool onlyReads)
     {
-        var whole = x.BeginWhole();
-        _machine.Begin(LuaLimits.None, x.Chance);
+        var scope = x.BeginAtomic();
+        _machine.Begin(LuaLimits.None, x.RandomSeed);
         _machine.Globals[KeysName] = KeysOf(x.Arguments);
         _machine.Globals[ArgumentsName] = ArgumentsOf(x.Arguments);
-        x.Lend(_calls.Loan);
+        x.CopyTo(_calls.Context);
         _calls.Begin(onlyReads);
         Limit(x);
-        Complete(ref x, whole, _machine.Run(script.Lua!), script);
+        Complete(ref x, scope, _machine.Run(script.Lua!), script);
     }
 
-    /// <summary>Runs a function of a library, which is made anew for that, and answers what it returns.</summary>
+    /// <summary>Loads a library, calls one of its functions and replies with the result.</summary>
     /// <param name="library">The library.</param>
-    /// <param name="name">Name of the function.</param>
-    /// <param name="onlyReads">It must have promised to write nothing.</param>
+    /// <param name="name">The function's name.</param>
+    /// <param name="onlyReads">True if the function must have the flag <c>no-writes</c>.</param>
     public void Run(ref Execution x, CompiledScript library, string name, bool onlyReads)
     {
-        var whole = x.BeginWhole();
-        _machine.Begin(LuaLimits.None, x.Chance);
+        var scope = x.BeginAtomic();
+        _machine.Begin(LuaLimits.None, x.RandomSeed);
         LuaValue keys = KeysOf(x.Arguments);
         LuaValue arguments = ArgumentsOf(x.Arguments);
-        x.Lend(_calls.Loan);
+        x.CopyTo(_calls.Context);
         _calls.Begin(onlyReads: true);
         Limit(x);
         var outcome = _calls.Register(_machine, library.Lua!, out var functions);
         var function = functions.Find(function => function.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
         if (function is null)
         {
-            Complete(ref x, whole, outcome, library, name);
+            Complete(ref x, scope, outcome, library, name);
             return;
         }
 
         if (onlyReads && !function.OnlyReads)
         {
-            x.EndWhole(whole);
-            x.Reply.Error(WritesInSpite);
+            x.EndAtomic(scope);
+            x.Reply.Error(WriteScriptInReadOnlyCommand);
             return;
         }
 
         _calls.Begin(function.OnlyReads);
-        Complete(ref x, whole, _machine.Run(function.Callback, keys, arguments), library, name);
+        Complete(ref x, scope, _machine.Run(function.Callback, keys, arguments), library, name);
     }
 
-    public const string WritesInSpite = "ERR Can not execute a script with write flag using *_ro command.";
+    public const string WriteScriptInReadOnlyCommand = "ERR Can not execute a script with write flag using *_ro command.";
 
-    /// <summary>The functions of a library; null when something is wrong with it, and then that is answered.</summary>
+    /// <summary>Returns the functions that a library registers. On failure, it replies with the error and returns null.</summary>
     public List<RegisteredFunction>? FunctionsOf(ref Execution x, CompiledScript library)
     {
         _machine.Begin(LuaLimits.None);
         _calls.Begin(onlyReads: true);
         Limit(x);
         var outcome = _calls.Register(_machine, library.Lua!, out var functions);
-        x.Spend(outcome.Steps * WorkBytesOfStep);
+        x.ChargeBytes(outcome.Steps * WorkPerStep);
         if (outcome.IsReturned && functions.Count > 0) return functions;
         x.Reply.Error(outcome.IsReturned
             ? "ERR No functions registered"
@@ -105,47 +105,47 @@ internal sealed class ScriptEngine
 
     private void Limit(in Execution x)
     {
-        var bytes = Math.Min(x.WorkLeft, x.WholeWorkMax);
-        _machine.Limit(new LuaLimits(bytes / WorkBytesOfStep, bytes) { Prices = ScriptLimit.PricesIn(x) });
+        var bytes = Math.Min(x.WorkLeft, x.AtomicWorkMax);
+        _machine.Limit(new LuaLimits(bytes / WorkPerStep, bytes) { Prices = ScriptLimit.PricesIn(x) });
     }
 
-    /// <summary>Answers what a script returned, or takes back what it did when that was too much.</summary>
-    /// <param name="function">The name of the one that ran, in a library.</param>
-    private void Complete(ref Execution x, in Whole whole, in LuaOutcome outcome, CompiledScript script, string? function = null)
+    /// <summary>Replies with the result of a script, or rolls the script back if it exceeded its budget.</summary>
+    /// <param name="function">The name of the function that ran, if the script is a library.</param>
+    private void Complete(ref Execution x, in AtomicScope scope, in LuaOutcome outcome, CompiledScript script, string? function = null)
     {
         var end = outcome;
         if (end.IsReturned)
         {
-            _calls.Answer = x.Reply;
-            end = _machine.Run(Answer, outcome.Value);
+            _calls.Output = x.Reply;
+            end = _machine.Run(WriteResult, outcome.Value);
         }
 
-        x.Spend(end.Steps * WorkBytesOfStep);
+        x.ChargeBytes(end.Steps * WorkPerStep);
         if (end.Status == LuaStatus.Stopped)
         {
-            x.EndWhole(whole, isTooMuch: true);
-            x.IsPutOff = true;
+            x.EndAtomic(scope, rollsBack: true);
+            x.IsDeferred = true;
             return;
         }
 
         if (end.Status == LuaStatus.Failed)
         {
-            x.Reply.Truncate(whole.Begin);
+            x.Reply.Truncate(scope.Begin);
             x.Reply.Error($"{ScriptReplies.TextOf(end)} script: {function ?? script.Id.ToString()}, on @{script.Name}:{end.Line}.");
         }
 
-        if (x.EndWhole(whole, isTooMuch: end.Status is LuaStatus.OutOfSteps or LuaStatus.OutOfMemory)) return;
-        x.Reply.Error(TooMuch);
-        x.IsPutOff = !x.IsInLog;
+        if (x.EndAtomic(scope, rollsBack: end.Status is LuaStatus.OutOfSteps or LuaStatus.OutOfMemory)) return;
+        x.Reply.Error(BudgetExceeded);
+        x.IsDeferred = !x.IsInLog;
     }
 
     private LuaTable KeysOf(RequestArguments arguments)
     {
-        _calls.Loan.Keys.Clear();
-        return ListOf(arguments, 3, ScriptOperation.BehindKeys(arguments), _calls.Loan.Keys);
+        _calls.Context.Keys.Clear();
+        return ListOf(arguments, 3, ScriptOperation.EndOfKeys(arguments), _calls.Context.Keys);
     }
 
-    private LuaTable ArgumentsOf(RequestArguments arguments) => ListOf(arguments, ScriptOperation.BehindKeys(arguments), arguments.Count);
+    private LuaTable ArgumentsOf(RequestArguments arguments) => ListOf(arguments, ScriptOperation.EndOfKeys(arguments), arguments.Count);
 
     private LuaTable ListOf(RequestArguments arguments, int from, int to, List<LuaString>? also = null)
     {

@@ -9,8 +9,8 @@ public abstract class ScriptEnvelope : Operation
     private protected const string Malformed = "ERR malformed script";
 
     private protected ScriptEnvelope(int code, string line, string summary) : base(
-        code, "scripting", line, summary, CommandFlags.Write | CommandFlags.Script | CommandFlags.Varies | CommandFlags.Composed,
-        KeyPlaces.WholeStore)
+        code, "scripting", line, summary, CommandFlags.Write | CommandFlags.Script | CommandFlags.Nondeterministic | CommandFlags.Composed,
+        KeySpec.WholeStore)
     {
     }
 
@@ -28,7 +28,7 @@ public abstract class ScriptEnvelope : Operation
     {
         var script = arguments[1];
         return new OperationReader().TryRead(ref script, out var command) && script.IsEmpty && command.Operation is ScriptOperation
-            ? command.Operation.Objection(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level)
+            ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level)
             : Malformed;
     }
 
@@ -37,12 +37,12 @@ public abstract class ScriptEnvelope : Operation
     private protected static void RunScript(ref Execution x, User? caller)
     {
         var command = ScriptIn(x.Arguments);
-        var isPart = x.MayWriteAnyKey;
+        var outerMayWriteAnyKey = x.MayWriteAnyKey;
         x.MayWriteAnyKey = true;
         x.Caller = caller;
         x.Enter(command);
         command.Operation.Apply(ref x);
         x.Caller = null;
-        x.MayWriteAnyKey = isPart;
+        x.MayWriteAnyKey = outerMayWriteAnyKey;
     }
 }

@@ -5,10 +5,10 @@ using System.Security.Cryptography;
 namespace AkkaKv.Core.Operations.Scripts;
 
 /// <summary>
-/// The SHA-1 of a script's source, by which clients call it. Two sources with one of these can be made, at great cost: so it finds scripts
-/// and never proves that they are the same.
+/// The SHA-1 of a script's source, by which clients call it. Collisions can be constructed, so it is used to find scripts and never to
+/// prove that they are equal.
 /// </summary>
-internal readonly record struct ScriptId(UInt128 Head, uint Tail)
+internal readonly record struct ScriptId(UInt128 Prefix, uint Suffix)
 {
     public const int Length = 20;
 
@@ -20,30 +20,30 @@ internal readonly record struct ScriptId(UInt128 Head, uint Tail)
         return FromBytes(hash);
     }
 
-    /// <summary>Reads 40 hexadecimal digits in any case.</summary>
+    /// <summary>Parses 40 hexadecimal digits in either case.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out ScriptId id)
     {
         Span<byte> hash = stackalloc byte[Length];
-        var isGood = text.Length == 2 * Length;
-        for (var i = 0; i < Length && isGood; i++)
+        var isValid = text.Length == 2 * Length;
+        for (var i = 0; i < Length && isValid; i++)
         {
             var (high, low) = (Digit(text[2 * i]), Digit(text[(2 * i) + 1]));
-            isGood = (high | low) <= 0xF;
+            isValid = (high | low) <= 0xF;
             hash[i] = (byte)((high << 4) | low);
         }
 
-        id = isGood ? FromBytes(hash) : default;
-        return isGood;
+        id = isValid ? FromBytes(hash) : default;
+        return isValid;
     }
 
-    /// <summary>The hash itself.</summary>
+    /// <summary>Copies the 20 bytes of the hash.</summary>
     public void CopyTo(Span<byte> target)
     {
-        BinaryPrimitives.WriteUInt128BigEndian(target, Head);
-        BinaryPrimitives.WriteUInt32BigEndian(target[16..], Tail);
+        BinaryPrimitives.WriteUInt128BigEndian(target, Prefix);
+        BinaryPrimitives.WriteUInt32BigEndian(target[16..], Suffix);
     }
 
-    /// <summary>40 hexadecimal digits.</summary>
+    /// <summary>Returns 40 hexadecimal digits.</summary>
     public override string ToString()
     {
         Span<byte> hash = stackalloc byte[Length];
@@ -54,11 +54,11 @@ internal readonly record struct ScriptId(UInt128 Head, uint Tail)
     public static ScriptId FromBytes(ReadOnlySpan<byte> hash) =>
         new(BinaryPrimitives.ReadUInt128BigEndian(hash), BinaryPrimitives.ReadUInt32BigEndian(hash[16..]));
 
-    private static int Digit(byte letter) => letter switch
+    private static int Digit(byte character) => character switch
     {
-        >= (byte)'0' and <= (byte)'9' => letter - '0',
-        >= (byte)'a' and <= (byte)'f' => letter - 'a' + 10,
-        >= (byte)'A' and <= (byte)'F' => letter - 'A' + 10,
+        >= (byte)'0' and <= (byte)'9' => character - '0',
+        >= (byte)'a' and <= (byte)'f' => character - 'a' + 10,
+        >= (byte)'A' and <= (byte)'F' => character - 'A' + 10,
         _ => 0x10,
     };
 }

@@ -43,10 +43,10 @@ public sealed class ScriptInContext() : ScriptEnvelope(
 
     internal override void Run(ref Execution x)
     {
-        x.Spend(x[3].Length);
+        x.ChargeBytes(x[3].Length);
         var caller = x[2].IsEmpty ? null : CallerOf(x, Encoding.Latin1.GetString(x[2]));
         var counts = x[4].IsEmpty ? null : new SubscriberCounts(x[4], ScriptIn(x.Arguments).Arguments);
-        x.Visit(counts?.Count ?? 0);
+        x.ChargeElements(counts?.Count ?? 0);
         x.Scripts.Subscribers = counts;
         RunScript(ref x, caller);
         x.Scripts.Subscribers = null;

@@ -5,10 +5,10 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
-/// <summary>Makes values of Lua from replies, and replies from values, as Redis does.</summary>
+/// <summary>Converts between replies and Lua values, as Redis does.</summary>
 internal static class ScriptReplies
 {
-    /// <summary>Arrays within arrays; what is deeper is an error. With one around it, as EXEC answers, clients can still read it.</summary>
+    /// <summary>The deepest nesting of arrays; deeper ones become errors. It leaves room for the array that EXEC adds.</summary>
     private const int DepthMax = ReplyScanner.DepthMax - 2;
 
     private static readonly LuaValue OkField = "ok";
@@ -21,11 +21,11 @@ internal static class ScriptReplies
     private static readonly LuaValue StringField = "string";
     private static readonly LuaValue FormatField = "format";
 
-    /// <summary>What a script gets for an error.</summary>
+    /// <summary>Creates the table that represents an error.</summary>
     public static LuaValue Error(ref LuaCall call, string text) =>
         Table(ref call, ErrorField, call.NewString(Encoding.UTF8.GetBytes(text)));
 
-    /// <summary>Takes one reply from the front of what a <see cref="ReplyWriter"/> of either version wrote.</summary>
+    /// <summary>Takes one RESP2 or RESP3 reply from the front of what a <see cref="ReplyWriter"/> wrote.</summary>
     public static LuaValue Read(ref LuaCall call, scoped ref ReadOnlySpan<byte> replies)
     {
         var end = replies.IndexOf((byte)'\n') + 1;
@@ -75,12 +75,12 @@ internal static class ScriptReplies
         }
     }
 
-    /// <summary>Writes what a script returned. The script pays for it: a table may be in another one many times.</summary>
-    /// <param name="isResp3">The script has asked for RESP3, which has truths.</param>
+    /// <summary>Writes a script's result. The script is charged for it, because one table can occur in another many times.</summary>
+    /// <param name="isResp3">True if the script selected RESP3, which has booleans.</param>
     public static void Write(ref LuaCall call, LuaValue value, ReplyWriter reply, bool isResp3, int depth = 0)
     {
         call.Work(2);
-        if (value.TryGetString(out var text)) reply.Bulk(Paid(ref call, text));
+        if (value.TryGetString(out var text)) reply.Bulk(Charged(ref call, text));
         else if (value.TryGetNumber(out var number)) reply.Integer(ToInteger(number));
         else if (value.TryGetTable(out var table)) Write(ref call, table, reply, isResp3, depth);
         else if (value.Type == LuaType.Boolean && isResp3) reply.Boolean(value.IsTrue);
@@ -88,7 +88,7 @@ internal static class ScriptReplies
         else reply.Null();
     }
 
-    /// <summary>What an error says that nothing caught.</summary>
+    /// <summary>Returns the text of an uncaught error.</summary>
     public static string TextOf(in LuaOutcome outcome)
     {
         if (outcome.Value.TryGetTable(out var table) && table[ErrorField].TryGetString(out var error)) return error.ToString();
@@ -100,23 +100,23 @@ internal static class ScriptReplies
         call.Work(8);
         if (table[ErrorField].TryGetString(out var error))
         {
-            reply.Error(Encoding.UTF8.GetString(Paid(ref call, error)));
+            reply.Error(Encoding.UTF8.GetString(Charged(ref call, error)));
         }
         else if (table[OkField].TryGetString(out var ok))
         {
-            reply.SimpleString(WithoutLineEnds(Paid(ref call, ok)));
+            reply.SimpleString(WithoutLineEnds(Charged(ref call, ok)));
         }
         else if (table[DoubleField].TryGetNumber(out var number))
         {
-            DoubleText.Write(reply, number, ((ScriptCalls)call.Host!).Loan.RulesLevel);
+            DoubleText.Write(reply, number, ((ScriptCalls)call.Host!).Context.RulesLevel);
         }
         else if (table[BigNumberField].TryGetString(out var large))
         {
-            reply.BigNumber(WithoutLineEnds(Paid(ref call, large)));
+            reply.BigNumber(WithoutLineEnds(Charged(ref call, large)));
         }
         else if (table[VerbatimField].TryGetTable(out var verbatim) && verbatim[StringField].TryGetString(out var text))
         {
-            reply.Verbatim(Encoding.UTF8.GetString(Paid(ref call, text)));
+            reply.Verbatim(Encoding.UTF8.GetString(Charged(ref call, text)));
         }
         else if (depth == DepthMax)
         {
@@ -138,7 +138,7 @@ internal static class ScriptReplies
         }
     }
 
-    /// <summary>A list ends in front of its first nil.</summary>
+    /// <summary>An array ends before its first nil.</summary>
     private static void WriteList(ref LuaCall call, LuaTable table, ReplyWriter reply, bool isResp3, int depth)
     {
         var count = 0;
@@ -164,9 +164,9 @@ internal static class ScriptReplies
         return count;
     }
 
-    private static ReadOnlySpan<byte> Paid(ref LuaCall call, LuaString text)
+    private static ReadOnlySpan<byte> Charged(ref LuaCall call, LuaString text)
     {
-        call.Work(text.Length / ScriptEngine.WorkBytesOfStep);
+        call.Work(text.Length / ScriptEngine.WorkPerStep);
         return text.Span;
     }
 
@@ -184,7 +184,7 @@ internal static class ScriptReplies
         return table;
     }
 
-    /// <summary>As the processors do it on which Redis runs mostly: what is no 64-bit integer is the smallest one.</summary>
+    /// <summary>Converts as Redis does on x86: a number outside the 64-bit range becomes the smallest integer.</summary>
     private static long ToInteger(double number) => number is >= long.MinValue and < -(double)long.MinValue ? (long)number : long.MinValue;
 
     private static double DoubleOf(ReadOnlySpan<byte> text) =>

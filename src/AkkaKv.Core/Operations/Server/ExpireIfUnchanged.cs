@@ -4,8 +4,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Server;
 
 /// <summary>
-/// Removes the key if it still has the version and the stamp has reached its expiry (rule R14): what nobody can see any more, which is why
-/// it counts as a read.
+/// Removes a key if it still has the version and the entry's timestamp has reached its expiry (rule R14). No client can see the key by
+/// then, so the command counts as a read.
 /// </summary>
 internal sealed class ExpireIfUnchanged() : RemovalIfUnchanged(
     60, "EXPIREIFUNCHANGED key version", "Removes an expired key.", CommandFlags.ReadOnly)
@@ -13,15 +13,15 @@ internal sealed class ExpireIfUnchanged() : RemovalIfUnchanged(
     internal override void Run(ref Execution x) => x.Reply.Integer(x.Expire(x[1], x.Integer(2)) ? 1 : 0);
 }
 
-/// <summary>Removes the key if it still has the version (rule R23).</summary>
-internal sealed class EvictIfUnchanged() : RemovalIfUnchanged(125, "EVICTIFUNCHANGED key version", "Removes a key to make room.")
+/// <summary>Evicts a key if it still has the version (rule R23).</summary>
+internal sealed class EvictIfUnchanged() : RemovalIfUnchanged(125, "EVICTIFUNCHANGED key version", "Evicts a key.")
 {
     internal override void Run(ref Execution x) => x.Reply.Integer(x.Evict(x[1], x.Integer(2)) ? 1 : 0);
 }
 
-/// <summary>What the leader's server proposes to remove. Answers 1 if it was, otherwise 0.</summary>
+/// <summary>A removal that the leader's server proposes. It replies 1 if the key was removed, otherwise 0.</summary>
 internal abstract class RemovalIfUnchanged(int code, string line, string summary, CommandFlags flags = CommandFlags.None) : Operation(
-    code, "server", line, summary, CommandFlags.Internal | flags, KeyPlaces.One)
+    code, "server", line, summary, CommandFlags.Internal | flags, KeySpec.One)
 {
     public static void Write<T>(OperationWriter writer, Item item, int database)
         where T : RemovalIfUnchanged

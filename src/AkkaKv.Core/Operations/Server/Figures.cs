@@ -3,14 +3,14 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Server;
 
 internal sealed class DbSize() : Operation(
-    58, "server", "DBSIZE", "Counts the keys.", CommandFlags.ReadOnly | CommandFlags.Fast, KeyPlaces.WholeStore)
+    58, "server", "DBSIZE", "Counts the keys.", CommandFlags.ReadOnly | CommandFlags.Fast, KeySpec.WholeStore)
 {
     internal override void Run(ref Execution x) => x.Reply.Integer(x.KeyCount);
 }
 
 internal sealed class MemoryUsage() : Operation(
     59, "server", "MEMORY|USAGE key [SAMPLES count]", "Returns the bytes that a key takes in memory.",
-    CommandFlags.ReadOnly | CommandFlags.Measures, KeyPlaces.OneOfSubcommand)
+    CommandFlags.ReadOnly | CommandFlags.ReturnsSize, KeySpec.OneOfSubcommand)
 {
     public override string? Check(RequestArguments arguments) => arguments.Count switch
     {

@@ -20,18 +20,18 @@ internal sealed class FlushDb() : FlushOperation(57, "FLUSHDB [ASYNC|SYNC]", "Re
     }
 }
 
-/// <summary>Costs the same however many keys there are.</summary>
+/// <summary>A flush takes constant time, however many keys there are.</summary>
 internal abstract class FlushOperation(int code, string line, string summary) : Operation(
-    code, "server", line, summary, CommandFlags.Write | CommandFlags.Dangerous, KeyPlaces.WholeStore)
+    code, "server", line, summary, CommandFlags.Write | CommandFlags.Dangerous, KeySpec.WholeStore)
 {
     public sealed override string? Check(RequestArguments arguments) =>
         arguments.Count == 1 || (arguments.Count == 2 && (arguments.Is(1, "ASYNC"u8) || arguments.Is(1, "SYNC"u8))) ? null : Errors.Syntax;
 }
 
-/// <summary>At one moment, whatever they hold; clients go on with the number that they have chosen.</summary>
+/// <summary>Swaps two databases atomically and in constant time. Clients keep the database number that they selected.</summary>
 internal sealed class SwapDb() : Operation(
-    65, "server", "SWAPDB index1 index2", "Has two databases change places.",
-    CommandFlags.Write | CommandFlags.Dangerous | CommandFlags.Fast, KeyPlaces.WholeStore)
+    65, "server", "SWAPDB index1 index2", "Swaps two databases.",
+    CommandFlags.Write | CommandFlags.Dangerous | CommandFlags.Fast, KeySpec.WholeStore)
 {
     public override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[1], out _) ? "ERR invalid first DB index"

@@ -2,9 +2,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Server;
 
-/// <summary>All servers know the commands of this feature level, so they may be in the log from here on (rule R22).</summary>
+/// <summary>Records that all servers support a feature level, so that later entries may use it (rule R22).</summary>
 internal sealed class RaiseLevel() : Operation(
-    120, "server", "RAISELEVEL level", "Lets newer commands in.", CommandFlags.Internal, KeyPlaces.None)
+    120, "server", "RAISELEVEL level", "Raises the feature level.", CommandFlags.Internal, KeySpec.None)
 {
     public static void Write(OperationWriter writer, int level)
     {

@@ -2,9 +2,11 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Server;
 
-/// <summary>Creates a session for one incarnation of a server (rule R9). Answers its id; the same one when repeated.</summary>
+/// <summary>
+/// Creates the session of one incarnation of a server (rule R9) and replies with its id. A repeated request gets the same id.
+/// </summary>
 internal sealed class OpenSession() : Operation(
-    61, "server", "OPENSESSION slot incarnation", "Opens a session.", CommandFlags.Internal, KeyPlaces.None)
+    61, "server", "OPENSESSION slot incarnation", "Opens a session.", CommandFlags.Internal, KeySpec.None)
 {
     public static void Write(OperationWriter writer, ReplicaId slot, long incarnation)
     {
@@ -22,9 +24,9 @@ internal sealed class OpenSession() : Operation(
         x.Reply.Integer(x.Sessions!.Open(new ReplicaId((byte)x.Integer(1)), x.Integer(2)));
 }
 
-/// <summary>Ends a session that its server will not use again. Answers 1 if it existed, otherwise 0.</summary>
+/// <summary>Ends a session that its server will not use again. It replies 1 if the session existed, otherwise 0.</summary>
 internal sealed class CloseSession() : Operation(
-    62, "server", "CLOSESESSION session", "Closes a session.", CommandFlags.Internal, KeyPlaces.None)
+    62, "server", "CLOSESESSION session", "Closes a session.", CommandFlags.Internal, KeySpec.None)
 {
     public override string? Check(RequestArguments arguments) => RespNumber.TryParse(arguments[1], out _) ? null : Errors.NotAnInteger;
 

@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Operations.Server;
 
 /// <summary>Replies with the largest chunk that the client's server accepts.</summary>
 internal sealed class StageBegin() : StageOperation(
-    440, "BEGIN id [REPLACE]", "Opens a hidden staging area for a restore or an import, and drops any other.", CommandFlags.Grows)
+    440, "BEGIN id [REPLACE]", "Opens a hidden staging area for a restore or an import, and drops any other.", CommandFlags.GrowsValue)
 {
     /// <summary>A chunk of this size travels like any short request (<see cref="Limits.ShortRequestBytesMax"/>).</summary>
     private const int ChunkBytes = 240 * 1024;
@@ -54,7 +54,7 @@ internal sealed class StageAppend() : StageOperation(
 /// </summary>
 internal sealed class StageCommit() : StageOperation(
     442, "COMMIT id length checksum [HOLD|USERS rules]", "Atomically replaces all data with that of a staging area.",
-    CommandFlags.ChangesUsers, KeyPlaces.WholeStore)
+    CommandFlags.ChangesUsers, KeySpec.WholeStore)
 {
     public override string? Check(RequestArguments arguments)
     {
@@ -64,7 +64,7 @@ internal sealed class StageCommit() : StageOperation(
         return base.Check(arguments) ?? CheckNumber(arguments[3]) ?? CheckNumber(arguments[4]);
     }
 
-    public override Declaration? ImpliedCommand(RequestArguments arguments) =>
+    public override CommandSpec? ImpliedCommand(RequestArguments arguments) =>
         ReplacesUsers(arguments) ? OperationTable.Get<SetUser>() : null;
 
     private protected override void Run(ref Execution x, StagingState staging, long id)
@@ -111,7 +111,7 @@ internal sealed class StageEnd() : StageOperation(444, "END id", "Drops an uncom
 
 /// <summary>Makes an idle log reach the deadline of staging. The timestamp of the entry does the work.</summary>
 internal sealed class ExpireStaging() : Operation(
-    445, "server", "EXPIRESTAGING", "Drops an abandoned staging area.", CommandFlags.Internal, KeyPlaces.None)
+    445, "server", "EXPIRESTAGING", "Drops an abandoned staging area.", CommandFlags.Internal, KeySpec.None)
 {
     public override int Level => FeatureLevel.V3;
 
@@ -124,7 +124,7 @@ internal abstract class StageOperation : Operation
     private protected const string NoSuchArea = "ERR no such staging area: it timed out, or another restore or import has replaced it";
 
     private protected StageOperation(
-        int code, string line, string summary, CommandFlags flags = CommandFlags.None, KeyPlaces keys = default)
+        int code, string line, string summary, CommandFlags flags = CommandFlags.None, KeySpec keys = default)
         : base(
             code, "server", "STAGE|" + line, summary,
             flags | CommandFlags.Write | CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.NoMulti | CommandFlags.Staging, keys)

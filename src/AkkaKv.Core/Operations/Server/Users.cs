@@ -4,8 +4,8 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Server;
 
-/// <summary>Makes or changes a user. Passwords come as hashes.</summary>
-internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users username [rule ...]", "Makes or changes a user.")
+/// <summary>Creates or changes a user. Passwords are logged as hashes.</summary>
+internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users username [rule ...]", "Creates or changes a user.")
 {
     private const int RulesMax = 1024;
     private const int RuleBytesMax = 64 * 1024;
@@ -24,10 +24,10 @@ internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users usernam
     private protected override void Change(ref Execution x, UserList users)
     {
         var name = Encoding.Latin1.GetString(x[3]);
-        var words = new string[x.Count - 4];
-        for (var i = 0; i < words.Length; i++) words[i] = Encoding.Latin1.GetString(x[i + 4]);
+        var tokens = new string[x.Count - 4];
+        for (var i = 0; i < tokens.Length; i++) tokens[i] = Encoding.Latin1.GetString(x[i + 4]);
         var user = users.Find(name) ?? new User(name);
-        var problem = UserList.Join(words, out var rules) ?? user.Change(rules, out user);
+        var problem = UserList.Join(tokens, out var rules) ?? user.Change(rules, out user);
         var changed = problem is null ? users.With(user) : users;
         if (changed.IsTooLong) problem = "there are too many users";
         if (problem is not null)
@@ -67,7 +67,7 @@ internal sealed class DeleteUser() : UsersOperation(371, "ACL|DELUSER users user
     }
 }
 
-internal sealed class LoadUsers() : UsersOperation(372, "ACL|LOAD users", "Has other users in place of all that there are.")
+internal sealed class LoadUsers() : UsersOperation(372, "ACL|LOAD users", "Replaces all users.")
 {
     private protected override void Change(ref Execution x, UserList users)
     {
@@ -77,12 +77,12 @@ internal sealed class LoadUsers() : UsersOperation(372, "ACL|LOAD users", "Has o
 }
 
 /// <summary>
-/// What commands about users become in the log. The first argument behind the name are the users whom the origin's configuration names:
-/// they count as long as nobody has changed any.
+/// The logged form of an ACL command. The first argument lists the users in the origin's configuration, which apply until the first change
+/// to any user.
 /// </summary>
 internal abstract class UsersOperation(int code, string line, string summary) : Operation(
     code, "server", line, summary,
-    CommandFlags.Write | CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.Composed | CommandFlags.ChangesUsers, KeyPlaces.None)
+    CommandFlags.Write | CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.Composed | CommandFlags.ChangesUsers, KeySpec.None)
 {
     public override string? Check(RequestArguments arguments) =>
         UserList.Read(Encoding.Latin1.GetString(arguments[2]), out _) is { } problem ? "ERR " + problem : null;
@@ -90,7 +90,7 @@ internal abstract class UsersOperation(int code, string line, string summary) : 
     internal sealed override void Run(ref Execution x)
     {
         var users = x.Users;
-        x.Visit(x[2].Length / Limits.ElementBytes);
+        x.ChargeElements(x[2].Length / Limits.ElementBytes);
         if (users is null) Invariant.Holds(UserList.Read(Encoding.Latin1.GetString(x[2]), out users) is null);
         Change(ref x, users!);
     }

@@ -5,11 +5,11 @@ namespace AkkaKv.Core.Operations.Sets;
 /// <summary>Answers how many of the members are new.</summary>
 internal sealed class SAdd() : Operation(
     180, "set", "SADD key member [member ...]", "Adds members to a set.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SetValue>(x[1], out var target, out var set, out var writer)) return;
+        if (!x.TryLookupForWrite<SetValue>(x[1], out var target, out var set, out var writer)) return;
         var before = set.Count;
         set = set.Add(x.Arguments.From(2), writer);
         x.Write(target, set, set.Count - before);
@@ -19,11 +19,11 @@ internal sealed class SAdd() : Operation(
 
 /// <summary>Answers how many of the members were there.</summary>
 internal sealed class SRem() : Operation(
-    181, "set", "SREM key member [member ...]", "Removes members from a set.", CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+    181, "set", "SREM key member [member ...]", "Removes members from a set.", CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SetValue>(x[1], out var target, out var set, out var writer)) return;
+        if (!x.TryLookupForWrite<SetValue>(x[1], out var target, out var set, out var writer)) return;
         var before = set.Count;
         set = set.Remove(x.Arguments.From(2), writer);
         x.Write(target, set, before - set.Count);
@@ -33,18 +33,18 @@ internal sealed class SRem() : Operation(
 
 internal sealed class SMove() : Operation(
     182, "set", "SMOVE source destination member", "Moves a member from one set to another.", CommandFlags.Write | CommandFlags.Fast,
-    KeyPlaces.FromAndTo)
+    KeySpec.SourceAndDestination)
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SetValue>(x[1], out var source, out var from)) return;
+        if (!x.TryLookupForWrite<SetValue>(x[1], out var source, out var from)) return;
         if (from.IsEmpty)
         {
             x.Reply.Integer(0); // Whatever the other key holds.
             return;
         }
 
-        if (!x.TryAim<SetValue>(x[2], out var target, out var to)) return;
+        if (!x.TryLookupForWrite<SetValue>(x[2], out var target, out var to)) return;
         var member = from.Members.Find(x[3]);
         if (member.IsFound && !x[1].SequenceEqual(x[2]))
         {
@@ -59,8 +59,8 @@ internal sealed class SMove() : Operation(
 }
 
 internal sealed class SIsMember() : Operation(
-    183, "set", "SISMEMBER key member", "Says if a set has a member.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures,
-    KeyPlaces.One)
+    183, "set", "SISMEMBER key member", "Says if a set has a member.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -70,7 +70,7 @@ internal sealed class SIsMember() : Operation(
 
 internal sealed class SMIsMember() : Operation(
     184, "set", "SMISMEMBER key member [member ...]", "Says which of several members a set has.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -81,8 +81,8 @@ internal sealed class SMIsMember() : Operation(
 }
 
 internal sealed class SCard() : Operation(
-    185, "set", "SCARD key", "Counts the members of a set.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures,
-    KeyPlaces.One)
+    185, "set", "SCARD key", "Counts the members of a set.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -91,7 +91,7 @@ internal sealed class SCard() : Operation(
 }
 
 internal sealed class SMembers() : Operation(
-    186, "set", "SMEMBERS key", "Returns all members of a set.", CommandFlags.ReadOnly, KeyPlaces.One)
+    186, "set", "SMEMBERS key", "Returns all members of a set.", CommandFlags.ReadOnly, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -110,7 +110,7 @@ internal static class SetReplies
 {
     public static void Members(this ref Execution x, SetValue set)
     {
-        x.Visit(set.Count);
+        x.ChargeElements(set.Count);
         x.Reply.Set((int)set.Count);
         x.Bulks(set.Elements.First, set.Count, Names.HashBytes);
     }

@@ -6,23 +6,23 @@ namespace AkkaKv.Core.Operations.Sets;
 /// <summary>With a negative count a member may come several times.</summary>
 internal sealed class SRandMember() : Operation(
     188, "set", "SRANDMEMBER key [count]", "Returns some members of a set.",
-    CommandFlags.ReadOnly | CommandFlags.Varies | CommandFlags.TakesLong, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Nondeterministic | CommandFlags.Slow, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
-        arguments.Count > 3 ? Errors.Syntax : Chances.CheckCount(arguments, 2);
+        arguments.Count > 3 ? Errors.Syntax : DeterministicRandom.CheckCount(arguments, 2);
 
-    public override bool AsksForMuch(RequestArguments arguments) => Chances.IsLargeCount(arguments, 2);
+    public override bool IsExpensiveRead(RequestArguments arguments) => DeterministicRandom.IsLargeCount(arguments, 2);
 
     internal override void Run(ref Execution x)
     {
-        if (x.TryFind<SetValue>(x[1], out var set)) x.Some(set.Elements, places: null);
+        if (x.TryFind<SetValue>(x[1], out var set)) x.RandomElements(set.Elements, liveIndexes: null);
     }
 }
 
 /// <summary>All replicas remove the same members: chance comes from the place of the command in the log.</summary>
 internal sealed class SPop() : Operation(
     189, "set", "SPOP key [count]", "Removes some members from a set and returns them.", CommandFlags.Write | CommandFlags.Fast,
-    KeyPlaces.One)
+    KeySpec.One)
 {
     /// <summary>Looks at an element that take as long as removing one.</summary>
     private const int WorkOfRemoval = 32;
@@ -34,7 +34,7 @@ internal sealed class SPop() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SetValue>(x[1], out var target, out var set)) return;
+        if (!x.TryLookupForWrite<SetValue>(x[1], out var target, out var set)) return;
         var size = set.Count;
         var count = x.Count == 2 ? Math.Min(1, size) : Math.Min(x.Integer(2), size);
         if (x.Count == 3 && count == size)
@@ -44,16 +44,16 @@ internal sealed class SPop() : Operation(
             return;
         }
 
-        if (!x.TryVisit(Math.Min(WorkOfRemoval * count, 2 * (size + count)))) return;
+        if (!x.TryChargeElements(Math.Min(WorkOfRemoval * count, 2 * (size + count)))) return;
         if (x.Count == 2 && count == 0) x.Reply.Null();
         else if (x.Count == 3) x.Reply.Set((int)count);
         if (count == 0) return;
 
-        var chosen = new Chances(x.Chance).Distinct(count, size);
+        var chosen = new DeterministicRandom(x.RandomSeed).NextDistinct(count, size);
         var (member, place) = (set.Elements.At(chosen[0]), chosen[0]);
         foreach (var number in chosen)
         {
-            if (number - place > Elements.WorkOfLookup) (member, place) = (set.Elements.At(number), number);
+            if (number - place > ElementReplies.WorkOfLookup) (member, place) = (set.Elements.At(number), number);
             for (; place < number; place++) member.MoveNext();
             x.Reply.Bulk(Names.At(member));
         }

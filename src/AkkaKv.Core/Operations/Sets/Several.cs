@@ -26,7 +26,7 @@ internal sealed class SDiffStore() : SetStore(
     195, "SDIFFSTORE", "Stores what is in the first of several sets alone.", SetOperation.Difference);
 
 internal abstract class SetRead(int code, string name, string summary, SetOperation operation) : Operation(
-    code, "set", name + " key [key ...]", summary, CommandFlags.ReadOnly, KeyPlaces.Every)
+    code, "set", name + " key [key ...]", summary, CommandFlags.ReadOnly, KeySpec.All)
 {
     internal sealed override void Run(ref Execution x)
     {
@@ -37,19 +37,19 @@ internal abstract class SetRead(int code, string name, string summary, SetOperat
 /// <summary>Answers how many members the result has. What the destination held before is gone.</summary>
 internal abstract class SetStore(int code, string name, string summary, SetOperation operation) : Operation(
     code, "set", name + " destination key [key ...]", summary, CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory,
-    KeyPlaces.Every with { Roles = KeyRoles.IntoFirst })
+    KeySpec.All with { Roles = KeyRoles.IntoFirst })
 {
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryCombine(2, x.Count, operation, out var result)) return;
-        x.Replace(x.Aim(x[1]), result);
+        x.Replace(x.LookupForWrite(x[1]), result);
         x.Reply.Integer(result.Count);
     }
 }
 
 internal sealed class SInterCard() : Operation(
     196, "set", "SINTERCARD numkeys key [key ...] [LIMIT limit]", "Counts what is in all of several sets.",
-    CommandFlags.ReadOnly | CommandFlags.MovableKeys, new KeyPlaces(2, 0, 1, CountAt: 1))
+    CommandFlags.ReadOnly | CommandFlags.MovableKeys, new KeySpec(2, 0, 1, CountAt: 1))
 {
     public override string? Check(RequestArguments arguments)
     {
@@ -90,7 +90,7 @@ file static class Combining
         var work = operation == SetOperation.Union ? 0 : SetAlgebra.WorkOf(sets[0], sets.AsSpan(1));
         for (var i = 0; i < sets.Length && operation == SetOperation.Union; i++) work += SetAlgebra.WorkOfMerge * sets[i].Count;
         if (operation == SetOperation.Union) work *= BitOperations.Log2((uint)Math.Max(1, sets.Length - 1)) + 1; // Two by two.
-        if (!x.TryVisit(work)) return false;
+        if (!x.TryChargeElements(work)) return false;
         result = operation == SetOperation.Union
             ? SetAlgebra.Union(sets)
             : SetAlgebra.Choose(sets[0], sets.AsSpan(1), areInOthers: operation == SetOperation.Intersection, limit);

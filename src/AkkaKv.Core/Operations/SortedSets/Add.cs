@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Operations.SortedSets;
 internal sealed class ZAdd() : Operation(
     200, "sorted-set", "ZADD key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...]",
     "Adds members to a sorted set, or gives them other scores.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments)
     {
@@ -33,7 +33,7 @@ internal sealed class ZAdd() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
+        if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
         var options = AddOptions.Read(x.Arguments);
         var score = 0.0;
         var isPut = false;
@@ -55,7 +55,7 @@ internal sealed class ZAdd() : Operation(
 /// <summary>A member that is not there counts as 0.</summary>
 internal sealed class ZIncrBy() : Operation(
     201, "sorted-set", "ZINCRBY key increment member", "Adds to the score of a member.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     public const string ItsEvent = "zincr";
 
@@ -65,7 +65,7 @@ internal sealed class ZIncrBy() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
+        if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
         var score = FloatText.Read(x[2]);
         var member = set.Ranking.PlaceOf(x[3]);
         if (!AddOptions.Increment.TryDecide(ref x, member, ref score, out _, out var isChange)) return;
@@ -77,11 +77,11 @@ internal sealed class ZIncrBy() : Operation(
 /// <summary>Answers how many of the members were there.</summary>
 internal sealed class ZRem() : Operation(
     202, "sorted-set", "ZREM key member [member ...]", "Removes members from a sorted set.", CommandFlags.WriteOnly | CommandFlags.Fast,
-    KeyPlaces.One)
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
+        if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
         var before = set.Count;
         var rest = x.Count == 3 ? set.Remove(x[2], writer) : new SortedSetValue(set.Ranking.Remove(x.Arguments.From(2), 1));
         x.Write(target, rest, before - rest.Count);

@@ -9,7 +9,7 @@ internal sealed class ZPopMin() : PopOperation(222, "ZPOPMIN", "Removes and retu
 internal sealed class ZPopMax() : PopOperation(223, "ZPOPMAX", "Removes and returns the members with the highest scores.", isMax: true);
 
 internal abstract class PopOperation(int code, string name, string summary, bool isMax) : Operation(
-    code, "sorted-set", name + " key [count]", summary, CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    code, "sorted-set", name + " key [count]", summary, CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) =>
         arguments.Count > 3 ? Errors.Syntax
@@ -18,7 +18,7 @@ internal abstract class PopOperation(int code, string name, string summary, bool
 
     internal sealed override void Run(ref Execution x)
     {
-        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set)) return;
+        if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set)) return;
         var stretch = new Stretch(0, set.Count).Limit(0, x.Count == 2 ? 1 : x.Integer(2), isMax);
         if (!x.TryRemove(target, set, stretch)) return;
         if (x.Count == 2 && stretch.Count == 1)
@@ -43,7 +43,7 @@ internal sealed class ZMPop() : PopFromFirst(
 /// <summary>From the first sorted set that is not empty. Answers no array when all are.</summary>
 /// <param name="countAt">Where the client says how many sorted sets there are.</param>
 internal abstract class PopFromFirst(int code, string syntax, string summary, CommandFlags flags, int countAt) : Operation(
-    code, "sorted-set", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeyPlaces(countAt + 1, 0, 1, countAt))
+    code, "sorted-set", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeySpec(countAt + 1, 0, 1, countAt))
 {
     public override string? Check(RequestArguments arguments)
     {
@@ -62,7 +62,7 @@ internal abstract class PopFromFirst(int code, string syntax, string summary, Co
         var isMax = x.Arguments.Is(end, "MAX"u8);
         for (var i = countAt + 1; i < end; i++)
         {
-            if (!x.TryAim<SortedSetValue>(x[i], out var target, out var set)) return;
+            if (!x.TryLookupForWrite<SortedSetValue>(x[i], out var target, out var set)) return;
             if (set.IsEmpty) continue;
             var stretch = new Stretch(0, set.Count).Limit(0, x.Count == end + 1 ? 1 : x.Integer(end + 2), isMax);
             x.Event = isMax ? "zpopmax" : "zpopmin";
@@ -82,7 +82,7 @@ internal static class Removing
     /// <summary>Takes a stretch out of the set of a key; on false that is too much, and is answered.</summary>
     public static bool TryRemove(this ref Execution x, scoped in Target target, SortedSetValue set, Stretch stretch)
     {
-        if (!x.TryVisit(stretch.WorkOfParting(set.Count))) return false;
+        if (!x.TryChargeElements(stretch.WorkOfParting(set.Count))) return false;
         if (stretch.Count > 0) x.Write(target, set.Without(stretch), 1);
         return true;
     }

@@ -27,7 +27,7 @@ internal sealed class ZRevRangeByLex() : RangeOperation(
 
 internal abstract class RangeOperation(int code, string syntax, string summary, RangeKind? kind = null, bool? isReversed = null)
     : Operation(
-    code, "sorted-set", syntax, summary, CommandFlags.ReadOnly, KeyPlaces.One)
+    code, "sorted-set", syntax, summary, CommandFlags.ReadOnly, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) => RangeOptions.Read(arguments, 2, kind, isReversed).Error;
 
@@ -49,7 +49,7 @@ internal abstract class RangeOperation(int code, string syntax, string summary, 
 /// <summary>Answers how many members there are. What the destination held before is gone.</summary>
 internal sealed class ZRangeStore() : Operation(
     216, "sorted-set", "ZRANGESTORE destination source min max [BYSCORE|BYLEX] [REV] [LIMIT offset count]", "Stores a range of members.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.Two with { Roles = KeyRoles.IntoFirst })
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.Two with { Roles = KeyRoles.IntoFirst })
 {
     public override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
@@ -57,8 +57,8 @@ internal sealed class ZRangeStore() : Operation(
     {
         if (!x.TryFind<SortedSetValue>(x[2], out var set)) return;
         var stretch = Read(x.Arguments).Find(set, x.Arguments);
-        if (!x.TryVisit(stretch.WorkOfParting(set.Count))) return;
-        x.Replace(x.Aim(x[1]), set.Part(stretch));
+        if (!x.TryChargeElements(stretch.WorkOfParting(set.Count))) return;
+        x.Replace(x.LookupForWrite(x[1]), set.Part(stretch));
         x.Reply.Integer(stretch.Count);
     }
 
@@ -71,7 +71,7 @@ internal sealed class ZLexCount() : RangeCount(
     218, "ZLEXCOUNT", "Counts the members between two names, where all have one score.", RangeKind.Name);
 
 internal abstract class RangeCount(int code, string name, string summary, RangeKind kind) : Operation(
-    code, "sorted-set", name + " key min max", summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances, KeyPlaces.One)
+    code, "sorted-set", name + " key min max", summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) => RangeBounds.Check(kind, arguments[2], arguments[3]);
 
@@ -92,13 +92,13 @@ internal sealed class ZRemRangeByLex() : RangeRemoval(
 
 /// <summary>Answers how many members were removed.</summary>
 internal abstract class RangeRemoval(int code, string syntax, string summary, RangeKind kind) : Operation(
-    code, "sorted-set", syntax, summary, CommandFlags.WriteOnly, KeyPlaces.One)
+    code, "sorted-set", syntax, summary, CommandFlags.WriteOnly, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) => RangeBounds.Check(kind, arguments[2], arguments[3]);
 
     internal sealed override void Run(ref Execution x)
     {
-        if (!x.TryAim<SortedSetValue>(x[1], out var target, out var set)) return;
+        if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set)) return;
         var stretch = set.Find(kind, x[2], x[3]);
         if (!x.TryRemove(target, set, stretch)) return;
         x.Reply.Integer(stretch.Count);

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Operations.SortedSets;
 
 internal sealed class ZCard() : Operation(
     203, "sorted-set", "ZCARD key", "Counts the members of a sorted set.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -15,7 +15,7 @@ internal sealed class ZCard() : Operation(
 
 internal sealed class ZScore() : Operation(
     204, "sorted-set", "ZSCORE key member", "Returns the score of a member.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -25,7 +25,7 @@ internal sealed class ZScore() : Operation(
 
 internal sealed class ZMScore() : Operation(
     205, "sorted-set", "ZMSCORE key member [member ...]", "Returns the scores of several members.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -40,8 +40,8 @@ internal sealed class ZRank() : RankOperation(206, "ZRANK", "Returns how many me
 internal sealed class ZRevRank() : RankOperation(207, "ZREVRANK", "Returns how many members have more than a member.", isReversed: true);
 
 internal abstract class RankOperation(int code, string name, string summary, bool isReversed) : Operation(
-    code, "sorted-set", name + " key member [WITHSCORE]", summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances,
-    KeyPlaces.One)
+    code, "sorted-set", name + " key member [WITHSCORE]", summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost,
+    KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) =>
         arguments.Count > 4 ? Errors.WrongNumberOfArguments(Name)
@@ -68,13 +68,13 @@ internal abstract class RankOperation(int code, string name, string summary, boo
 /// <summary>With a negative count a member may come several times.</summary>
 internal sealed class ZRandMember() : Operation(
     208, "sorted-set", "ZRANDMEMBER key [count [WITHSCORES]]", "Returns some members of a sorted set.",
-    CommandFlags.ReadOnly | CommandFlags.Varies | CommandFlags.TakesLong, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Nondeterministic | CommandFlags.Slow, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => Chances.CheckCountWith(arguments, "WITHSCORES"u8);
+    public override string? Check(RequestArguments arguments) => DeterministicRandom.CheckCountWith(arguments, "WITHSCORES"u8);
 
     internal override void Run(ref Execution x)
     {
-        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.Some(set.Elements, places: null, SortedSetReplies.ScoreAt);
+        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.RandomElements(set.Elements, liveIndexes: null, SortedSetReplies.ScoreAt);
     }
 }
 
@@ -83,10 +83,10 @@ internal sealed class ZScan() : ElementScan<SortedSetValue>(
     "NOSCORES")
 {
     /// <summary>A text in both versions of the protocol.</summary>
-    protected override void WriteValue(ref Execution x, in Place place)
+    protected override void WriteValue(ref Execution x, in Place position)
     {
         Span<byte> text = stackalloc byte[RespDouble.CharsMax];
-        x.Reply.Bulk(DoubleText.Format(SortedSetValue.ScoreOfElement(place), x.RulesLevel, text));
+        x.Reply.Bulk(DoubleText.Format(SortedSetValue.ScoreOfElement(position), x.RulesLevel, text));
     }
 }
 
@@ -108,7 +108,7 @@ internal static class SortedSetReplies
     public static void Members(
         this ref Execution x, SortedSetValue set, Stretch stretch, bool isReversed, bool hasScores, bool isNested = false)
     {
-        x.Visit(stretch.Count);
+        x.ChargeElements(stretch.Count);
         if (hasScores && !isNested) x.Reply.Pairs((int)stretch.Count);
         else x.Reply.Array((int)stretch.Count);
         var place = set.Ranking.Order.At(isReversed ? stretch.End - 1 : stretch.Start);
@@ -118,7 +118,7 @@ internal static class SortedSetReplies
             return;
         }
 
-        for (var left = stretch.Count; left > 0 && !x.IsReplyTooLarge; left--)
+        for (var left = stretch.Count; left > 0 && !x.IsOverBudget; left--)
         {
             if (isNested) x.Reply.Array(2);
             else if (hasScores) x.Reply.Pair();

@@ -30,7 +30,7 @@ internal sealed class ZDiffStore() : SeveralStore(
 /// <summary>Any of them may be plain sets, whose members all have the score 1.</summary>
 internal abstract class SeveralRead(int code, string name, string options, string summary, Combination combination) : Operation(
     code, "sorted-set", $"{name} numkeys key [key ...]{options} [WITHSCORES]", summary, CommandFlags.ReadOnly | CommandFlags.MovableKeys,
-    new KeyPlaces(2, 0, 1, CountAt: 1))
+    new KeySpec(2, 0, 1, CountAt: 1))
 {
     public sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
@@ -48,14 +48,14 @@ internal abstract class SeveralRead(int code, string name, string options, strin
 /// <summary>Answers how many members the result has. What the destination held before is gone.</summary>
 internal abstract class SeveralStore(int code, string name, string options, string summary, Combination combination) : Operation(
     code, "sorted-set", $"{name} destination numkeys key [key ...]{options}", summary,
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.MovableKeys, new KeyPlaces(3, 0, 1, CountAt: 2) { Target = 1 })
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.MovableKeys, new KeySpec(3, 0, 1, CountAt: 2) { Destination = 1 })
 {
     public sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryCombine(Read(x.Arguments), combination, out var members)) return;
-        x.Replace(x.Aim(x[1]), new SortedSetValue(Ranking.Of(members)));
+        x.Replace(x.LookupForWrite(x[1]), new SortedSetValue(Ranking.Of(members)));
         x.Reply.Integer(members.Count);
     }
 
@@ -64,7 +64,7 @@ internal abstract class SeveralStore(int code, string name, string options, stri
 
 internal sealed class ZInterCard() : Operation(
     231, "sorted-set", "ZINTERCARD numkeys key [key ...] [LIMIT limit]", "Counts what is in all of several sorted sets.",
-    CommandFlags.ReadOnly | CommandFlags.MovableKeys, new KeyPlaces(2, 0, 1, CountAt: 1))
+    CommandFlags.ReadOnly | CommandFlags.MovableKeys, new KeySpec(2, 0, 1, CountAt: 1))
 {
     public override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
@@ -89,7 +89,7 @@ file static class Combining
     public static bool TryCombine(this ref Execution x, in SeveralOptions options, Combination combination, out Tree result)
     {
         result = default;
-        if (!x.TryVisit(WorkOfSet * (long)options.Count)) return false;
+        if (!x.TryChargeElements(WorkOfSet * (long)options.Count)) return false;
         var sets = new WeightedSet[options.Count];
         for (var i = 0; i < sets.Length; i++)
         {
@@ -109,7 +109,7 @@ file static class Combining
         // What all have is in the smallest, and Redis adds scores in this order.
         if (combination != Combination.Difference) sets = [.. sets.OrderBy(static set => set.Elements.Count)];
         var (first, others) = (new SetValue(sets[0].Elements), sets.Skip(1).Select(static set => new SetValue(set.Elements)).ToArray());
-        if (!x.TryVisit(WorkOf(sets, first, others, combination))) return false;
+        if (!x.TryChargeElements(WorkOf(sets, first, others, combination))) return false;
         result = combination switch
         {
             Combination.Union => ScoreAlgebra.Union(sets, options.Aggregate),

@@ -13,21 +13,21 @@ internal sealed class BZPopMax() : PopOrWait(
 /// <summary>Answers the name of the sorted set, the member and its score.</summary>
 internal abstract class PopOrWait(int code, string name, string summary, bool isMax) : Operation(
     code, "sorted-set", name + " key [key ...] timeout", summary, CommandFlags.Write | CommandFlags.Fast | CommandFlags.Blocking,
-    new KeyPlaces(1, -2, 1)), IAwaiting
+    new KeySpec(1, -2, 1)), IBlockingCommand
 {
-    public ItemType Awaited => ItemType.SortedSet;
+    public ItemType ReadyType => ItemType.SortedSet;
 
-    public KeyPlaces AwaitedKeys => Keys;
+    public KeySpec BlockingKeys => Keys;
 
-    public long? PatienceIn(RequestArguments arguments) => Patience.At(arguments, arguments.Count - 1);
+    public long? TimeoutIn(RequestArguments arguments) => BlockingTimeout.Read(arguments, arguments.Count - 1);
 
-    public sealed override string? Check(RequestArguments arguments) => Patience.Check(arguments, arguments.Count - 1);
+    public sealed override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, arguments.Count - 1);
 
     internal sealed override void Run(ref Execution x)
     {
         for (var i = 1; i < x.Count - 1; i++)
         {
-            if (!x.TryAim<SortedSetValue>(x[i], out var target, out var set)) return;
+            if (!x.TryLookupForWrite<SortedSetValue>(x[i], out var target, out var set)) return;
             if (set.IsEmpty) continue;
             var stretch = new Stretch(0, set.Count).Limit(0, 1, isMax);
             var place = set.Ranking.Order.At(stretch.Start);
@@ -47,13 +47,13 @@ internal abstract class PopOrWait(int code, string name, string summary, bool is
 internal sealed class BZMPop() : PopFromFirst(
     242, "BZMPOP timeout numkeys key [key ...] MIN|MAX [COUNT count]",
     "Removes the members with the lowest or highest scores from the first of several sorted sets that has any, or waits for some.",
-    CommandFlags.Blocking, countAt: 2), IAwaiting
+    CommandFlags.Blocking, countAt: 2), IBlockingCommand
 {
-    public ItemType Awaited => ItemType.SortedSet;
+    public ItemType ReadyType => ItemType.SortedSet;
 
-    public KeyPlaces AwaitedKeys => Keys;
+    public KeySpec BlockingKeys => Keys;
 
-    public long? PatienceIn(RequestArguments arguments) => Patience.At(arguments, 1);
+    public long? TimeoutIn(RequestArguments arguments) => BlockingTimeout.Read(arguments, 1);
 
-    public override string? Check(RequestArguments arguments) => Patience.Check(arguments, 1) ?? base.Check(arguments);
+    public override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, 1) ?? base.Check(arguments);
 }

@@ -40,7 +40,7 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
     public static ReadOnlySpan<byte> Name => "akkakv:changes"u8;
 
     /// <summary>True for a read of the log: it belongs to a thread that may read files.</summary>
-    public static bool IsReadBy(Declaration command, RequestArguments arguments) =>
+    public static bool IsReadBy(CommandSpec command, RequestArguments arguments) =>
         command is ILogReading && command.Keys.FirstIn(arguments) is var key && key < arguments.Count && arguments[key].SequenceEqual(Name);
 
     /// <summary>The id behind all that there is.</summary>
@@ -184,7 +184,7 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
         var operation = command.Operation;
         var arguments = command.Arguments;
         var places = operation.Keys;
-        var (first, last, target) = (places.FirstIn(arguments), places.LastIn(arguments), places.TargetIn(arguments));
+        var (first, last, target) = (places.FirstIn(arguments), places.LastIn(arguments), places.DestinationIn(arguments));
         var keys = (first == 0 || last < first ? 0 : ((last - first) / places.Step) + 1) + (target > 0 ? 1 : 0);
         var hasRequest = !operation.Is(CommandFlags.Internal | CommandFlags.Composed) && 2L * found.Command.Length < replyBytesMax;
         reply.Array(2);

@@ -165,7 +165,7 @@ internal sealed class XAutoClaim() : ClaimOperation(
                 break;
             }
 
-            x.Visit(1);
+            x.ChargeElements(1);
             if (!place.IsFound)
             {
                 edit.Remove(id, entry);
@@ -217,7 +217,7 @@ internal sealed class XAutoClaim() : ClaimOperation(
 }
 
 internal abstract class ClaimOperation(int code, string syntax, string summary) : Operation(
-    code, "stream", syntax, summary, CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+    code, "stream", syntax, summary, CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
     /// <summary>Redis notifies nobody of it.</summary>
     private protected sealed override KeyEvents EventKind => KeyEvents.None;

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations.Streams;
 internal sealed class XAdd() : Operation(
     310, "stream",
     "XADD key [NOMKSTREAM] [" + ReferenceOption.Syntax + "] [" + Trimming.Syntax + "] *|id field value [field value ...]",
-    "Adds an entry to a stream.", CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    "Adds an entry to a stream.", CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments)
     {
@@ -22,7 +22,7 @@ internal sealed class XAdd() : Operation(
     internal override void Run(ref Execution x)
     {
         var options = Trimming.Read(x.Arguments, isAdd: true);
-        if (!x.TryAim<StreamValue>(x[1], out var target, out var stream, out var writer)) return;
+        if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream, out var writer)) return;
         if (options.NeedsStream && !stream.IsThere)
         {
             x.Reply.Null();
@@ -45,7 +45,7 @@ internal sealed class XAdd() : Operation(
         if (!options.TryTrim(ref x, ref stream, out var removed)) return;
         x.Write(target, stream, 1);
         x.Event = "xtrim";
-        if (removed > 0) x.AlsoTell(x[1], ItemType.Stream);
+        if (removed > 0) x.AlsoNotify(x[1], ItemType.Stream);
         x.Reply.Id(id);
     }
 
@@ -78,13 +78,13 @@ internal sealed class XAdd() : Operation(
 /// <summary>Answers how many entries went.</summary>
 internal sealed class XTrim() : Operation(
     311, "stream", "XTRIM key " + Trimming.Syntax + " [" + ReferenceOption.Syntax + "]",
-    "Removes the oldest entries of a stream.", CommandFlags.WriteOnly, KeyPlaces.One)
+    "Removes the oldest entries of a stream.", CommandFlags.WriteOnly, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => Trimming.Read(arguments, isAdd: false).Error;
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<StreamValue>(x[1], out var target, out var stream)) return;
+        if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         if (!Trimming.Read(x.Arguments, isAdd: false).TryTrim(ref x, ref stream, out var removed)) return;
         x.Write(target, stream, Math.Min(1, removed));
         x.Reply.Integer(removed);
@@ -93,13 +93,13 @@ internal sealed class XTrim() : Operation(
 
 /// <summary>Answers how many of the entries were there.</summary>
 internal sealed class XDel() : Operation(
-    312, "stream", "XDEL key id [id ...]", "Removes entries of a stream.", CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+    312, "stream", "XDEL key id [id ...]", "Removes entries of a stream.", CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => Ids.Check(arguments, 2, arguments.Count);
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<StreamValue>(x[1], out var target, out var stream)) return;
+        if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         var last = stream.Record.Deleted;
         using var edit = new TreeEdit(x.Count - 2);
         for (var i = 2; i < x.Count; i++)
@@ -118,8 +118,8 @@ internal sealed class XDel() : Operation(
 }
 
 internal sealed class XLen() : Operation(
-    313, "stream", "XLEN key", "Counts the entries of a stream.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures,
-    KeyPlaces.One)
+    313, "stream", "XLEN key", "Counts the entries of a stream.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -131,14 +131,14 @@ internal sealed class XLen() : Operation(
 internal sealed class XSetId() : Operation(
     314, "stream", "XSETID key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
     "Sets the id behind which the next entry comes.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => Options.Read(arguments, out _);
 
     internal override void Run(ref Execution x)
     {
         Options.Read(x.Arguments, out var options);
-        if (!x.TryAim<StreamValue>(x[1], out var target, out var stream)) return;
+        if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         var error = !stream.IsThere ? Errors.NoSuchKey
             : options.Last < stream.Record.Deleted ? "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id"
             : options.Last < stream.LastId ? "ERR The ID specified in XSETID is smaller than the target stream top item"

@@ -54,7 +54,7 @@ internal static class Fields
     public static void Entries(this ref Execution x, Place place, long count, bool isReverse = false)
     {
         x.Reply.Array((int)count);
-        for (; count > 0 && !x.IsReplyTooLarge; count--)
+        for (; count > 0 && !x.IsOverBudget; count--)
         {
             x.Reply.Entry(place);
             _ = isReverse ? place.MovePrevious() : place.MoveNext();

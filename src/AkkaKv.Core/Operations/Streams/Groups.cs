@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations.Streams;
 /// <summary>It will get the entries behind an id, or with <c>$</c> those that are still to come.</summary>
 internal sealed class XGroupCreate() : Operation(
     319, "stream", "XGROUP|CREATE key group id|$ [MKSTREAM] [ENTRIESREAD entries-read]", "Creates a group of consumers.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.OneOfSubcommand)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.OneOfSubcommand)
 {
     public override string? Check(RequestArguments arguments) =>
         GroupOptions.Read(arguments, isCreate: true, out _)
@@ -17,7 +17,7 @@ internal sealed class XGroupCreate() : Operation(
     internal override void Run(ref Execution x)
     {
         GroupOptions.Read(x.Arguments, isCreate: true, out var options);
-        if (!x.TryAim<StreamValue>(x[2], out var target, out var stream)) return;
+        if (!x.TryLookupForWrite<StreamValue>(x[2], out var target, out var stream)) return;
         if (!stream.IsThere && !options.MakesStream)
         {
             x.Reply.Error(GroupLookup.NeedsStream);
@@ -38,7 +38,7 @@ internal sealed class XGroupCreate() : Operation(
 
 internal sealed class XGroupSetId() : Operation(
     320, "stream", "XGROUP|SETID key group id|$ [ENTRIESREAD entries-read]", "Sets behind which entry a group goes on.",
-    CommandFlags.WriteOnly, KeyPlaces.OneOfSubcommand)
+    CommandFlags.WriteOnly, KeySpec.OneOfSubcommand)
 {
     public override string? Check(RequestArguments arguments) =>
         GroupOptions.Read(arguments, isCreate: false, out _)
@@ -58,11 +58,11 @@ internal sealed class XGroupSetId() : Operation(
 /// <summary>Answers 1, or 0 if there is no such group.</summary>
 internal sealed class XGroupDestroy() : Operation(
     321, "stream", "XGROUP|DESTROY key group", "Removes a group with all that is pending in it.", CommandFlags.WriteOnly,
-    KeyPlaces.OneOfSubcommand)
+    KeySpec.OneOfSubcommand)
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<StreamValue>(x[2], out var target, out var stream)) return;
+        if (!x.TryLookupForWrite<StreamValue>(x[2], out var target, out var stream)) return;
         if (!stream.IsThere)
         {
             x.Reply.Error(GroupLookup.NeedsStream);
@@ -78,7 +78,7 @@ internal sealed class XGroupDestroy() : Operation(
 /// <summary>Answers 1, or 0 if there is a consumer of this name.</summary>
 internal sealed class XGroupCreateConsumer() : Operation(
     322, "stream", "XGROUP|CREATECONSUMER key group consumer", "Adds a consumer to a group.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.OneOfSubcommand)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.OneOfSubcommand)
 {
     internal override void Run(ref Execution x)
     {
@@ -92,14 +92,14 @@ internal sealed class XGroupCreateConsumer() : Operation(
 /// <summary>Answers how much was pending for the consumer; nobody will get that any more.</summary>
 internal sealed class XGroupDelConsumer() : Operation(
     323, "stream", "XGROUP|DELCONSUMER key group consumer", "Removes a consumer from a group.", CommandFlags.WriteOnly,
-    KeyPlaces.OneOfSubcommand)
+    KeySpec.OneOfSubcommand)
 {
     internal override void Run(ref Execution x)
     {
         if (!x.TryAimGroup(out var target, out var stream, out var group)) return;
         var isThere = group.TryFindConsumer(x[4], out var consumer);
         var pending = isThere ? group.CountOf(consumer.Number) : 0;
-        if (isThere && !x.TryVisit(group.WorkOfRemoval(consumer.Number))) return;
+        if (isThere && !x.TryChargeElements(group.WorkOfRemoval(consumer.Number))) return;
         if (isThere) x.Write(target, stream.WithGroups(group.RemoveConsumer(consumer.Number).All), 2);
         x.Reply.Integer(pending);
     }
@@ -146,7 +146,7 @@ internal static class GroupLookup
     public static bool TryAimGroup(this scoped ref Execution x, out Target target, out StreamValue stream, out StreamGroup group)
     {
         group = default;
-        if (!x.TryAim(x[2], out target, out stream)) return false;
+        if (!x.TryLookupForWrite(x[2], out target, out stream)) return false;
         if (stream.IsThere && StreamGroup.TryFind(stream.Record.Groups, x[3], out group)) return true;
         x.Reply.Error(stream.IsThere ? NoSuchGroup(x[3], x[2]) : NeedsStream);
         return false;
@@ -160,7 +160,7 @@ internal static class GroupLookup
         this scoped ref Execution x, int key, int name, out Target target, out StreamValue stream, out StreamGroup group, string where = "")
     {
         group = default;
-        return x.TryAim(x[key], out target, out stream) && x.TryFindGroup(stream, key, name, out group, where);
+        return x.TryLookupForWrite(x[key], out target, out stream) && x.TryFindGroup(stream, key, name, out group, where);
     }
 
     /// <summary>A group of a stream that was found already.</summary>
@@ -189,7 +189,7 @@ internal static class GroupLookup
         x.Write(target, stream.WithGroups(group.Saved), elements);
         if (!hasNewConsumer) return;
         x.Event = "xgroup-createconsumer";
-        x.AlsoTell(target.Key, ItemType.Stream);
+        x.AlsoNotify(target.Key, ItemType.Stream);
         x.Event = null;
     }
 

@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Operations.Streams;
 /// <summary>With FULL it lists entries, groups, consumers and what is pending: ten of each, or as many as COUNT says; 0 for all.</summary>
 internal sealed class XInfoStream() : Operation(
     328, "stream", "XINFO|STREAM key [FULL [COUNT count]]", "Returns details of a stream.", CommandFlags.ReadOnly,
-    KeyPlaces.OneOfSubcommand), ILogReading
+    KeySpec.OneOfSubcommand), ILogReading
 {
     private const int CountDefault = 10;
 
@@ -73,8 +73,8 @@ internal sealed class XInfoStream() : Operation(
         x.Reply.Array((int)StreamGroup.CountIn(stream.Record.Groups));
         foreach (var group in StreamGroup.In(stream.Record.Groups))
         {
-            if (x.IsReplyTooLarge) return;
-            x.Visit(Elements.WorkOfLookup);
+            if (x.IsOverBudget) return;
+            x.ChargeElements(ElementReplies.WorkOfLookup);
             x.Reply.Map(7);
             x.Reply.Bulk("name"u8);
             x.Reply.Bulk(group.Name());
@@ -85,9 +85,9 @@ internal sealed class XInfoStream() : Operation(
             x.Reply.Array((int)group.ConsumerCount);
             foreach (var consumer in group.ListConsumers())
             {
-                if (x.IsReplyTooLarge) return;
+                if (x.IsOverBudget) return;
                 var pending = group.CountOf(consumer.Number);
-                x.Visit(Elements.WorkOfLookup);
+                x.ChargeElements(ElementReplies.WorkOfLookup);
                 x.Reply.Map(5);
                 x.Reply.Bulk("name"u8);
                 x.Reply.Bulk(group.NameOf(consumer.Number));
@@ -107,19 +107,19 @@ internal sealed class XInfoStream() : Operation(
         if (count == 0) return;
         foreach (var (id, entry) in group.ListPending(StreamId.Zero, consumer))
         {
-            if (consumer is not null) x.Visit(Elements.WorkOfLookup);
+            if (consumer is not null) x.ChargeElements(ElementReplies.WorkOfLookup);
             x.Reply.Array(consumer is null ? 4 : 3);
             x.Reply.Id(id);
             if (consumer is null) x.Reply.Bulk(group.NameOf(entry.Consumer));
             x.Reply.Integer(entry.Time);
             x.Reply.Integer(entry.Deliveries);
-            if (--count == 0 || x.IsReplyTooLarge) return;
+            if (--count == 0 || x.IsOverBudget) return;
         }
     }
 }
 
 internal sealed class XInfoGroups() : Operation(
-    329, "stream", "XINFO|GROUPS key", "Returns the groups of a stream.", CommandFlags.ReadOnly, KeyPlaces.OneOfSubcommand)
+    329, "stream", "XINFO|GROUPS key", "Returns the groups of a stream.", CommandFlags.ReadOnly, KeySpec.OneOfSubcommand)
 {
     internal override void Run(ref Execution x)
     {
@@ -127,8 +127,8 @@ internal sealed class XInfoGroups() : Operation(
         x.Reply.Array((int)StreamGroup.CountIn(stream.Record.Groups));
         foreach (var group in StreamGroup.In(stream.Record.Groups))
         {
-            if (x.IsReplyTooLarge) return;
-            x.Visit(Elements.WorkOfLookup);
+            if (x.IsOverBudget) return;
+            x.ChargeElements(ElementReplies.WorkOfLookup);
             x.Reply.Map(6);
             x.Reply.Bulk("name"u8);
             x.Reply.Bulk(group.Name());
@@ -140,8 +140,8 @@ internal sealed class XInfoGroups() : Operation(
 }
 
 internal sealed class XInfoConsumers() : Operation(
-    330, "stream", "XINFO|CONSUMERS key group", "Returns the consumers of a group.", CommandFlags.ReadOnly | CommandFlags.Varies,
-    KeyPlaces.OneOfSubcommand)
+    330, "stream", "XINFO|CONSUMERS key group", "Returns the consumers of a group.", CommandFlags.ReadOnly | CommandFlags.Nondeterministic,
+    KeySpec.OneOfSubcommand)
 {
     internal override void Run(ref Execution x)
     {
@@ -155,8 +155,8 @@ internal sealed class XInfoConsumers() : Operation(
         x.Reply.Array((int)group.ConsumerCount);
         foreach (var consumer in group.ListConsumers())
         {
-            if (x.IsReplyTooLarge) return;
-            x.Visit(Elements.WorkOfLookup);
+            if (x.IsOverBudget) return;
+            x.ChargeElements(ElementReplies.WorkOfLookup);
             x.Reply.Map(4);
             x.Reply.Bulk("name"u8);
             x.Reply.Bulk(group.NameOf(consumer.Number));

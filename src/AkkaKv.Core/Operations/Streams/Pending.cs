@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Operations.Streams;
 /// <summary>Answers how many of the entries were pending.</summary>
 internal sealed class XAck() : Operation(
     324, "stream", "XACK key group id [id ...]", "Says that entries are done with: they are pending no more.",
-    CommandFlags.WriteOnly | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
     /// <summary>As many ids as can be delivered at once, and the rest of the command: each is pending in two orders.</summary>
     private protected override int ArgumentsMax => Limits.DeliveriesMax + 3;
@@ -18,7 +18,7 @@ internal sealed class XAck() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAim<StreamValue>(x[1], out var target, out var stream)) return;
+        if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         var acknowledged = 0L;
         if (StreamGroup.TryFind(stream.Record.Groups, x[2], out var group))
         {
@@ -41,7 +41,7 @@ internal sealed class XAck() : Operation(
 /// <summary>With a range it lists single entries, without one it says how many there are, and for whom.</summary>
 internal sealed class XPending() : Operation(
     325, "stream", "XPENDING key group [[IDLE min-idle-time] start end count [consumer]]",
-    "Returns what was delivered and not acknowledged.", CommandFlags.ReadOnly | CommandFlags.Varies, KeyPlaces.One)
+    "Returns what was delivered and not acknowledged.", CommandFlags.ReadOnly | CommandFlags.Nondeterministic, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => arguments.Count == 3 ? null : Options.Read(arguments, out _);
 
@@ -67,11 +67,11 @@ internal sealed class XPending() : Operation(
 
         x.Reply.Id(group.FirstPending);
         x.Reply.Id(group.LastPending);
-        x.Visit(Elements.WorkOfLookup * group.ConsumerCount);
+        x.ChargeElements(ElementReplies.WorkOfLookup * group.ConsumerCount);
         var busy = new List<(uint Consumer, long Count)>();
         foreach (var consumer in group.ListConsumers())
         {
-            if (x.IsReplyTooLarge) return;
+            if (x.IsOverBudget) return;
             var pending = group.CountOf(consumer.Number);
             if (pending > 0) busy.Add((consumer.Number, pending));
         }
@@ -80,7 +80,7 @@ internal sealed class XPending() : Operation(
         Span<byte> room = stackalloc byte[RespNumber.DigitsMax];
         foreach (var (consumer, pending) in busy)
         {
-            if (x.IsReplyTooLarge) return;
+            if (x.IsOverBudget) return;
             x.Reply.Array(2);
             x.Reply.Bulk(group.NameOf(consumer));
             x.Reply.Bulk(IntegerText.Format(pending, room));
@@ -96,8 +96,8 @@ internal sealed class XPending() : Operation(
         {
             foreach (var (id, entry) in group.ListPending(options.Range.First, options.Consumer == 0 ? null : consumer.Number))
             {
-                x.Visit(1);
-                if (id > options.Range.Last || found.Count >= options.Count || x.IsReplyTooLarge) break;
+                x.ChargeElements(1);
+                if (id > options.Range.Last || found.Count >= options.Count || x.IsOverBudget) break;
                 if (x.Now - entry.Time >= options.IdleMin || options.IdleMin == 0) found.Add((id, entry));
             }
         }
@@ -105,7 +105,7 @@ internal sealed class XPending() : Operation(
         x.Reply.Array(found.Count);
         foreach (var (id, entry) in found)
         {
-            if (x.IsReplyTooLarge) return;
+            if (x.IsOverBudget) return;
             x.Reply.Array(4);
             x.Reply.Id(id);
             x.Reply.Bulk(group.NameOf(entry.Consumer));

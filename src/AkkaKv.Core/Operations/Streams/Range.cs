@@ -23,7 +23,7 @@ internal sealed class XRevRange() : RangeOperation(
     316, "XREVRANGE key end start", "Returns the entries between two ids, the last one first.", isReverse: true);
 
 internal abstract class RangeOperation(int code, string syntax, string summary, bool isReverse) : Operation(
-    code, "stream", syntax + " [COUNT count]", summary, CommandFlags.ReadOnly, KeyPlaces.One)
+    code, "stream", syntax + " [COUNT count]", summary, CommandFlags.ReadOnly, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments)
     {

@@ -10,22 +10,23 @@ namespace AkkaKv.Core.Operations.Streams;
 /// </summary>
 internal sealed class XRead() : Operation(
     317, "stream", "XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]", "Returns the entries behind given ids.",
-    CommandFlags.ReadOnly | CommandFlags.MovableKeys | CommandFlags.Blocking, KeyPlaces.Behind("STREAMS", 1)), IAwaiting, ILogReading
+    CommandFlags.ReadOnly | CommandFlags.MovableKeys | CommandFlags.Blocking,
+    KeySpec.AfterKeyword("STREAMS", 1)), IBlockingCommand, ILogReading
 {
-    public ItemType Awaited => ItemType.Stream;
+    public ItemType ReadyType => ItemType.Stream;
 
-    public KeyPlaces AwaitedKeys => Keys;
+    public KeySpec BlockingKeys => Keys;
 
-    public bool IsForAll => true;
+    public bool WakesAllClients => true;
 
     public override string? Check(RequestArguments arguments) =>
         ReadOptions.Check(arguments, isOfGroup: false, out var options) is { } error ? error
-        : options.Wait is not null && arguments.Count > Limits.CollectionArgumentsMax ? TooMany(Limits.CollectionArgumentsMax)
+        : options.Wait is not null && arguments.Count > Limits.CollectionArgumentsMax ? TooManyArguments(Limits.CollectionArgumentsMax)
         : null;
 
-    public long? PatienceIn(RequestArguments arguments) => ReadOptions.Of(arguments, isOfGroup: false).Wait;
+    public long? TimeoutIn(RequestArguments arguments) => ReadOptions.Of(arguments, isOfGroup: false).Wait;
 
-    public long OfferIn(RequestArguments arguments, int key, Item? item, LogIndex applied)
+    public long CountAvailable(RequestArguments arguments, int key, Item? item, LogIndex applied)
     {
         var id = arguments[FirstIdIn(arguments) + key];
         if (IsOfLog(arguments)) return StreamId.TryParse(id, 0, out var seen) && seen.Time >= (ulong)applied.Value ? 0 : 1;
@@ -35,9 +36,9 @@ internal sealed class XRead() : Operation(
 
     /// <summary>Those before the id are not looked at: who follows a long stream reads as quickly as anybody.</summary>
     internal override long ElementsIn(RequestArguments arguments, CollectionItem collection) =>
-        Math.Min(ReadOptions.Of(arguments, isOfGroup: false).Count, OfferIn(arguments, 0, collection, LogIndex.Zero));
+        Math.Min(ReadOptions.Of(arguments, isOfGroup: false).Count, CountAvailable(arguments, 0, collection, LogIndex.Zero));
 
-    public bool MeansNow(RequestArguments arguments)
+    public bool HasRelativeIds(RequestArguments arguments)
     {
         for (var i = FirstIdIn(arguments); i < arguments.Count; i++)
         {
@@ -48,7 +49,7 @@ internal sealed class XRead() : Operation(
     }
 
     /// <summary>Says the last ids that there are in place of <c>$</c>, and of <c>+</c> where there is no last entry.</summary>
-    public OwnedArguments Fix(RequestArguments arguments, KeyValueState state, int database)
+    public OwnedArguments ResolveRelativeIds(RequestArguments arguments, KeyValueState state, int database)
     {
         if (IsOfLog(arguments)) return With(arguments, IsNow(arguments[^1]) ? ChangeLog.EndOf(state) : arguments[^1]);
         var (ids, kept) = (FirstIdIn(arguments), new OwnedArguments());
@@ -116,7 +117,7 @@ internal sealed class XRead() : Operation(
         x.Reply.Table(news.Count);
         foreach (var (key, stream, count) in news)
         {
-            if (x.IsReplyTooLarge) return;
+            if (x.IsOverBudget) return;
             var id = x[key + options.Streams];
             x.Reply.Row();
             x.Reply.Bulk(x[key]);

@@ -13,16 +13,16 @@ internal sealed class XReadGroup() : Operation(
     318, "stream",
     "XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...]",
     "Returns new entries to one consumer of a group, or those that he has not acknowledged.",
-    CommandFlags.Write | CommandFlags.MovableKeys | CommandFlags.Blocking, Places), IAwaiting
+    CommandFlags.Write | CommandFlags.MovableKeys | CommandFlags.Blocking, Places), IBlockingCommand
 {
     /// <summary>Behind the names of the group and of the consumer, which may be any word.</summary>
-    public static readonly KeyPlaces Places = KeyPlaces.Behind("STREAMS", 4);
+    public static readonly KeySpec Places = KeySpec.AfterKeyword("STREAMS", 4);
 
-    public ItemType Awaited => ItemType.Stream;
+    public ItemType ReadyType => ItemType.Stream;
 
-    public KeyPlaces AwaitedKeys => Keys;
+    public KeySpec BlockingKeys => Keys;
 
-    public bool EndsWithKey => true;
+    public bool FailsIfKeyIsRemoved => true;
 
     /// <summary>Redis notifies nobody of it.</summary>
     private protected override KeyEvents EventKind => KeyEvents.None;
@@ -30,7 +30,7 @@ internal sealed class XReadGroup() : Operation(
     public override string? Check(RequestArguments arguments) => ReadOptions.Check(arguments, isOfGroup: true, out _);
 
     /// <summary>What was delivered already is there at once, however little it is.</summary>
-    public long? PatienceIn(RequestArguments arguments)
+    public long? TimeoutIn(RequestArguments arguments)
     {
         for (var i = Keys.LastIn(arguments) + 1; i < arguments.Count; i++)
         {
@@ -40,10 +40,10 @@ internal sealed class XReadGroup() : Operation(
         return ReadOptions.Of(arguments, isOfGroup: true).Wait;
     }
 
-    public ReadOnlySpan<byte> RivalsIn(RequestArguments arguments) => arguments[ReadOptions.Of(arguments, isOfGroup: true).Group];
+    public ReadOnlySpan<byte> QueueNameIn(RequestArguments arguments) => arguments[ReadOptions.Of(arguments, isOfGroup: true).Group];
 
     /// <summary>New entries. That the group is gone is said to all who wait, and who comes for the first time becomes a consumer.</summary>
-    public long OfferIn(RequestArguments arguments, int key, Item? item, LogIndex applied)
+    public long CountAvailable(RequestArguments arguments, int key, Item? item, LogIndex applied)
     {
         if (ReadOptions.StreamIn(item) is not { } stream) return long.MaxValue;
         var options = ReadOptions.Of(arguments, isOfGroup: true);
@@ -83,7 +83,7 @@ internal sealed class XReadGroup() : Operation(
             if (delivery.Count > 0 || !isNew) deliveries.Add((i, delivery));
         }
 
-        x.Visit(allowance.Looks);
+        x.ChargeElements(allowance.Looks);
         if (deliveries.Count == 0)
         {
             x.Reply.NullArray();

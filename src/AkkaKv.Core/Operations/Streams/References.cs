@@ -66,7 +66,7 @@ internal sealed class XAckDel() : DeletionOperation(
 /// <param name="optionsAt">Where the options begin; the ids are one of them.</param>
 internal abstract class DeletionOperation(int code, string syntax, int optionsAt, string summary) : Operation(
     code, "stream", $"{syntax} [{ReferenceOption.Syntax}] IDS numids id [id ...]", summary, CommandFlags.Write | CommandFlags.Fast,
-    KeyPlaces.One)
+    KeySpec.One)
 {
     private protected sealed override string EventName => "xdel";
 
@@ -75,9 +75,9 @@ internal abstract class DeletionOperation(int code, string syntax, int optionsAt
     internal sealed override void Run(ref Execution x)
     {
         Read(x.Arguments, out var references, out var first, out var count);
-        if (!x.TryAim<StreamValue>(x[1], out var target, out var stream)) return;
+        if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         var groups = references == References.Kept ? 1 : 1 + StreamGroup.CountIn(stream.Record.Groups);
-        if (!x.TryVisit(Elements.WorkOfLookup * groups * count)) return;
+        if (!x.TryChargeElements(ElementReplies.WorkOfLookup * groups * count)) return;
         var written = 0L;
         x.Reply.Array(count);
         for (var i = first; i < first + count; i++)

@@ -17,7 +17,7 @@ internal static class StreamDump
     public static DumpWriter Write(ref Execution x, StreamValue stream)
     {
         var (nodes, pack, count) = (new DumpWriter(), new ListPackWriter(), 0);
-        for (var place = stream.Elements.First; place.IsFound && !x.IsTooMuch(nodes.Length); count++)
+        for (var place = stream.Elements.First; place.IsFound && !x.WouldExceedBudget(nodes.Length); count++)
         {
             nodes.WriteString(place.Key);
             AddNode(pack, ref place);
@@ -36,7 +36,7 @@ internal static class StreamDump
         writer.WriteNumber(StreamGroup.CountIn(stream.Record.Groups));
         foreach (var group in StreamGroup.In(stream.Record.Groups))
         {
-            if (x.IsTooMuch(writer.Length)) break;
+            if (x.WouldExceedBudget(writer.Length)) break;
             WriteGroup(ref x, writer, group);
         }
 
@@ -100,7 +100,7 @@ internal static class StreamDump
         writer.WriteNumber(group.PendingCount);
         foreach (var (id, entry) in group.ListPending(StreamId.Zero))
         {
-            if (x.IsTooMuch(writer.Length)) return;
+            if (x.WouldExceedBudget(writer.Length)) return;
             writer.RawId(id);
             writer.WriteInt64(entry.Time);
             writer.WriteNumber(entry.Deliveries);
@@ -114,7 +114,7 @@ internal static class StreamDump
             writer.WriteNumber(group.CountOf(consumer.Number));
             foreach (var (id, _) in group.ListPending(StreamId.Zero, consumer.Number))
             {
-                if (x.IsTooMuch(writer.Length)) return;
+                if (x.WouldExceedBudget(writer.Length)) return;
                 writer.RawId(id);
             }
         }

@@ -73,8 +73,8 @@ internal struct Trimming
             return true;
         }
 
-        if (_references == References.Removed && !x.TryVisit(Elements.WorkOfLookup * stream.ConsumerCount)) return false;
-        x.Visit(removed / EntriesOfLook);
+        if (_references == References.Removed && !x.TryChargeElements(ElementReplies.WorkOfLookup * stream.ConsumerCount)) return false;
+        x.ChargeElements(removed / EntriesOfLook);
         if (_references == References.Removed)
             stream = x.IsLegacy ? LegacyStreams.RemoveReferences(stream, removed) : RemoveReferences(ref x, stream, removed);
         stream = stream.Trim(removed);
@@ -96,7 +96,7 @@ internal struct Trimming
             {
                 if (id >= last) break;
                 stream.Find(id, ref place);
-                x.Visit(place.IsFound ? 1 : Elements.WorkOfLookup);
+                x.ChargeElements(place.IsFound ? 1 : ElementReplies.WorkOfLookup);
                 if (!place.IsFound) rest = rest.Put(id, entry);
             }
 
@@ -111,7 +111,7 @@ internal struct Trimming
     {
         var looks = _first is null ? stream.Count : count;
         looks = Math.Min(looks, Limits.DeliveriesMax / (1 + StreamGroup.CountIn(stream.Record.Groups)));
-        x.Visit(Elements.WorkOfLookup * looks);
+        x.ChargeElements(ElementReplies.WorkOfLookup * looks);
         var removed = 0;
         for (var place = stream.Elements.First; place.IsFound && removed < count && looks-- > 0; place.MoveNext())
         {

@@ -6,18 +6,18 @@ namespace AkkaKv.Core.Operations.Strings;
 /// <summary>Replies with the new length. The expiry is preserved.</summary>
 internal sealed class Append() : Operation(
     8, "string", "APPEND key value", "Appends to a string, creating the key if needed.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast | CommandFlags.Grows, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast | CommandFlags.GrowsValue, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
-        if (x.TryAimString(x[1], out var target)) x.Overwrite(target, target.Item?.Value.Length ?? 0, x[2]);
+        if (x.TryLookupStringForWrite(x[1], out var target)) x.Overwrite(target, target.Item?.Value.Length ?? 0, x[2]);
     }
 }
 
 /// <summary>Replies with the new length. A gap is filled with zero bytes, and an empty value changes nothing.</summary>
 internal sealed class SetRange() : Operation(
     9, "string", "SETRANGE key offset value", "Overwrites part of a string, starting at an offset.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Grows, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.GrowsValue, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var offset) ? Errors.NotAnInteger
@@ -26,7 +26,7 @@ internal sealed class SetRange() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAimString(x[1], out var target)) return;
+        if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         var offset = x.Integer(2);
         if (x[3].IsEmpty) x.Reply.Integer(target.Item?.Value.Length ?? 0);
         else x.Overwrite(target, offset, x[3]);

@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Operations.Strings;
 
 internal sealed class BitCount() : Operation(
     72, "bitmap", "BITCOUNT key [start [end [BYTE|BIT]]]", "Counts the set bits in a string or a range of it.",
-    CommandFlags.ReadOnly, KeyPlaces.One)
+    CommandFlags.ReadOnly, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => BitRange.Check(arguments, 2);
 
@@ -34,7 +34,7 @@ internal sealed class BitCount() : Operation(
 /// <summary>Replies with -1 if there is no such bit. Unless the request gives an end, the value is treated as padded with zeros.</summary>
 internal sealed class BitPos() : Operation(
     73, "bitmap", "BITPOS key bit [start [end [BYTE|BIT]]]", "Returns the position of the first 1 or 0 bit.",
-    CommandFlags.ReadOnly, KeyPlaces.One)
+    CommandFlags.ReadOnly, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var bit) ? Errors.NotAnInteger
@@ -109,7 +109,7 @@ file static class BitRange
         start = Math.Max(0, start < 0 ? start + length : start);
         end = Math.Min(length - 1, Math.Max(0, end < 0 ? end + length : end));
         if (start > end) return (1, 0);
-        x.Visit((end - start + 1) * unit / (8 * Limits.ElementBytes));
+        x.ChargeElements((end - start + 1) * unit / (8 * Limits.ElementBytes));
         return (start * unit, (end * unit) + unit - 1);
     }
 }

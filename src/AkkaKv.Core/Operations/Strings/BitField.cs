@@ -11,19 +11,20 @@ namespace AkkaKv.Core.Operations.Strings;
 internal sealed class BitField() : Operation(
     75, "bitmap", "BITFIELD key [GET type offset|[OVERFLOW WRAP|SAT|FAIL] SET type offset value|INCRBY type offset increment ...]",
     "Reads and writes integer fields of any width in a string.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Grows | CommandFlags.Glances, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.GrowsValue | CommandFlags.ConstantCost, KeySpec.One)
 {
     private protected override string EventName => "setbit";
 
     public override string? Check(RequestArguments arguments) => BitFieldSubcommand.Check(arguments, out _);
 
-    public override bool OnlyReads(RequestArguments arguments) => BitFieldSubcommand.Check(arguments, out var onlyGets) is null && onlyGets;
+    public override bool IsReadOnly(RequestArguments arguments) =>
+        BitFieldSubcommand.Check(arguments, out var onlyGets) is null && onlyGets;
 
-    public override KeyRights RightsIn(RequestArguments arguments) => OnlyReads(arguments) ? KeyRights.Read : KeyRights.Both;
+    public override KeyRights PermissionsIn(RequestArguments arguments) => IsReadOnly(arguments) ? KeyRights.Read : KeyRights.Both;
 
     internal override void Run(ref Execution x)
     {
-        if (OnlyReads(x.Arguments))
+        if (IsReadOnly(x.Arguments))
         {
             BitFieldSubcommand.Read(ref x);
             return;
@@ -41,7 +42,7 @@ internal sealed class BitField() : Operation(
             return;
         }
 
-        if (!x.TryAimString(x[1], out var target)) return;
+        if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         var old = target.Item is { } item ? item.Value : default;
         var length = Math.Max(old.Length, (int)((bits + 7) / 8));
         x.Reply.Array(subcommands);
@@ -60,7 +61,7 @@ internal sealed class BitField() : Operation(
 
 internal sealed class BitFieldRo() : Operation(
     76, "bitmap", "BITFIELD_RO key [GET type offset ...]", "Reads integer fields of any width in a string.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
         BitFieldSubcommand.Check(arguments, out var onlyGets) ?? (onlyGets ? null : "ERR BITFIELD_RO only supports the GET subcommand");

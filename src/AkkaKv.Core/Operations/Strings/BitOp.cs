@@ -12,7 +12,7 @@ namespace AkkaKv.Core.Operations.Strings;
 internal sealed class BitOp() : Operation(
     74, "bitmap", "BITOP AND|OR|XOR|NOT|DIFF|DIFF1|ANDOR|ONE destkey key [key ...]",
     "Stores the result of a bitwise operation on strings.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, new KeyPlaces(2, -1, 1) { Roles = KeyRoles.IntoFirst })
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, new KeySpec(2, -1, 1) { Roles = KeyRoles.IntoFirst })
 {
     private protected override string EventName => "set";
 
@@ -60,7 +60,7 @@ internal sealed class BitOp() : Operation(
             totalBytes += bytes;
         }
 
-        if (!x.TryVisit(totalBytes / Limits.ElementBytes)) return;
+        if (!x.TryChargeElements(totalBytes / Limits.ElementBytes)) return;
 
         // The result is built in a pooled buffer and copied, so repeating the command overwrites the destination in place without
         // allocating.
@@ -73,7 +73,7 @@ internal sealed class BitOp() : Operation(
         if (rule is null) Invert(result);
         else Combine(rule, result, sources);
 
-        var target = x.Aim(x[2]);
+        var target = x.LookupForWrite(x[2]);
         if (length > 0) x.Write(target, result, Item.NoExpiry);
         else if (target.Item is { } old) x.Remove(old);
         ArrayPool<byte>.Shared.Return(buffer);

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Operations.Strings;
 /// <summary>Replies with the previous bit. The value is extended with zeros as needed.</summary>
 internal sealed class SetBit() : Operation(
     70, "bitmap", "SETBIT key offset value", "Sets or clears the bit at an offset.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Grows, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.GrowsValue, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
         BitOffset.Read(arguments[2], out _)
@@ -21,7 +21,7 @@ internal sealed class SetBit() : Operation(
             return;
         }
 
-        if (!x.TryAimString(x[1], out var target)) return;
+        if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         var bit = (byte)(0x80 >> (int)(offset & 7));
         var old = target.Item is { } item ? item.Value : default;
         var wanted = x[3][0] == '1' ? bit : 0;
@@ -40,8 +40,8 @@ internal sealed class SetBit() : Operation(
 
 internal sealed class GetBit() : Operation(
     71, "bitmap", "GETBIT key offset", "Returns the bit at an offset.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Glances,
-    KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost,
+    KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => BitOffset.Read(arguments[2], out _);
 

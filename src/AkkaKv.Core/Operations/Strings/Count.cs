@@ -33,13 +33,13 @@ internal sealed class DecrBy() : CounterOperation(6, "DECRBY key decrement", "De
 
 /// <summary>Base class of the integer counter commands. A missing key counts as 0, and the expiry is preserved.</summary>
 internal abstract class CounterOperation(int code, string syntax, string summary) : Operation(
-    code, "string", syntax, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    code, "string", syntax, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "incrby";
 
     protected static void Add(ref Execution x, long increment)
     {
-        if (!x.TryAimString(x[1], out var target)) return;
+        if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         var current = 0L;
         if (target.Item is not null && !RespNumber.TryParse(target.Item.Value, out current))
         {
@@ -62,14 +62,14 @@ internal abstract class CounterOperation(int code, string syntax, string summary
 /// <summary>Uses 28-digit decimal arithmetic, so that every replica stores the same bytes.</summary>
 internal sealed class IncrByFloat() : Operation(
     7, "string", "INCRBYFLOAT key increment", "Increments a decimal number by a given amount.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
-        DecimalText.Objection(arguments[2], Errors.NotFinite);
+        DecimalText.Validate(arguments[2], Errors.NotFinite);
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAimString(x[1], out var target)) return;
+        if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         var current = 0m;
         if ((target.Item is not null && !DecimalText.TryParse(target.Item.Value, out current))
             || !DecimalText.TryParse(x[2], out var increment))

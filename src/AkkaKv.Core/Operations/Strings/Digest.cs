@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Operations.Strings;
 /// Replies with the XXH3 hash as 16 hexadecimal digits, as Redis does. A client can detect a change to a large value without fetching it.
 /// </summary>
 internal sealed class Digest() : Operation(
-    81, "string", "DIGEST key", "Returns a hash of a value, for IFDEQ and IFDNE.", CommandFlags.ReadOnly | CommandFlags.Fast, KeyPlaces.One)
+    81, "string", "DIGEST key", "Returns a hash of a value, for IFDEQ and IFDNE.", CommandFlags.ReadOnly | CommandFlags.Fast, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -61,7 +61,7 @@ internal static class ValueCondition
     public static ulong DigestOf(ref Execution x, Item item)
     {
         var value = item.Value;
-        x.Visit(value.Length / Limits.ElementBytes);
+        x.ChargeElements(value.Length / Limits.ElementBytes);
         return XxHash3.HashToUInt64(value);
     }
 

@@ -3,7 +3,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Strings;
 
 internal sealed class Get() : Operation(
-    2, "string", "GET key", "Returns the value of a key.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.PassesOn, KeyPlaces.One)
+    2, "string", "GET key", "Returns the value of a key.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsStrings,
+    KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -12,7 +13,7 @@ internal sealed class Get() : Operation(
 }
 
 internal sealed class GetDel() : Operation(
-    14, "string", "GETDEL key", "Returns a value and deletes its key.", CommandFlags.Write | CommandFlags.Fast, KeyPlaces.One)
+    14, "string", "GETDEL key", "Returns a value and deletes its key.", CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -24,10 +25,10 @@ internal sealed class GetDel() : Operation(
 
 internal sealed class GetEx() : Operation(
     15, "string", "GETEX key [" + ExpiryOption.Syntax + "|PERSIST]", "Returns a value and sets its expiry.",
-    CommandFlags.Write | CommandFlags.Fast | CommandFlags.PassesOn, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.Fast | CommandFlags.ReturnsStrings, KeySpec.One)
 {
     /// <summary>Without an option, GETEX is equivalent to GET.</summary>
-    public override bool OnlyReads(RequestArguments arguments) => arguments.Count == 2;
+    public override bool IsReadOnly(RequestArguments arguments) => arguments.Count == 2;
 
     public override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && arguments.Is(2, "PERSIST"u8)) ? null
@@ -42,7 +43,7 @@ internal sealed class GetEx() : Operation(
             return;
         }
 
-        if (!x.TryAimString(x[1], out var target)) return;
+        if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         x.Value(target.Item);
         if (target.Item is not { } item) return;
         ExpiryOption.TryRead(x.Arguments, 2, Name, out var expiry, out _);

@@ -6,11 +6,11 @@ namespace AkkaKv.Core.Operations.Strings;
 /// <summary>Replies with 1 if a register changed or the key was created, otherwise 0.</summary>
 internal sealed class PfAdd() : Operation(
     78, "hyperloglog", "PFADD key [element ...]", "Adds elements to a HyperLogLog.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAimString(x[1], out var target)) return;
+        if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         var item = target.Item;
         var value = item is null ? default : item.Value;
         if (item is not null && !HyperLogLogKeys.TryValidate(ref x, value)) return;
@@ -24,7 +24,7 @@ internal sealed class PfAdd() : Operation(
             Span<byte> registers = stackalloc byte[HyperLogLog.Registers];
             registers.Clear();
             if (item is not null && !HyperLogLogKeys.TryMerge(ref x, value, registers)) return;
-            x.Visit(value.Length / 8);
+            x.ChargeElements(value.Length / 8);
             changes = item is null;
             for (var i = 2; i < x.Count; i++)
             {
@@ -58,7 +58,7 @@ internal sealed class PfAdd() : Operation(
 
 internal sealed class PfCount() : Operation(
     79, "hyperloglog", "PFCOUNT key [key ...]", "Estimates the number of distinct elements in one or more HyperLogLogs.",
-    CommandFlags.ReadOnly, KeyPlaces.Every)
+    CommandFlags.ReadOnly, KeySpec.All)
 {
     internal override void Run(ref Execution x)
     {
@@ -79,7 +79,7 @@ internal sealed class PfCount() : Operation(
 /// <summary>The destination is also one of the sources. Its expiry is preserved.</summary>
 internal sealed class PfMerge() : Operation(
     80, "hyperloglog", "PFMERGE destkey [sourcekey ...]", "Merges HyperLogLogs into the destination key.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory, KeyPlaces.Every with { Roles = KeyRoles.IntoFirst })
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory, KeySpec.All with { Roles = KeyRoles.IntoFirst })
 {
     private protected override string EventName => "pfadd";
 
@@ -88,7 +88,7 @@ internal sealed class PfMerge() : Operation(
         Span<byte> registers = stackalloc byte[HyperLogLog.Registers];
         registers.Clear();
         if (!HyperLogLogKeys.TryMergeKeys(ref x, registers, out var isDense)) return;
-        var target = x.Aim(x[1]);
+        var target = x.LookupForWrite(x[1]);
         var before = target.Item is null ? default : target.Item.Value;
         x.Write(target, HyperLogLog.Create(registers, before, isDense), target.Item?.ExpireAt ?? Item.NoExpiry);
         x.Reply.Ok();
@@ -119,7 +119,7 @@ file static class HyperLogLogKeys
     public static bool TryMergeKeys(ref Execution x, scoped Span<byte> registers, out bool isAnyDense)
     {
         isAnyDense = false;
-        if (!x.TryVisit((x.Count - 1L) * HyperLogLog.ReadCost)) return false;
+        if (!x.TryChargeElements((x.Count - 1L) * HyperLogLog.ReadCost)) return false;
         for (var i = 1; i < x.Count; i++)
         {
             if (!x.TryFindString(x[i], out var item)) return false;

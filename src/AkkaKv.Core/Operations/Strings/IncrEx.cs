@@ -12,7 +12,7 @@ internal sealed class IncrEx() : Operation(
     "INCREX key [BYFLOAT increment|BYINT increment] [SATURATE] [LBOUND lowerbound] [UBOUND upperbound] [" + ExpiryOption.Syntax
     + "|PERSIST] [ENX]",
     "Increments a number within bounds and sets its expiry.", CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast,
-    KeyPlaces.One)
+    KeySpec.One)
 {
     public override int Level => FeatureLevel.V3;
 
@@ -23,7 +23,7 @@ internal sealed class IncrEx() : Operation(
     internal override void Run(ref Execution x)
     {
         var options = IncrExOptions.Read(x.Arguments);
-        if (!x.TryAimString(x[1], out var target)) return;
+        if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         if (Calculate(options, target.Item, out var result, out var applied, out var isRejected) is { } error)
         {
             x.Reply.Error(error);
@@ -50,7 +50,7 @@ internal sealed class IncrEx() : Operation(
     {
         (result, applied, isRejected) = (0, 0, false);
         if (item is not null && !options.TryParse(item.Value, out result))
-            return options.IsFloat ? DecimalText.Objection(item.Value, "ERR value cannot be Infinity") : Errors.NotAnInteger;
+            return options.IsFloat ? DecimalText.Validate(item.Value, "ERR value cannot be Infinity") : Errors.NotAnInteger;
         var current = result;
         if (!DecimalText.TryAdd(current, options.Increment, out var sum)) return Errors.NotFinite;
         isRejected = !options.Saturates && (sum < options.Lower || sum > options.Upper);

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations.Strings;
 /// </summary>
 internal sealed class Lcs() : Operation(
     77, "string", "LCS key1 key2 [LEN|IDX [MINMATCHLEN min-match-len] [WITHMATCHLEN]]",
-    "Finds the longest common subsequence of two values.", CommandFlags.ReadOnly | CommandFlags.TakesLong, KeyPlaces.Two)
+    "Finds the longest common subsequence of two values.", CommandFlags.ReadOnly | CommandFlags.Slow, KeySpec.Two)
 {
     public override string? Check(RequestArguments arguments) => LcsOptions.Read(arguments).Error;
 
@@ -24,7 +24,7 @@ internal sealed class Lcs() : Operation(
 
         var first = firstItem is null ? default : firstItem.Value;
         var second = secondItem is null ? default : secondItem.Value;
-        if (!x.TryVisit(CommonSubsequence.WorkOf(first.Length, second.Length))) return;
+        if (!x.TryChargeElements(CommonSubsequence.WorkOf(first.Length, second.Length))) return;
         if (options.WantsLength)
         {
             x.Reply.Integer(CommonSubsequence.Measure(first, second));

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Operations.Strings;
 /// <summary>Sets all pairs atomically. If a key is repeated, its last value wins.</summary>
 internal sealed class MSet() : Operation(
     16, "string", "MSET key value [key value ...]", "Sets several keys atomically.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.Pairs)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.Pairs)
 {
     private protected override string EventName => "set";
 
@@ -20,7 +20,7 @@ internal sealed class MSet() : Operation(
 
 internal sealed class MSetNx() : Operation(
     17, "string", "MSETNX key value [key value ...]", "Sets several keys atomically if none of them exists.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.Pairs)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.Pairs)
 {
     private protected override string EventName => "set";
 
@@ -37,7 +37,7 @@ internal sealed class MSetNx() : Operation(
 internal sealed class MSetEx() : Operation(
     18, "string", "MSETEX numkeys key value [key value ...] [NX|XX] [" + ExpiryOption.Syntax + "|KEEPTTL]",
     "Sets several keys atomically, with an expiry.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.MovableKeys, new KeyPlaces(2, 0, 2, CountAt: 1))
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.MovableKeys, new KeySpec(2, 0, 2, CountAt: 1))
 {
     private protected override string EventName => "set";
 
@@ -82,7 +82,7 @@ file static class KeyValuePairs
     {
         for (var i = start; i < end; i += 2)
         {
-            var target = x.Aim(x[i]);
+            var target = x.LookupForWrite(x[i]);
             x.Write(target, x[i + 1], expiry.For(target.Item, x.Now));
         }
     }

@@ -6,18 +6,18 @@ namespace AkkaKv.Core.Operations.Strings;
 /// <summary>Reads all keys atomically. Replies with nil for a key that is missing or not a string.</summary>
 internal sealed class MGet() : Operation(
     20, "string", "MGET key [key ...]", "Returns the values of several keys atomically.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.PassesOn, KeyPlaces.Every)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsStrings, KeySpec.All)
 {
     internal override void Run(ref Execution x)
     {
         x.Reply.Array(x.Count - 1);
-        for (var i = 1; i < x.Count && !x.IsReplyTooLarge; i++) x.Value(x.Find(x[i]) is { Type: ItemType.String } item ? item : null);
+        for (var i = 1; i < x.Count && !x.IsOverBudget; i++) x.Value(x.Find(x[i]) is { Type: ItemType.String } item ? item : null);
     }
 }
 
 internal sealed class StrLen() : Operation(
     21, "string", "STRLEN key", "Returns the length of a value in bytes.",
-    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.Measures, KeyPlaces.One)
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize, KeySpec.One)
 {
     internal override void Run(ref Execution x)
     {
@@ -31,7 +31,7 @@ internal sealed class GetRange() : SubstringOperation(
 internal sealed class SubStr() : SubstringOperation(23, "SUBSTR key start end", "Deprecated alias of GETRANGE.");
 
 internal abstract class SubstringOperation(int code, string syntax, string summary) : Operation(
-    code, "string", syntax, summary, CommandFlags.ReadOnly, KeyPlaces.One)
+    code, "string", syntax, summary, CommandFlags.ReadOnly, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out _) && RespNumber.TryParse(arguments[3], out _) ? null : Errors.NotAnInteger;

@@ -12,11 +12,11 @@ internal sealed class Set() : SetOperation(
 internal sealed class Put() : SetOperation(19, "PUT key value [option ...]", "Alias of SET.");
 
 internal abstract class SetOperation(int code, string syntax, string summary) : Operation(
-    code, "string", syntax, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
+    code, "string", syntax, summary, CommandFlags.Write | CommandFlags.DenyOutOfMemory, KeySpec.One)
 {
     private protected override string EventName => "set";
 
-    public sealed override KeyRights RightsIn(RequestArguments arguments) =>
+    public sealed override KeyRights PermissionsIn(RequestArguments arguments) =>
         arguments.Count == 3 || SetOptions.Read(arguments, 3, Name, isSingleKey: true) is { ReturnsOld: false, ReadsValue: false }
             ? KeyRights.Write
             : KeyRights.Both;
@@ -26,7 +26,7 @@ internal abstract class SetOperation(int code, string syntax, string summary) : 
 
     internal sealed override void Run(ref Execution x)
     {
-        var target = x.Aim(x[1]);
+        var target = x.LookupForWrite(x[1]);
         if (x.Count == 3)
         {
             x.Write(target, x[2], Item.NoExpiry);
@@ -47,13 +47,13 @@ internal abstract class SetOperation(int code, string syntax, string summary) : 
 
 internal sealed class SetNx() : Operation(
     10, "string", "SETNX key value", "Sets a key only if it does not exist.",
-    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "set";
 
     internal override void Run(ref Execution x)
     {
-        var target = x.Aim(x[1]);
+        var target = x.LookupForWrite(x[1]);
         if (target.Item is null) x.Write(target, x[2], Item.NoExpiry);
         x.Reply.Integer(target.Item is null ? 1 : 0);
     }
@@ -64,7 +64,7 @@ internal sealed class SetEx() : SetWithExpiryOperation(11, "SETEX key seconds va
 internal sealed class PSetEx() : SetWithExpiryOperation(12, "PSETEX key milliseconds value", isSeconds: false);
 
 internal abstract class SetWithExpiryOperation(int code, string syntax, bool isSeconds) : Operation(
-    code, "string", syntax, "Sets a key with a time to live.", CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeyPlaces.One)
+    code, "string", syntax, "Sets a key with a time to live.", CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.One)
 {
     private protected override string EventName => "set";
 
@@ -74,20 +74,20 @@ internal abstract class SetWithExpiryOperation(int code, string syntax, bool isS
     internal sealed override void Run(ref Execution x)
     {
         ExpiryOption.Read(x[2], isSeconds, isAbsolute: false, Name, out var expiry);
-        x.Write(x.Aim(x[1]), x[3], expiry.Resolve(x.Now));
+        x.Write(x.LookupForWrite(x[1]), x[3], expiry.Resolve(x.Now));
         x.Reply.Ok();
     }
 }
 
 internal sealed class GetSet() : Operation(
     13, "string", "GETSET key value", "Sets a key and returns its previous value.",
-    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeyPlaces.One)
+    CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "set";
 
     internal override void Run(ref Execution x)
     {
-        if (!x.TryAimString(x[1], out var target)) return;
+        if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         x.Value(target.Item);
         x.Write(target, x[2], Item.NoExpiry);
     }

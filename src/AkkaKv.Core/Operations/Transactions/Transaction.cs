@@ -3,25 +3,25 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Transactions;
 
 /// <summary>
-/// What EXEC becomes in the log (rule R21): all commands that a client has queued, as one. They take effect together or not at all: the
-/// reply is no array when a key changed that the client watched, and an error when they ask for more than
-/// <see cref="Limits.TransactionWorkBytesMax"/>. A command that fails has its error among the replies, and the others go on.
+/// The logged form of EXEC (rule R21): all commands that a client queued, executed atomically. The reply is nil if a watched key has
+/// changed. A command that fails has its error among the replies, and the others continue. A transaction that exceeds its budget is rolled
+/// back.
 /// </summary>
 public sealed class Transaction() : Operation(
-    63, "transactions", "TRANSACTION numcommands commands [key version database ...]", "Carries out commands as one.",
-    CommandFlags.Write | CommandFlags.Varies | CommandFlags.Composed, new KeyPlaces(3, -3, 3))
+    63, "transactions", "TRANSACTION numcommands commands [key version database ...]", "Executes commands atomically.",
+    CommandFlags.Write | CommandFlags.Nondeterministic | CommandFlags.Composed, new KeySpec(3, -3, 3))
 {
     private const string Malformed = "ERR malformed transaction";
-    private const string TooMuch =
+    private const string BudgetExceeded =
         "ERR the transaction asks for more than can be done at one moment; nothing of it was executed, do less at once";
 
     /// <summary>The version of a key that is absent.</summary>
     public const long Absent = 0;
 
-    /// <summary>Writes a transaction; the watched keys follow by <see cref="Watch"/>.</summary>
-    /// <param name="writer">Where to.</param>
-    /// <param name="commands">What was queued.</param>
-    /// <param name="watched">How many keys are watched.</param>
+    /// <summary>Begins a transaction; <see cref="Watch"/> then writes each watched key.</summary>
+    /// <param name="writer">Receives the transaction.</param>
+    /// <param name="commands">The queued commands.</param>
+    /// <param name="watched">The number of watched keys.</param>
     public static void Begin(OperationWriter writer, OperationWriter commands, int watched)
     {
         writer.Begin(OperationTable.Get<Transaction>(), 2 + (3 * watched));
@@ -37,14 +37,14 @@ public sealed class Transaction() : Operation(
         writer.Add(database);
     }
 
-    /// <summary>The commands in it, for <see cref="OperationReader"/>.</summary>
+    /// <summary>Returns the queued commands, for <see cref="OperationReader"/>.</summary>
     internal static ReadOnlySpan<byte> CommandsOf(RequestArguments arguments) => arguments[2];
 
-    /// <summary>How many there are in it.</summary>
+    /// <summary>Returns the number of queued commands; 0 for any other command.</summary>
     internal static int CountIn(in OperationFrame frame) =>
         frame.Operation is Transaction && RespNumber.TryParse(frame.Arguments[1], out var count) ? (int)count : 0;
 
-    /// <summary>The feature level that a good transaction needs: that of the newest command or condition in it.</summary>
+    /// <summary>Returns the feature level that a valid transaction needs: the highest of its commands and conditions.</summary>
     internal static int LevelOf(RequestArguments arguments)
     {
         var level = 1;
@@ -64,7 +64,7 @@ public sealed class Transaction() : Operation(
         {
             if (!reader.TryRead(ref commands, out var command)) return Malformed;
             if (command.Operation.Is(CommandFlags.Internal | CommandFlags.Staging) || command.Operation is Transaction) return Malformed;
-            if (command.Operation.Misfit(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax) is not null) return Malformed;
+            if (command.Operation.ValidateShape(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax) is not null) return Malformed;
         }
 
         for (var i = 3; i < arguments.Count; i += 3)
@@ -80,7 +80,7 @@ public sealed class Transaction() : Operation(
     {
         for (var i = 3; i < x.Count; i += 3)
         {
-            x.Use((int)x.Integer(i + 2));
+            x.SelectDatabase((int)x.Integer(i + 2));
             if (ConditionAt(x.Arguments, i + 1).Holds(x, x[i])) continue;
             x.Reply.NullArray();
             return;
@@ -89,10 +89,10 @@ public sealed class Transaction() : Operation(
         var count = (int)x.Integer(1);
         var commands = CommandsOf(x.Arguments);
         var reader = new OperationReader();
-        var whole = x.BeginWhole();
-        x.MayWriteAnyKey = true; // Reads know that of each script in it.
+        var scope = x.BeginAtomic();
+        x.MayWriteAnyKey = true; // A transaction that contains a script has marked all keys.
         x.Reply.Array(count);
-        for (; count > 0 && !x.IsReplyTooLarge; count--)
+        for (; count > 0 && !x.IsOverBudget; count--)
         {
             Invariant.Holds(reader.TryRead(ref commands, out var command));
             x.EnterNext(command);
@@ -102,9 +102,9 @@ public sealed class Transaction() : Operation(
         }
 
         x.MayWriteAnyKey = false;
-        if (x.EndWhole(whole)) return;
-        x.Reply.Error(TooMuch);
-        x.IsPutOff = !x.IsInLog; // A quick attempt outside the log is repeated with the full budget.
+        if (x.EndAtomic(scope)) return;
+        x.Reply.Error(BudgetExceeded);
+        x.IsDeferred = !x.IsInLog; // A quick attempt outside the log is repeated with the full budget.
     }
 
     private static WatchCondition ConditionAt(RequestArguments arguments, int index)

@@ -35,7 +35,7 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
         var hasLongLimit = false;
         var reader = new SnapshotReader(keepsItems: false, (database, item) =>
         {
-            hasLongLimit |= database == Databases.OfScripts && item.Key.SequenceEqual(ScriptShelf.LongLimit);
+            hasLongLimit |= database == Databases.OfScripts && item.Key.SequenceEqual(ScriptStore.LongLimit);
             staging.Add(database, item);
         });
         var backup = BackupFile.Read(file, content, reader, new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, length));

@@ -124,7 +124,7 @@ public sealed class PageCutTests
         var (words, kept) = (command.Split(' '), new OwnedArguments());
         foreach (var word in words) kept.Add(TestLog.Bytes(word));
         using var reply = new ReplyWriter();
-        TestCommands.Find(words[0]).Read(kept.Arguments, state.Find(TestLog.Bytes(words[1])), reply, new Circumstances(bytesMax));
+        TestCommands.Find(words[0]).Read(kept.Arguments, state.Find(TestLog.Bytes(words[1])), reply, new ReadEnvironment(bytesMax));
         return TestLog.Text(reply.Written.Span);
     }
 

@@ -2,21 +2,21 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>Numbers that follow from the first one, all equally likely: SplitMix64. In the log every replica draws the same.</summary>
-internal struct Chances(long seed)
+/// <summary>A seeded pseudo-random generator (SplitMix64). In the log, every replica draws the same numbers.</summary>
+internal struct DeterministicRandom(long seed)
 {
-    /// <summary>Numbers that can be looked at in the time of one draw that must not be repeated, and its place in the order.</summary>
-    private const int LooksPerDraw = 32;
+    /// <summary>The number of candidates that a sequential pass can consider in the time of one hashed and sorted draw.</summary>
+    private const int CandidatesPerDraw = 32;
 
-    /// <summary>So many draws take a few milliseconds.</summary>
+    /// <summary>This many draws take a few milliseconds.</summary>
     private const int LargeCount = 10_000;
 
     private ulong _state = (ulong)seed;
 
     /// <summary>Validates the optional count. A negative count is the length of the reply, so it has a bound.</summary>
-    public static string? CheckCount(RequestArguments arguments, int at) =>
-        arguments.Count <= at ? null
-        : !RespNumber.TryParse(arguments[at], out var count) ? Errors.NotAnInteger
+    public static string? CheckCount(RequestArguments arguments, int index) =>
+        arguments.Count <= index ? null
+        : !RespNumber.TryParse(arguments[index], out var count) ? Errors.NotAnInteger
         : count == long.MinValue ? Errors.OutOfSymmetricRange
         : count < -int.MaxValue / 2 ? Errors.OutOfRange
         : null;
@@ -28,12 +28,12 @@ internal struct Chances(long seed)
             : RespNumber.TryParse(arguments[2], out var count) && count > long.MaxValue / 2 ? Errors.OutOfRange
             : null);
 
-    /// <summary>True if a command wants very many elements.</summary>
-    public static bool IsLargeCount(RequestArguments arguments, int at) =>
-        arguments.Count > at && RespNumber.TryParse(arguments[at], out var count) && count is < -LargeCount or > LargeCount;
+    /// <summary>Returns true if the count argument asks for very many elements.</summary>
+    public static bool IsLargeCount(RequestArguments arguments, int index) =>
+        arguments.Count > index && RespNumber.TryParse(arguments[index], out var count) && count is < -LargeCount or > LargeCount;
 
-    /// <summary>A number from 0 to below <paramref name="bound"/>.</summary>
-    public long Below(long bound)
+    /// <summary>Returns a uniformly distributed number from 0 up to, but not including, <paramref name="bound"/>.</summary>
+    public long NextBelow(long bound)
     {
         _state = unchecked(_state + 0x9E3779B97F4A7C15);
         var bits = _state;
@@ -42,18 +42,18 @@ internal struct Chances(long seed)
         return (long)Math.BigMul(bits ^ (bits >> 31), (ulong)bound, out _);
     }
 
-    /// <summary>So many of the numbers from 0 to below <paramref name="bound"/>, each at most once, in their order.</summary>
-    /// <param name="count">Not more than there are.</param>
-    public long[] Distinct(long count, long bound)
+    /// <summary>Returns <paramref name="count"/> distinct numbers below <paramref name="bound"/>, in ascending order.</summary>
+    /// <param name="count">At most <paramref name="bound"/>.</param>
+    public long[] NextDistinct(long count, long bound)
     {
         var (chosen, found) = (new long[count], 0);
-        if (count <= bound / LooksPerDraw)
+        if (count <= bound / CandidatesPerDraw)
         {
-            // R. W. Floyd's way, which draws as many as it needs.
+            // Floyd's sampling algorithm needs only one draw for each result.
             var seen = new Dictionary<long, bool>((int)count);
             for (var last = bound - count; last < bound; last++)
             {
-                var number = Below(last + 1);
+                var number = NextBelow(last + 1);
                 if (!seen.TryAdd(number, true)) seen.Add(number = last, true);
                 chosen[found++] = number;
             }
@@ -62,10 +62,10 @@ internal struct Chances(long seed)
             return chosen;
         }
 
-        // One look at each number: it is chosen as likely as any of those that are left.
+        // Selection sampling: one pass, in which every remaining number is equally likely to be chosen.
         for (var number = 0L; found < count; number++)
         {
-            if (Below(bound - number) < count - found) chosen[found++] = number;
+            if (NextBelow(bound - number) < count - found) chosen[found++] = number;
         }
 
         return chosen;

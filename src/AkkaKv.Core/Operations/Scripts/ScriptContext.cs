@@ -4,15 +4,15 @@ using AkkaKv.Lua;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
-/// <summary>What a script's commands have to work with while it runs: that of the command which runs the script.</summary>
-internal sealed class ScriptLoan
+/// <summary>The context of the commands that a script calls, copied from the <see cref="Execution"/> of the script's own command.</summary>
+internal sealed class ScriptContext
 {
     public Databases? Databases { get; set; }
 
-    /// <summary>What is read where there are no <see cref="Databases"/>: outside the log.</summary>
+    /// <summary>The state to read outside the log, where <see cref="Databases"/> is null.</summary>
     public KeyValueState? State { get; set; }
 
-    public ChangeNotes? Notes { get; set; }
+    public ChangeNotes? Events { get; set; }
 
     public LogIndex Index { get; set; }
 
@@ -24,13 +24,13 @@ internal sealed class ScriptLoan
     /// <summary>See <see cref="Execution.RulesLevel"/>.</summary>
     public int RulesLevel => Databases is null ? FeatureLevel.Current : Level;
 
-    /// <summary>Each command draws one.</summary>
-    public Chances Chances;
+    /// <summary>Each command draws its seed from this generator.</summary>
+    public DeterministicRandom Random;
 
-    /// <summary>The one that the script has chosen.</summary>
+    /// <summary>The database that the script has selected.</summary>
     public int Database { get; set; }
 
-    /// <summary>The longest value that the origin allows; 0 when it has no room for more data.</summary>
+    /// <summary>The origin's value size limit; 0 if the origin is out of memory or disk space.</summary>
     public int ValueBytesMax { get; set; }
 
     /// <summary>See <see cref="Execution.MayWriteAnyKey"/>.</summary>
@@ -42,10 +42,10 @@ internal sealed class ScriptLoan
     /// <summary>The subscriber counts that were logged with the script; null if there are none.</summary>
     public SubscriberCounts? Subscribers { get; set; }
 
-    /// <summary>Learns what the script reads; null for nobody.</summary>
+    /// <summary>Is notified of the keys that the script reads; may be null.</summary>
     public IReadObserver? Observer { get; set; }
 
-    /// <summary>The keys that the script names.</summary>
+    /// <summary>The keys that the script declares.</summary>
     public List<LuaString> Keys { get; } = [];
 
     /// <summary>See <see cref="Execution.WorkLeft"/>.</summary>

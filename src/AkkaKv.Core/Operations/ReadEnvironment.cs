@@ -1,0 +1,27 @@
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Operations;
+
+/// <summary>The inputs of a read outside the log, apart from its arguments and the data.</summary>
+/// <param name="ReplyBytesMax">A longer reply is refused.</param>
+/// <param name="Now">
+/// The cluster's time in Unix milliseconds. Set only for commands with <see cref="CommandFlags.Nondeterministic"/>.
+/// </param>
+/// <param name="RandomSeed">An unpredictable, non-negative random seed.</param>
+/// <param name="UsageClock">The clock that records key accesses, see <see cref="KeyValueState.UsageClock"/>.</param>
+/// <param name="NoTouch">True if the read must not count as an access (CLIENT NO-TOUCH).</param>
+/// <param name="Policy">The eviction policy. Set only for commands with <see cref="CommandFlags.Nondeterministic"/>.</param>
+/// <param name="Observer">Is notified of the keys that a script reads; may be null.</param>
+public readonly record struct ReadEnvironment(
+    int ReplyBytesMax, long Now = 0, long RandomSeed = 0, uint UsageClock = 0, bool NoTouch = false, EvictionPolicy Policy = default,
+    IReadObserver? Observer = null)
+{
+    /// <summary>
+    /// The work budget of the read, see <see cref="Limits.ElementWorkBytes"/>. The reply of a read that exceeds it is discarded.
+    /// </summary>
+    public long WorkBytesMax { get; init; } = long.MaxValue;
+
+    /// <summary>The same environment with the small budgets of an inline read, see <see cref="ReadSet.FitsInlineBudget"/>.</summary>
+    public ReadEnvironment Inline => this with { ReplyBytesMax = ReadSet.InlineBytesMax, WorkBytesMax = ReadSet.InlineWorkMax };
+}

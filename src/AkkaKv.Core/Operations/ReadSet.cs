@@ -1,0 +1,140 @@
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Operations;
+
+/// <summary>
+/// The items that a read needs, looked up at one instant. The lookup is fast; a slow read then runs on any thread, while the data continues
+/// to change.
+/// </summary>
+public sealed class ReadSet : IDisposable
+{
+    /// <summary>The most keys that an inline read may name.</summary>
+    public const int InlineKeysMax = 64;
+
+    /// <summary>The most bytes of values that an inline read may process: about 20 microseconds.</summary>
+    public const int InlineBytesMax = 256 * 1024;
+
+    /// <summary>A read of this many bytes takes 10 milliseconds or more.</summary>
+    private const int SlowBytesMin = 16 * 1024 * 1024;
+
+    /// <summary>The work budget of an inline read (see <see cref="Limits.ElementWorkBytes"/>): about 300 microseconds.</summary>
+    internal const int InlineWorkMax = 1024 * 1024;
+
+    private readonly Item?[] _items = [];
+    private readonly KeySpec _keys;
+    private int _next;
+
+    private ReadSet(Operation operation, Item item)
+    {
+        _keys = operation.Keys;
+        _items = [item.Keep()];
+        IsSlow = BytesOf(operation, item) >= SlowBytesMin;
+    }
+
+    private ReadSet(Operation operation, RequestArguments arguments, KeyValueState state, int database)
+    {
+        Database = database;
+        _keys = operation.Keys;
+        IsInline = !operation.Is(CommandFlags.Slow | CommandFlags.IteratesKeys);
+        if (operation.Is(CommandFlags.IteratesKeys)) View = state.BeginCapture(database);
+        if (_keys.IsWholeStore || _keys.IsIncomplete || operation.Is(CommandFlags.Composed))
+        {
+            State = state;
+            return;
+        }
+
+        var first = _keys.FirstIn(arguments);
+        _items = new Item?[first == 0 ? 0 : ((_keys.LastIn(arguments) - first) / _keys.Step) + 1];
+        var bytes = 0L;
+        for (var i = 0; i < _items.Length; i++)
+        {
+            _items[i] = state.Find(arguments[first + (i * _keys.Step)], database);
+            bytes += BytesOf(operation, _items[i]);
+        }
+
+        IsSlow = bytes >= SlowBytesMin;
+        if (!IsInline || _items.Length > InlineKeysMax || bytes > InlineBytesMax) Pin();
+    }
+
+    /// <summary>True if the read must run immediately, because its items are not pinned and may change.</summary>
+    public bool IsInline { get; private set; }
+
+    /// <summary>True if the read is so slow that only a few of its kind should run at the same time.</summary>
+    public bool IsSlow { get; }
+
+    internal int Database { get; }
+
+    /// <summary>The view for a command that iterates over all keys as of one instant.</summary>
+    internal Capture? View { get; }
+
+    /// <summary>
+    /// The live state, for other reads of keys that are not known in advance. It keeps changing, which SCAN allows; a transaction runs
+    /// inline and is validated afterwards.
+    /// </summary>
+    internal KeyValueState? State { get; }
+
+    /// <summary>Looks up the keys of a valid request. The caller ensures that the state may be read now.</summary>
+    public static ReadSet Of(Operation operation, RequestArguments arguments, KeyValueState state, int database = 0) =>
+        new(operation, arguments, state, database);
+
+    /// <summary>Creates the read set of a single-key read for which <see cref="CanRunInline"/> is false.</summary>
+    public static ReadSet Of(Operation operation, Item item) => new(operation, item);
+
+    /// <summary>Returns true if a valid single-key read is expected to be fast enough to run inline.</summary>
+    public static bool CanRunInline(Operation operation, RequestArguments arguments, Item? item)
+    {
+        var bytes = BytesOf(operation, item);
+        if (bytes <= InlineBytesMax) return true;
+        return item is CollectionItem collection
+            && operation.ElementsIn(arguments, collection) is var elements && elements < collection.Elements.Count
+            && elements * (bytes / collection.Elements.Count) <= InlineBytesMax;
+    }
+
+    /// <summary>Returns false if an inline read exceeded its budget and must be repeated on the thread pool.</summary>
+    /// <param name="work">The work that the read did.</param>
+    /// <param name="replyBytes">The length of its reply.</param>
+    public static bool FitsInlineBudget(long work, long replyBytes) => work <= InlineWorkMax && replyBytes <= InlineBytesMax;
+
+    /// <summary>Pins the items, so that the read can continue on another thread.</summary>
+    public void Pin()
+    {
+        IsInline = false;
+        for (var i = 0; i < _items.Length; i++) _items[i] = _items[i]?.Keep();
+    }
+
+    /// <summary>Estimates the cost of reading an item in bytes of a string. Collections cost about eight times as much per byte.</summary>
+    private static long BytesOf(Operation operation, Item? item)
+    {
+        if (item is null || operation.Is(CommandFlags.ConstantCost)) return 0;
+        if (item is CollectionItem collection) return operation.Is(CommandFlags.ReturnsStrings) ? 0 : 8 * collection.MemoryBytes;
+        return item.IsLong && operation.Is(CommandFlags.ReturnsStrings) ? 0 : item.Value.Length;
+    }
+
+    /// <summary>Counts the keys that were looked up and those that exist.</summary>
+    public (int LookedUp, int Found) CountKeys()
+    {
+        var found = 0;
+        foreach (var item in _items) found += item is null ? 0 : 1;
+        return (_items.Length, found);
+    }
+
+    /// <summary>Closes a view that was not read to the end.</summary>
+    public void Dispose() => View?.Dispose();
+
+    /// <summary>Returns the item of a key that the request names, or null if it was absent.</summary>
+    internal Item? Find(RequestArguments arguments, ReadOnlySpan<byte> key)
+    {
+        var first = _keys.FirstIn(arguments);
+
+        // Most commands read their keys in order, so the first comparison matches.
+        for (var tries = 0; tries < _items.Length; tries++)
+        {
+            var i = _next;
+            _next = i + 1 == _items.Length ? 0 : i + 1;
+            if (arguments[first + (i * _keys.Step)].SequenceEqual(key)) return _items[i];
+        }
+
+        throw new InvariantException("A command read a key that it does not declare.");
+    }
+}

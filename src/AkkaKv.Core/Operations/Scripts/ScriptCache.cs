@@ -1,0 +1,104 @@
+using System.IO.Hashing;
+using AkkaKv.Lua;
+
+namespace AkkaKv.Core.Operations.Scripts;
+
+/// <summary>A compiled script or function library, or its compile error.</summary>
+internal sealed class CompiledScript
+{
+    private readonly byte[] _source;
+
+    public CompiledScript(ReadOnlySpan<byte> source, bool isLibrary)
+    {
+        _source = source.ToArray();
+        Id = ScriptId.Of(source);
+        IsLibrary = isLibrary;
+        Shebang = Shebang.Read(source, isLibrary);
+        Error = Shebang.Error;
+        if (Error is not null) return;
+        try
+        {
+            Lua = LuaScript.Compile(source[Shebang.Length..], Name);
+        }
+        catch (LuaException error)
+        {
+            Error = $"ERR Error compiling {(isLibrary ? "function" : "script (new function)")}: {error.Message}";
+        }
+    }
+
+    public ScriptId Id { get; }
+
+    public bool IsLibrary { get; }
+
+    /// <summary>The chunk name that errors show.</summary>
+    public string Name => IsLibrary ? "user_function" : "user_script";
+
+    public Shebang Shebang { get; }
+
+    /// <summary>The compiled code; null if there is an <see cref="Error"/>.</summary>
+    public LuaScript? Lua { get; }
+
+    public string? Error { get; }
+
+    public int Length => _source.Length;
+
+    /// <summary>The last entry that was charged for compiling the script.</summary>
+    public LogIndex ChargedEntry { get; set; }
+
+    public bool IsOf(ReadOnlySpan<byte> source, bool isLibrary) => isLibrary == IsLibrary && source.SequenceEqual(_source);
+}
+
+/// <summary>
+/// A cache of compiled scripts. Its contents differ between replicas and must not affect results. Each entry is therefore charged once for
+/// compiling every script that it runs, and nothing is evicted during an entry.
+/// </summary>
+internal sealed class ScriptCache
+{
+    /// <summary>The bytes of source that the cache retains. Compiled code takes about ten times as much.</summary>
+    private const int BytesMax = 4 * 1024 * 1024;
+
+    /// <summary>The limit for each engine outside the log, of which there are several.</summary>
+    private const int ReadOnlyBytesMax = 256 * 1024;
+
+    /// <summary>The longest source that is compiled on an event loop: about 100 microseconds.</summary>
+    private const int InlineBytesMax = 4 * 1024;
+
+    /// <summary>The cost of compiling one byte, see <see cref="Limits.ElementWorkBytes"/>.</summary>
+    private const int WorkPerSourceByte = 16;
+
+    /// <summary>The scripts by a fast hash of their source. After a collision, the later script is cached.</summary>
+    private readonly Dictionary<ulong, CompiledScript> _scripts = [];
+    private long _bytes;
+    private LogIndex _entry;
+
+    /// <summary>Returns the compiled script. For an invalid one, it replies with the error and returns null.</summary>
+    public CompiledScript? Open(ref Execution x, scoped ReadOnlySpan<byte> source, bool isLibrary = false)
+    {
+        if (!x.IsInLog || x.Index != _entry)
+        {
+            _entry = x.Index;
+            if (_bytes > (x.IsInLog ? BytesMax : ReadOnlyBytesMax)) Clear();
+        }
+
+        var hash = XxHash3.HashToUInt64(source);
+        if (!_scripts.TryGetValue(hash, out var script) || !script.IsOf(source, isLibrary))
+        {
+            x.IsDeferred |= !x.IsInLog && source.Length > InlineBytesMax;
+            if (x.IsDeferred) return null;
+            _bytes += source.Length - (script?.Length ?? 0);
+            _scripts[hash] = script = new CompiledScript(source, isLibrary);
+        }
+
+        if (script.ChargedEntry != x.Index) x.ChargeBytes((long)source.Length * WorkPerSourceByte);
+        script.ChargedEntry = x.Index;
+        if (script.Error is null) return script;
+        x.Reply.Error(script.Error);
+        return null;
+    }
+
+    private void Clear()
+    {
+        _scripts.Clear();
+        _bytes = 0;
+    }
+}

@@ -1,0 +1,21 @@
+namespace AkkaKv.Core.Operations.Scripts;
+
+/// <summary>A pool of engines for read-only scripts outside the log. Thread-safe.</summary>
+internal sealed class ScriptEnginePool
+{
+    /// <summary>Usually more engines than there are event loops.</summary>
+    private readonly ScriptEngine?[] _idle = new ScriptEngine?[4];
+
+    public ScriptEngine Rent()
+    {
+        foreach (ref var slot in _idle.AsSpan())
+            if (Interlocked.Exchange(ref slot, null) is { } engine) return engine;
+        return new ScriptEngine();
+    }
+
+    public void Return(ScriptEngine engine)
+    {
+        foreach (ref var slot in _idle.AsSpan())
+            if (Interlocked.CompareExchange(ref slot, engine, null) is null) return;
+    }
+}

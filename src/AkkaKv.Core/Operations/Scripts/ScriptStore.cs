@@ -1,0 +1,57 @@
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Operations.Scripts;
+
+/// <summary>
+/// The hashes that store scripts. They are replicated, so a script that was loaded at one server can be called at any server, also after a
+/// restart.
+/// </summary>
+internal static class ScriptStore
+{
+    /// <summary>Maps SHA-1s to the sources from SCRIPT LOAD, until SCRIPT FLUSH.</summary>
+    public static ReadOnlySpan<byte> Loaded => "loaded"u8;
+
+    /// <summary>Maps SHA-1s to the sources from EVAL. When it is full, random ones are evicted.</summary>
+    public static ReadOnlySpan<byte> Recent => "recent"u8;
+
+    /// <summary>Exists while scripts have the long limit, see <see cref="ScriptLimit"/>.</summary>
+    public static ReadOnlySpan<byte> LongLimit => "long"u8;
+
+    /// <summary>Finds the source of a script.</summary>
+    public static bool TryFindScript(this in Execution x, ScriptId id, out ReadOnlySpan<byte> source)
+    {
+        Span<byte> name = stackalloc byte[ScriptId.Length];
+        id.CopyTo(name);
+        var cursor = x.GetScriptTable(Loaded).Find(name);
+        if (!cursor.IsFound) cursor = x.GetScriptTable(Recent).Find(name);
+        source = cursor.IsFound ? cursor.Value : default;
+        return cursor.IsFound;
+    }
+
+    /// <summary>Stores a source from SCRIPT LOAD. Returns false if the limits do not allow it.</summary>
+    public static bool TryLoad(this ref Execution x, ScriptId id, scoped ReadOnlySpan<byte> source)
+    {
+        Span<byte> name = stackalloc byte[ScriptId.Length];
+        id.CopyTo(name);
+        var loaded = x.GetScriptTable(Loaded);
+        if (loaded.Find(name).IsFound) return true;
+        if (loaded.Elements.Bytes + source.Length > Limits.ScriptsBytesMax || loaded.Count >= Limits.ScriptsMax) return false;
+        x.SetScriptTable(Loaded, loaded.Put(name, source));
+        x.ChargeBytes(source.Length);
+        return true;
+    }
+
+    /// <summary>Caches a source from EVAL, unless it is already stored.</summary>
+    public static void CacheScript(this ref Execution x, ScriptId id, scoped ReadOnlySpan<byte> source)
+    {
+        if (x.TryFindScript(id, out _)) return;
+        var recent = x.GetScriptTable(Recent);
+        var random = new DeterministicRandom(x.RandomSeed);
+        while (recent.Count >= Limits.RecentScriptsMax || recent.Elements.Bytes + source.Length > Limits.RecentScriptsBytesMax)
+            recent = new HashValue(recent.Elements.At(random.NextBelow(recent.Count)).Remove(), default, x.Now);
+        Span<byte> name = stackalloc byte[ScriptId.Length];
+        id.CopyTo(name);
+        x.SetScriptTable(Recent, recent.Put(name, source));
+        x.ChargeBytes(source.Length);
+    }
+}

@@ -1,0 +1,29 @@
+namespace AkkaKv.Core.Operations.Scripts;
+
+/// <summary>
+/// A server's lossy cache of scripts that have written undeclared keys, which saves them the first attempt. A miss costs one retry, and a
+/// false hit makes reads wait unnecessarily. Thread-safe.
+/// </summary>
+public sealed class UndeclaredKeyScripts
+{
+    private const int SlotCount = 4096;
+
+    private readonly long[] _scripts = new long[SlotCount];
+
+    /// <param name="script">The argument that identifies the script: its source, SHA-1 or function name.</param>
+    public void Add(ReadOnlySpan<byte> script)
+    {
+        var hash = HashOf(script);
+        Volatile.Write(ref _scripts[SlotOf(hash)], hash);
+    }
+
+    public bool Contains(ReadOnlySpan<byte> script)
+    {
+        var hash = HashOf(script);
+        return Volatile.Read(ref _scripts[SlotOf(hash)]) == hash;
+    }
+
+    private static long HashOf(ReadOnlySpan<byte> script) => (long)System.IO.Hashing.XxHash3.HashToUInt64(script) | 1;
+
+    private static int SlotOf(long hash) => (int)((ulong)hash % SlotCount);
+}
