@@ -72,7 +72,9 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
             .Where(member => !unresponsive.Exists(server => server == member.Address))];
     }
 
-    /// <summary>A member's address may lead to another cluster from here, for example when the named server is behind a tunnel.</summary>
+    /// <summary>
+    /// A member's address may lead to another cluster from here, for example when the named server is reached through a tunnel.
+    /// </summary>
     private static bool IsFrom(ServerReport probe, ClusterMember member, ServerReport witness) =>
         probe.Id == member.Id && (!probe.IsReady || !witness.IsReady || probe.Text("epoch") == witness.Text("epoch"));
 

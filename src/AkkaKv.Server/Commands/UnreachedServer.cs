@@ -1,6 +1,6 @@
 namespace AkkaKv.Server.Commands;
 
-/// <summary>What the leader knows of a server that does not answer this machine.</summary>
+/// <summary>The leader's view of a server that cannot be queried from this machine.</summary>
 internal enum UnreachedState
 {
     /// <summary>The server that was asked has no leader, and therefore no view of its peers.</summary>

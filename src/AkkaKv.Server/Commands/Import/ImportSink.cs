@@ -12,7 +12,7 @@ internal readonly record struct SourceKey(int Database, ReadOnlyMemory<byte> Nam
 
 /// <summary>
 /// Decodes what a source reads and passes it to the staging area. After the first key that the store cannot hold it stages nothing more,
-/// but goes on checking, so that one run names all such keys.
+/// but continues to check, so that one run names all such keys.
 /// </summary>
 /// <param name="stage">Adds an item to a database of the staging area.</param>
 /// <param name="execute">Runs a command in a database of the staging area.</param>
