@@ -247,7 +247,7 @@ internal sealed class ServerUnderTest : IDisposable
             return;
         if (line.EndsWith("is taken out of the cluster: it has been unreachable for too long", StringComparison.Ordinal))
             RemovedAt[line[(line.IndexOf('@') + 1)..line.IndexOf(" is taken", StringComparison.Ordinal)]] = Stopwatch.GetTimestamp();
-        else if (line.EndsWith("it comes back", StringComparison.Ordinal))
+        else if (line.EndsWith("removed from the cluster and is rejoining", StringComparison.Ordinal))
             Volatile.Write(ref _joined, Stopwatch.GetTimestamp());
         lock (_lock)
         {
