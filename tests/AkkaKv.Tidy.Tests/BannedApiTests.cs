@@ -6,7 +6,7 @@ namespace AkkaKv.Tidy.Tests;
 /// Checks that the core is deterministic, so that a simulation can be replayed from its seed. Scripts run in the core on every replica, so
 /// the Lua interpreter has the same rules, and more for floating-point functions and hash codes.
 /// </summary>
-public sealed class DeterminismTests
+public sealed class BannedApiTests
 {
     private static readonly (string Pattern, string Why)[] Banned =
     [
