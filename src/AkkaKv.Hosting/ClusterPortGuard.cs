@@ -20,12 +20,12 @@ internal sealed class ClusterPortGuard(KeyValueStoreOptions options)
         "Give the servers certificates (akkakv.tls), or set insecure-cluster = on if only the servers can reach these ports";
 
     private string Problem =>
-        $"whoever reaches {options.Self.Place(options.Self.ClusterPort)} or {options.Self.Place(options.Self.StreamPort)} "
+        $"whoever reaches {options.Self.FormatAddress(options.Self.ClusterPort)} or {options.Self.FormatAddress(options.Self.StreamPort)} "
         + "can read and change all data";
 
     private bool IsConfigured => options.InsecureCluster || options.AreServersSecure;
 
-    private bool IsExposed => !IsConfigured && !IPAddress.IsLoopback(options.Self.Listening(options.Self.ClusterPort).Address);
+    private bool IsExposed => !IsConfigured && !IPAddress.IsLoopback(options.Self.ResolveEndpoint(options.Self.ClusterPort).Address);
 
     /// <summary>Inspects the data directory once. That must happen before the store is opened, which locks it.</summary>
     public void InspectData()

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Akka.Actor;
@@ -102,13 +103,17 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
                 Server = Options.Self.Slot,
                 NewStoreId = new StoreId(Guid.NewGuid()),
                 SegmentBytes = Options.LogSegmentSize,
-                RetainedSegments = (int)((Options.LogKept + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
+                RetainedSegments = (int)((Options.LogRetention + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
                 DiscardDamagedInto = Options.DiscardDamaged ? $"damaged-{DateTime.UtcNow:yyyyMMdd-HHmmss}" : null,
             });
     }
 
     /// <summary>What is measured, at this moment.</summary>
-    public Moment Look() => new(View.Status, View.State, View.DiskCounters ?? default, Gateway);
+    public Moment ReadStatistics() => new(View.Status, View.State, View.DiskCounters ?? default, Gateway);
+
+    /// <summary>The former name of <see cref="ReadStatistics"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Moment Look() => ReadStatistics();
 
     /// <summary>Where the time of writes goes.</summary>
     public WriteTimes WriteTimes { get; } = new() { AreTraced = static () => CommandActivities.HasListeners || LocalClient.IsTraced };

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Akka.Configuration;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
@@ -34,24 +35,31 @@ public sealed record KeyValueStoreOptions
     /// <summary>Set damaged data aside and be filled again by the other servers.</summary>
     public bool DiscardDamaged { get; init; }
 
+    /// <summary>How long a server may serve reads locally after the leader last renewed its lease. Equal on all servers.</summary>
     public TimeSpan Lease { get; init; } = TimeSpan.FromMilliseconds(400);
 
+    /// <summary>How often the leader sends heartbeats. At most a sixth of <see cref="Lease"/>.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>Whether reads are served locally under a lease, or confirmed by the leader.</summary>
     public ReadMode Reads { get; init; } = ReadMode.Lease;
 
+    /// <summary>Whether lease holders beyond the majority acknowledge a write before their fsync. Equal on all servers.</summary>
     public bool CountReceived { get; init; }
 
     /// <summary>If this server's data has diverged, it is replaced even while the servers run different builds.</summary>
     public bool RepairAcrossBuilds { get; init; }
 
+    /// <summary>How long a request may wait for a leader, for replicas or for its commit.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Servers speak to each other in the clear, also those with certificates, and believe who reaches their ports.</summary>
     public bool InsecureCluster { get; init; }
 
+    /// <summary>How long a server may be unreachable before the majority removes it from the Akka.NET cluster.</summary>
     public TimeSpan DownAfter { get; init; } = TimeSpan.FromMilliseconds(1500);
 
+    /// <summary>The maximum number of client connections.</summary>
     public int MaxClients { get; init; } = 10_000;
 
     /// <summary>0 without a limit.</summary>
@@ -60,6 +68,7 @@ public sealed record KeyValueStoreOptions
     /// <summary>0 for as many as suit the machine.</summary>
     public int ClientThreads { get; init; }
 
+    /// <summary>The time after which an idle client is disconnected; zero for never.</summary>
     public TimeSpan ClientIdleTimeout { get; init; } = TimeSpan.Zero;
 
     /// <summary>Empty for none.</summary>
@@ -74,27 +83,51 @@ public sealed record KeyValueStoreOptions
     /// <summary>Where traces of clients' commands go.</summary>
     public TracesOptions Traces { get; init; } = new();
 
+    /// <summary>The keyspace notifications that are published.</summary>
     public NotifiedEvents NotifyKeyspaceEvents { get; init; } = NotifiedEvents.None;
 
+    /// <summary>The maximum time between the first and the last byte of a request.</summary>
     public TimeSpan ClientRequestDeadline { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The maximum length of a key, in bytes.</summary>
     public int MaxKeySize { get; init; } = Limits.KeyBytesMax;
 
+    /// <summary>The maximum length of a value, in bytes.</summary>
     public int MaxValueSize { get; init; } = Limits.ValueBytesDefault;
 
     /// <summary>0 without a limit.</summary>
     public long MaxMemory { get; init; }
 
+    /// <summary>Which keys are evicted when the data reaches <see cref="MaxMemory"/>.</summary>
     public EvictionPolicy MaxMemoryPolicy { get; init; } = EvictionPolicy.NoEviction;
 
+    /// <summary>Bytes of log after which a snapshot is written.</summary>
     public long SnapshotAfter { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>The size of one log file, in bytes.</summary>
     public int LogSegmentSize { get; init; } = 64 * 1024 * 1024;
 
-    public long LogKept { get; init; } = 64 * 1024 * 1024;
+    /// <summary>Bytes of log that are retained after a snapshot covers them, for change consumers and point-in-time recovery.</summary>
+    public long LogRetention { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>The former name of <see cref="LogRetention"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public long LogKept
+    {
+        get => LogRetention;
+        init => LogRetention = value;
+    }
 
     /// <summary>What a file says about the engine; laid over <c>hocon/akka.conf</c>.</summary>
-    public Config Engine { get; init; } = Config.Empty;
+    public Config AkkaConfig { get; init; } = Config.Empty;
+
+    /// <summary>The former name of <see cref="AkkaConfig"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Config Engine
+    {
+        get => AkkaConfig;
+        init => AkkaConfig = value;
+    }
 
     /// <summary>This server.</summary>
     /// <exception cref="ConfigurationProblemException">There is none with this id.</exception>

@@ -5,6 +5,8 @@ namespace AkkaKv.Hosting;
 /// <summary>What options can be used: the bounds of each setting, and how they depend on each other.</summary>
 internal static class OptionsCheck
 {
+    public const long LogRetentionMax = 1L << 40;
+
     private const string Section = "akkakv";
 
     // What an entry and a segment need beside the largest value: a key, frames, and the reserve for a full disk.
@@ -35,7 +37,7 @@ internal static class OptionsCheck
         InRange(options.MaxMemory, 0, 1L << 50, $"{Section}.max-memory");
         InRange(options.SnapshotAfter, 64 * 1024, 1L << 40, $"{Section}.snapshot-after");
         InRange(options.LogSegmentSize, 1024 * 1024, 1 << 30, $"{Section}.log-segment-size");
-        InRange(options.LogKept, 0, 1L << 40, $"{Section}.log-kept");
+        InRange(options.LogRetention, 0, LogRetentionMax, $"{Section}.log-retention");
         _ = UsersFiles.Read(options);
         _ = options.Tls.Open();
         options.Traces.Check();

@@ -58,8 +58,8 @@ internal static class ServerActors
         var self = options.Self;
         return new GatewaySettings
         {
-            Endpoint = self.Listening(self.ClientPort),
-            ClientEndpoints = [.. options.Servers.Select(server => server.Place(server.ClientPort))],
+            Endpoint = self.ResolveEndpoint(self.ClientPort),
+            ClientEndpoints = [.. options.Servers.Select(server => server.FormatAddress(server.ClientPort))],
             ServerIds = [.. options.Servers.Select(server => server.Id)],
             MaxClients = options.MaxClients,
             MaxClientsPerAddress = options.MaxClientsPerAddress,
@@ -121,7 +121,7 @@ internal static class ServerActors
     public static void RequireClusterPort(KeyValueStoreOptions options)
     {
         var self = options.Self;
-        var endpoint = self.Listening(self.ClusterPort);
+        var endpoint = self.ResolveEndpoint(self.ClusterPort);
         using var probe = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
@@ -129,7 +129,7 @@ internal static class ServerActors
         }
         catch (SocketException e)
         {
-            throw new IOException($"The cluster port {self.Place(self.ClusterPort)} cannot be used: {e.Message}", e);
+            throw new IOException($"The cluster port {self.FormatAddress(self.ClusterPort)} cannot be used: {e.Message}", e);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using AkkaKv.Core;
@@ -32,14 +33,22 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     internal string ClusterAddress => $"{Id}={Host}:{ClusterPort}:{StreamPort}";
 
     /// <summary>One of its ports as clients and browsers write it: an address of IPv6 stands between brackets.</summary>
-    public string Place(int port) => PlaceAt(Host, port);
+    public string FormatAddress(int port) => Format(Host, port);
+
+    /// <summary>The former name of <see cref="FormatAddress"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string Place(int port) => FormatAddress(port);
 
     /// <summary>The same for HTTP.</summary>
-    public string HttpPlace => PlaceAt(HttpHost, HttpPort);
+    public string HttpAddress => Format(HttpHost, HttpPort);
+
+    /// <summary>The former name of <see cref="HttpAddress"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string HttpPlace => HttpAddress;
 
     /// <summary>Where it listens for those who come to one of its ports.</summary>
     /// <exception cref="ConfigurationProblemException">There is no such host.</exception>
-    public IPEndPoint Listening(int port)
+    public IPEndPoint ResolveEndpoint(int port)
     {
         var host = port == HttpPort ? HttpHost : Host;
         if (IPAddress.TryParse(host, out var address))
@@ -56,7 +65,11 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
         }
     }
 
-    private static string PlaceAt(string host, int port) =>
+    /// <summary>The former name of <see cref="ResolveEndpoint"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public IPEndPoint Listening(int port) => ResolveEndpoint(port);
+
+    private static string Format(string host, int port) =>
         host.Contains(':') && !host.StartsWith('[') ? $"[{host}]:{port}" : $"{host}:{port}";
 
     /// <param name="key">What to call it in errors.</param>

@@ -38,7 +38,7 @@ internal sealed class StoreMeter : IDisposable
         {
             var now = Environment.TickCount64;
             if (_moment is null || now - _looked > MillisecondsOfLook)
-                (_moment, _looked) = (_store.Look(), now);
+                (_moment, _looked) = (_store.ReadStatistics(), now);
             return _moment;
         }
     }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Hosting;
@@ -14,7 +15,15 @@ public sealed record TlsOptions
     public string KeyFile { get; init; } = "";
 
     /// <summary>Who must have signed the certificates of others, in PEM; empty for whom this machine trusts.</summary>
-    public string AuthorityFile { get; init; } = "";
+    public string CaFile { get; init; } = "";
+
+    /// <summary>The former name of <see cref="CaFile"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string AuthorityFile
+    {
+        get => CaFile;
+        init => CaFile = value;
+    }
 
     /// <summary>Clients must speak TLS.</summary>
     public bool Clients { get; init; }
@@ -34,11 +43,11 @@ public sealed record TlsOptions
 
         if (KeyFile.Length == 0)
             throw ConfigurationProblemException.ForKey($"{Section}.key-file", "the certificate needs its private key");
-        if (ClientCertificates && (!Clients || AuthorityFile.Length == 0))
-            throw ConfigurationProblemException.ForKey($"{Section}.client-certificates", "this needs clients = on and an authority-file");
+        if (ClientCertificates && (!Clients || CaFile.Length == 0))
+            throw ConfigurationProblemException.ForKey($"{Section}.client-certificates", "requires tls.clients = on and tls.ca-file");
         try
         {
-            return new ServerCertificate(CertificateFile, KeyFile, AuthorityFile);
+            return new ServerCertificate(CertificateFile, KeyFile, CaFile);
         }
         catch (IOException failure)
         {

@@ -15,7 +15,7 @@ internal static class EngineConfig
     /// <param name="options">The servers.</param>
     /// <param name="system">The name of the actor system, the same on every server.</param>
     public static ImmutableArray<Address> AddressesOf(KeyValueStoreOptions options, string system) =>
-        [.. options.Servers.Select(server => Address.Parse($"akka.tcp://{system}@{server.Place(server.ClusterPort)}"))];
+        [.. options.Servers.Select(server => Address.Parse($"akka.tcp://{system}@{server.FormatAddress(server.ClusterPort)}"))];
 
     /// <summary>
     /// What nobody may change. A founder is a member at once: while all are still joining, two of them may each make itself the oldest, and
@@ -45,7 +45,7 @@ internal static class EngineConfig
     }
 
     /// <summary>What an application may say otherwise.</summary>
-    public static Config Defaults(KeyValueStoreOptions options) => options.Engine.WithFallback(Shipped("akka.conf"));
+    public static Config Defaults(KeyValueStoreOptions options) => options.AkkaConfig.WithFallback(Shipped("akka.conf"));
 
     /// <summary>One of the files of <c>hocon/</c>, which are part of this assembly.</summary>
     public static Config Shipped(string name) => ConfigurationFactory.ParseString(TextOf(name));

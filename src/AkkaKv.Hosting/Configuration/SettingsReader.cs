@@ -68,7 +68,7 @@ public static class SettingsReader
         ClientIdleTimeout = Duration(section, "client-idle-timeout"),
         Requirepass = TextOrNone(section, "requirepass"),
         UsersFile = TextOrNone(section, "users-file"),
-        Tls = ReadTls(section.GetConfig("tls")),
+        Tls = ReadTls(section.GetConfig("tls"), user),
         Traces = new TracesOptions
         {
             Endpoint = TextOrNone(section.GetConfig("traces"), "endpoint", $"{Section}.traces"),
@@ -82,8 +82,8 @@ public static class SettingsReader
         MaxMemoryPolicy = ReadPolicy(section),
         SnapshotAfter = Size(section, "snapshot-after"),
         LogSegmentSize = (int)Size(section, "log-segment-size", int.MaxValue),
-        LogKept = Size(section, "log-kept"),
-        Engine = user.GetConfig("akka") is { } akka ? akka.Root.AtKey("akka") : Config.Empty,
+        LogRetention = Size(section, RenamedSettings.ResolveKey(user, Section, "log-retention"), OptionsCheck.LogRetentionMax),
+        AkkaConfig = user.GetConfig("akka") is { } akka ? akka.Root.AtKey("akka") : Config.Empty,
     };
 
     private static Config ParseHocon(string text, string name)
@@ -119,6 +119,8 @@ public static class SettingsReader
     {
         foreach (var (key, value) in user.Items)
         {
+            if (RenamedSettings.IsFormerPath($"{parent}.{key}"))
+                continue;
             if (!defaults.Items.TryGetValue(key, out var known))
                 throw ConfigurationProblemException.ForKey($"{parent}.{key}", "there is no such setting");
             if (!known.IsObject())
@@ -161,14 +163,14 @@ public static class SettingsReader
         return server.HasPath("stream-port") ? endpoint with { StreamPort = Number(server, "stream-port", key) } : endpoint;
     }
 
-    private static TlsOptions ReadTls(Config section)
+    private static TlsOptions ReadTls(Config section, Config user)
     {
         const string key = $"{Section}.tls";
         return new TlsOptions
         {
             CertificateFile = TextOrNone(section, "certificate-file", key),
             KeyFile = TextOrNone(section, "key-file", key),
-            AuthorityFile = TextOrNone(section, "authority-file", key),
+            CaFile = TextOrNone(section, RenamedSettings.ResolveKey(user, key, "ca-file"), key),
             Clients = Switch(section, "clients", key),
             ClientCertificates = Switch(section, "client-certificates", key),
         };

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Akka.Configuration;
@@ -13,7 +14,8 @@ public sealed partial class ReferenceFileTests
 
     /// <summary>All that is not about one server alone, or about the engine.</summary>
     private static IEnumerable<PropertyInfo> Settings => typeof(KeyValueStoreOptions).GetProperties().Where(property => property.CanWrite
-        && property.Name is not (nameof(KeyValueStoreOptions.Engine) or nameof(KeyValueStoreOptions.ServerId)
+        && !property.IsDefined(typeof(EditorBrowsableAttribute))
+        && property.Name is not (nameof(KeyValueStoreOptions.AkkaConfig) or nameof(KeyValueStoreOptions.ServerId)
             or nameof(KeyValueStoreOptions.DiscardDamaged)));
 
     [Fact]
