@@ -6,19 +6,19 @@ using AkkaKv.Core;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// CLOCK_BOOTTIME of Linux: unlike <see cref="System.Diagnostics.Stopwatch"/>, which is CLOCK_MONOTONIC, it counts the time in which
-/// the machine was suspended, so a lease does not survive the night in a closed laptop (hole H23). Elsewhere it is the Stopwatch.
+/// A clock based on Linux's CLOCK_BOOTTIME. Unlike <see cref="System.Diagnostics.Stopwatch"/> (CLOCK_MONOTONIC), it advances while the
+/// machine is suspended, so a lease cannot outlive a suspend (hazard H23). On other systems it falls back to the Stopwatch.
 /// </summary>
 public sealed partial class BootClock : IClock
 {
-    /// <summary>A factor by which the clock runs too fast or too slow: only for tests of clock drift between servers.</summary>
+    /// <summary>The environment variable with a factor for the clock rate. Only for tests of clock drift between servers.</summary>
     public const string RateVariable = "AKKAKV_TEST_CLOCK_RATE";
 
     private const int ClockBootTime = 7;
 
     private readonly double _rate;
 
-    /// <param name="rate">1 for the true clock.</param>
+    /// <param name="rate">The factor by which the clock runs fast; 1 for real time.</param>
     public BootClock(double rate = 1) => _rate = rate;
 
     /// <inheritdoc/>
@@ -34,7 +34,7 @@ public sealed partial class BootClock : IClock
     /// <inheritdoc/>
     public long UnixMilliseconds => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
-    /// <summary>The true clock, unless a test says otherwise in <see cref="RateVariable"/>.</summary>
+    /// <summary>Returns a clock that runs in real time, unless a test sets <see cref="RateVariable"/>.</summary>
     public static BootClock FromEnvironment() =>
         Environment.GetEnvironmentVariable(RateVariable) is { Length: > 0 } rate
             ? new BootClock(double.Parse(rate, CultureInfo.InvariantCulture))
@@ -44,7 +44,7 @@ public sealed partial class BootClock : IClock
         ? (time.Seconds * 1_000_000_000) + time.Nanoseconds
         : throw new InvalidOperationException("This kernel has no CLOCK_BOOTTIME.");
 
-    // It neither blocks nor calls back, and takes some 20 ns: the transition would cost as much again.
+    // The call neither blocks nor calls back and takes about 20 ns. A GC transition would double that.
     [SuppressGCTransition]
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     private static partial int GetTime(int clock, out TimeSpec time);

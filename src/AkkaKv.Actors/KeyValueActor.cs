@@ -13,8 +13,8 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// One server's replica: turns mail into calls of the pure <see cref="Replica"/>, and what that asks for into disk writes, messages and
-/// tasks. It decides nothing.
+/// One server's replica. Turns messages into calls on the pure <see cref="Replica"/>, and executes the resulting disk writes, messages and
+/// background tasks. All protocol decisions are made by <see cref="Replica"/>.
 /// </summary>
 public sealed class KeyValueActor : ReplicationShell
 {
@@ -32,7 +32,7 @@ public sealed class KeyValueActor : ReplicationShell
     private IActorRef? _stopAsker;
     private bool _stopped;
 
-    /// <summary>Made by <see cref="Props"/>; public because the engine makes actors by public constructors only.</summary>
+    /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public KeyValueActor(ReplicaOptions options)
         : base(options, Part.Replica)
     {
@@ -42,19 +42,17 @@ public sealed class KeyValueActor : ReplicationShell
     }
 
     /// <summary>
-    /// Give up the lease and say so, or promise the next leader if none is there: the server stops (rule R16). Answered with
-    /// <see cref="Done"/>.
+    /// Stops the replica gracefully: it gives up its lease and notifies the leader, or the next leader if there is none (rule R16). The
+    /// reply is <see cref="Done"/>.
     /// </summary>
     public sealed record Stop
     {
-        /// <summary>The only one.</summary>
         public static readonly Stop Instance = new();
 
-        /// <summary>The replica has stopped; nothing more will be heard from it.</summary>
+        /// <summary>The replica has stopped and sends no further messages.</summary>
         public sealed record Done;
     }
 
-    /// <summary>The recipe of this actor.</summary>
     public static Props Props(ReplicaOptions options) =>
         Akka.Actor.Props.Create(() => new KeyValueActor(options)).WithDispatcher(ReplicationThread.Dispatcher);
 
@@ -154,7 +152,7 @@ public sealed class KeyValueActor : ReplicationShell
                 _schedule.OnMissed();
                 return true;
             case SnapshotRefused refused:
-                // The leader goes on sending it: one line is enough.
+                // The sender retries the transfer, so log each transfer only once.
                 if (_refused != refused.Transfer)
                     NoticeLog.WriteRefusal(Log, Options.Servers, refused.Transfer.Peer, refused.Reason);
                 _refused = refused.Transfer;
@@ -199,7 +197,7 @@ public sealed class KeyValueActor : ReplicationShell
                 Sender.Tell(new Stop.Done());
                 break;
             default:
-                // Peers repeat what matters; it makes no sense before the store is read.
+                // Peer messages are dropped while there is no replica. Peers retransmit the ones that matter.
                 _reachability.Observe(message);
                 break;
         }
@@ -235,7 +233,7 @@ public sealed class KeyValueActor : ReplicationShell
         CarryOut(replica);
     }
 
-    /// <summary>The one place where a decision becomes an effect.</summary>
+    /// <summary>Executes the work that the replica has queued. All I/O starts here.</summary>
     private void CarryOut(Replica replica)
     {
         var ready = replica.Ready;
@@ -276,7 +274,7 @@ public sealed class KeyValueActor : ReplicationShell
         var capture = replica.State.BeginCapture();
         var (work, cluster) = (_snapshots!, replica.Status.ClusterId);
 
-        // It takes its time, which a thread of the pool must not: remoting and clients run there, on as many threads as there are cores.
+        // Use a dedicated thread. A snapshot takes long, and remoting and clients need the thread pool's few threads.
         Task.Factory.StartNew(
             () => work.Take(capture, cluster), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(
             Self,
@@ -333,7 +331,7 @@ public sealed class KeyValueActor : ReplicationShell
             _schedule.OnInstalled(length, effect.Transfer.Peer);
     }
 
-    /// <summary>The newest snapshot is sent; when it does not reach far enough, one is taken first.</summary>
+    /// <summary>Opens the latest snapshot for a transfer. If it is too old, a new one is taken first.</summary>
     private void OpenSnapshot(Effect.OpenSnapshot effect)
     {
         var (work, position) = (_snapshots!, _store!.Log.Base);
@@ -362,7 +360,7 @@ public sealed class KeyValueActor : ReplicationShell
     private void RunOutgoing<T>(Func<T> work, Func<T, object> success) =>
         _snapshots!.Outgoing.Add(work, done => done.PipeTo(Self, success: success, failure: failure => new Failed(failure)));
 
-    // Bytes that came over the network may be damaged, and a full disk gets room again: the leader sends another snapshot.
+    // Received bytes may be corrupt and a full disk may be freed, so neither is fatal: the transfer is retried.
     private void RunIncoming<T>(SnapshotTransfer transfer, Func<T> work, Func<T, object> success) =>
         _snapshots!.Incoming.Add(work, done => done.PipeTo(
             Self, success: success,

@@ -6,21 +6,20 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// The leader: a cluster singleton that asks every replica, its own included, and commits what the rules allow. It turns mail into
-/// calls of the pure <see cref="LeaderInstance"/> and carries out what that asks for, in the rhythm of
-/// <see cref="KeyValueActor"/>.
+/// The leader: a cluster singleton that replicates entries to every replica, including its own server's, and commits them. Turns messages
+/// into calls on the pure <see cref="LeaderInstance"/> and executes the results, batched as in <see cref="KeyValueActor"/>.
 /// </summary>
 /// <remarks>
-/// Each question to a replica names its epoch and index, and so does the answer; whenever an answer comes, it counts. Akka's
-/// <c>Ask</c> would drop late ones, and two Asks to one replica have two senders, between which no order is promised (hole H30).
-/// That Akka runs one instance is a convenience: epochs and majorities make two of them harmless.
+/// Each request and reply carries its epoch and index, so a late reply still counts. Akka.NET's <c>Ask</c> would drop late replies, and two
+/// Asks to one replica have different senders, so their order is not guaranteed (hazard H30). Safety does not depend on the singleton being
+/// unique: epochs and majorities make a second instance harmless.
 /// </remarks>
 public sealed class LeaderActor : ReplicationShell
 {
     private readonly LeaderInstance _leader;
     private bool _isMoving;
 
-    /// <summary>Made by <see cref="Props"/>; public because the engine makes actors by public constructors only.</summary>
+    /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public LeaderActor(ReplicaOptions options)
         : base(options, Part.Leader)
     {
@@ -28,14 +27,12 @@ public sealed class LeaderActor : ReplicationShell
             options.Replication, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)), new ClusterId(Guid.NewGuid()), options.Clock);
     }
 
-    /// <summary>The singleton's termination message: stand down, tell all replicas, stop (rule R16).</summary>
+    /// <summary>The singleton's termination message. The leader steps down, notifies all replicas and stops (rule R16).</summary>
     public sealed record StandDown
     {
-        /// <summary>The only one.</summary>
         public static readonly StandDown Instance = new();
     }
 
-    /// <summary>The recipe of this actor.</summary>
     public static Props Props(ReplicaOptions options) =>
         Akka.Actor.Props.Create(() => new LeaderActor(options)).WithDispatcher(ReplicationThread.Dispatcher);
 

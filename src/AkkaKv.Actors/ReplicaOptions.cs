@@ -6,42 +6,41 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Actors;
 
-/// <summary>What the actors of one server are told once.</summary>
+/// <summary>The configuration and dependencies of one server's replica and leader actors.</summary>
 public sealed record ReplicaOptions
 {
-    /// <summary>What the servers agree on, and which of them this is.</summary>
+    /// <summary>The protocol settings, including this server's slot.</summary>
     public required ReplicationSettings Replication { get; init; }
 
-    /// <summary>The cluster addresses of all servers, in the order of slots.</summary>
+    /// <summary>The Akka.NET addresses of all servers, in slot order.</summary>
     public required ImmutableArray<Address> Servers { get; init; }
 
-    /// <summary>Where the servers listen for each other's streams, in the order of slots.</summary>
+    /// <summary>The stream endpoints of all servers, in slot order.</summary>
     public required ImmutableArray<DnsEndPoint> Streams { get; init; }
 
-    /// <summary>By which servers know each other; null where they believe whoever reaches their ports.</summary>
+    /// <summary>The certificate for mutual TLS between servers; null for unauthenticated plain TCP.</summary>
     public PeerCertificate? Certificate { get; init; }
 
-    /// <summary>What this server remembers. It belongs to whoever began to open it, and is disposed of after the actors.</summary>
+    /// <summary>This server's durable store. The caller owns it, and disposes it after the actors have stopped.</summary>
     public required StoreOpening Store { get; init; }
 
-    /// <summary>Bytes of entries after which a snapshot is due, unless the last snapshot was larger.</summary>
+    /// <summary>The bytes of entries after which a snapshot is due, unless the last snapshot was larger.</summary>
     public required long SnapshotAfter { get; init; }
 
-    /// <summary>This machine's clocks.</summary>
     public required IClock Clock { get; init; }
 
-    /// <summary>What sessions and the status page hold of the replica; kept across restarts of the actors.</summary>
+    /// <summary>The view through which client sessions and the status page read the replica. It outlives the actors.</summary>
     public required ReplicaView View { get; init; }
 
     /// <summary>
-    /// Called when this server must not go on: its data is damaged, its disk failed, an invariant broke (rule R13). It ends the
-    /// process; the actors only stop.
+    /// Called when the server cannot continue: its data is damaged, its disk has failed or an invariant is violated (rule R13). The
+    /// callback must end the process or the actor system; the actors only stop themselves.
     /// </summary>
     public required Action<Exception> OnFatal { get; init; }
 
     /// <summary>
-    /// Called when the leader runs beside a blank store and so cannot lead, or beside a full disk without which others go on: this server
-    /// lets another one have the singleton, by leaving the cluster and joining it again as its youngest member.
+    /// Called when the leader singleton should move, because this server's store is uninitialized or has diverged, or its disk is full
+    /// while the others can continue. The server hands the singleton over by leaving the cluster and rejoining as its youngest member.
     /// </summary>
     public required Action OnLeaderMisplaced { get; init; }
 }

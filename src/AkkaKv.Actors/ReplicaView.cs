@@ -7,10 +7,10 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// What the other parts of a server hold of its replica, from any thread: the running replica, or, while there is none, a view that
-/// serves nothing and says so.
+/// Thread-safe access to a server's replica. Delegates to the running replica. While there is none, it serves no reads and reports that it
+/// is not ready.
 /// </summary>
-/// <param name="self">The server.</param>
+/// <param name="self">This server's slot.</param>
 public sealed class ReplicaView(ReplicaId self) : IReplicaView
 {
     private readonly Absent _absent = new(self);
@@ -22,9 +22,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// <inheritdoc/>
     public ILocalReads Reads => Current.Reads;
 
-    /// <summary>
-    /// What the replica says of itself. It is ready only while the server takes clients, and the cluster knows it as a member.
-    /// </summary>
+    /// <summary>The replica's status. It is ready only while the server accepts clients and is a member of the Akka.NET cluster.</summary>
     public ReplicaStatus Status
     {
         get
@@ -48,16 +46,18 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
 
     private IReplicaView Current => _replica ?? _absent;
 
-    /// <summary>Counters of the log's writer; none while there is no replica.</summary>
+    /// <summary>The log writer's counters; null while there is no replica.</summary>
     public LogWriterCounters? DiskCounters => _writer?.Counters;
 
     /// <summary>
-    /// The server takes no more clients: it is ready no more, whatever its replica does for the others until it stops. Holds until there is
-    /// the next replica.
+    /// Marks the server as not ready because it is draining its clients. The replica continues to serve its peers. The mark is cleared when
+    /// the next replica starts.
     /// </summary>
     public void SendClientsAway() => _sendsClientsAway = true;
 
-    /// <summary>All servers that are up know this one as a member: whoever else stops now, it is not forgotten.</summary>
+    /// <summary>
+    /// Whether this server's member status is Up. All members then know it, so its membership survives the loss of any other server.
+    /// </summary>
     internal bool IsMember
     {
         set => _isMember = value;

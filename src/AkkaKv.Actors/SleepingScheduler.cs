@@ -7,17 +7,14 @@ using Akka.Event;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Akka's timers, on a thread that sleeps until the next one is due. Akka's own scheduler looks many times a second whether there is
-/// anything to do, and wakes three threads each time.
+/// An Akka.NET scheduler whose thread sleeps until the next timer is due. The default scheduler polls many times per second, and wakes
+/// three threads each time.
 /// <para>
-/// Akka's own actors have much to repeat, and soon, while the cluster changes: a failover waits for it. The rest of the day nothing
-/// changes. So what they repeat is put off to <c>rest-interval</c> when nothing has happened for <c>rest-after</c>, until
-/// <see cref="Stir"/>.
+/// Failover speed depends on the repeating timers of Akka.NET's system actors, but those timers achieve nothing while membership is stable.
+/// After <c>rest-after</c> without a call to <see cref="Stir"/>, they are therefore throttled to <c>rest-interval</c>.
 /// </para>
 /// </summary>
-/// <remarks>
-/// Chosen by <c>akka.scheduler.implementation</c>. Everybody else's timers keep their time, and so does all that is done once.
-/// </remarks>
+/// <remarks>Selected by <c>akka.scheduler.implementation</c>. Other actors' timers and one-shot timers are never throttled.</remarks>
 public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
     private readonly object _gate = new();
@@ -30,8 +27,8 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     private TimeSpan _restsFrom;
     private bool _hasStopped;
 
-    /// <param name="config">That of the actor system.</param>
-    /// <param name="log">Hears of what fails.</param>
+    /// <param name="config">The actor system's configuration.</param>
+    /// <param name="log">Receives the failures of timer actions.</param>
     public SleepingScheduler(Config config, ILoggingAdapter log)
         : base(config, log)
     {
@@ -55,7 +52,9 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
 
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
 
-    /// <summary>Something has happened in the cluster: for a while, Akka's actors repeat things as often as they want to.</summary>
+    /// <summary>
+    /// Restores the normal rate of throttled timers for <c>rest-after</c>. Called on every membership or reachability change.
+    /// </summary>
     public void Stir()
     {
         lock (_gate)
@@ -74,7 +73,7 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
         }
     }
 
-    /// <summary>Ends the thread. Then all that was still to come is done: who waits for it would wait for ever.</summary>
+    /// <summary>Stops the thread and runs all pending timers immediately, because their callers would otherwise wait forever.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -167,7 +166,7 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
         }
     }
 
-    /// <summary>What was missed, because the process stood still, is not made up for.</summary>
+    /// <summary>Schedules the next run. Runs that were missed during a process pause are skipped.</summary>
     private void Repeat(Job job)
     {
         lock (_gate)
@@ -177,13 +176,13 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
             if (job.WantedAt < now)
                 job.WantedAt = now;
 
-            // At the same moments as others, so that one waking serves them all.
+            // Align to a tick, so that timers share a wake-up.
             var tick = job.MayRest && now >= _restsFrom ? _restInterval : _tick;
             _jobs.Enqueue(job, tick * Math.Ceiling(job.WantedAt / tick));
         }
     }
 
-    /// <returns>False when there is no sense in doing it again.</returns>
+    /// <returns>False if the job was cancelled or failed, and must not repeat.</returns>
     private bool TryRun(Job job)
     {
         if (job.Cancellation is { IsCancellationRequested: true })
@@ -207,13 +206,13 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
 
         public ICancelable? Cancellation { get; } = cancellation;
 
-        /// <summary>Zero for what is done once.</summary>
+        /// <summary>The repeat interval; zero for a one-shot timer.</summary>
         public TimeSpan Interval { get; init; }
 
-        /// <summary>Whether it is repeated less often while nothing happens.</summary>
+        /// <summary>Whether the job is throttled while the cluster is idle.</summary>
         public bool MayRest { get; init; }
 
-        /// <summary>When it would be done next if nobody rested.</summary>
+        /// <summary>The time of the next run, before alignment and throttling.</summary>
         public TimeSpan WantedAt { get; set; }
     }
 

@@ -6,12 +6,12 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// A store that is being opened and read, which takes seconds when it is large: begun before there is an actor system, so that the
-/// server does not stand in its own way. It holds the store until it is disposed of.
+/// Opens and recovers a store in the background. Recovering a large store takes seconds, so it starts before the actor system does. This
+/// object owns the store until it is disposed.
 /// </summary>
 public sealed class StoreOpening : IAsyncDisposable
 {
-    // What was read is as large as the log, and not kept once the replica has it.
+    // The recovered data is as large as the log, so this reference is cleared once the replica has taken it.
     private Task<Recovered>? _recovered;
     private readonly Task _done;
     private DurableStore? _store;
@@ -23,20 +23,20 @@ public sealed class StoreOpening : IAsyncDisposable
         _done = _recovered.ContinueWith(static _ => { }, TaskScheduler.Default);
     }
 
-    /// <summary>Begins to open the store in a directory. What goes wrong with it is told to whoever takes it.</summary>
+    /// <summary>Starts opening the store in a directory. Failures are reported through <see cref="Take"/>.</summary>
     /// <param name="files">The directory.</param>
-    /// <param name="options">How the data is laid out, and whose it is.</param>
+    /// <param name="options">The store's layout and owner.</param>
     public static StoreOpening Begin(IFileSystem files, StoreOptions options) => new(files, options);
 
     /// <summary>
-    /// The store and what it says, for one replica. Fails with <see cref="DamagedDataException"/>, <see cref="StoreRefusedException"/> or
-    /// <see cref="StorageFailureException"/>.
+    /// Hands the store and its recovered state to one replica. The task fails with <see cref="DamagedDataException"/>,
+    /// <see cref="StoreRefusedException"/> or <see cref="StorageFailureException"/>.
     /// </summary>
-    /// <exception cref="InvalidOperationException">Another replica has it.</exception>
+    /// <exception cref="InvalidOperationException">Another replica has taken the store.</exception>
     internal Task<Recovered> Take() =>
         Interlocked.Exchange(ref _recovered, null) ?? throw new InvalidOperationException("A store is for one replica.");
 
-    /// <summary>Closes the store, once it is open. Nobody may use it any more.</summary>
+    /// <summary>Waits for recovery to end and closes the store, which must no longer be in use.</summary>
     public async ValueTask DisposeAsync()
     {
         await _done.ConfigureAwait(false);
@@ -61,12 +61,12 @@ public sealed class StoreOpening : IAsyncDisposable
     }
 }
 
-/// <summary>A store that was opened and read.</summary>
-/// <param name="Store">It.</param>
-/// <param name="Replica">What a replica starts from.</param>
-/// <param name="Took">How long it took.</param>
+/// <summary>The result of recovery.</summary>
+/// <param name="Store">The open store.</param>
+/// <param name="Replica">The replica's initial state.</param>
+/// <param name="Took">The duration of recovery.</param>
 internal sealed record Recovered(DurableStore Store, RecoveredReplica Replica, TimeSpan Took)
 {
-    /// <summary>Goes on with its log.</summary>
+    /// <summary>Starts a writer that appends to the store's log.</summary>
     public LogWriter BeginWriting(ILogWriterListener listener) => new(Store, listener);
 }

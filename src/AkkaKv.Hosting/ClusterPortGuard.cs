@@ -11,7 +11,7 @@ internal sealed class ClusterPortGuard(KeyValueStoreOptions options)
 
     private bool? _isExempt;
 
-    /// <summary>What to log at every start of a server that runs only because of its exemption; otherwise null.</summary>
+    /// <summary>The warning to log at every start of a server that runs only because of its exemption; otherwise null.</summary>
     public string? Warning => _isExempt == true
         ? $"INSECURE CLUSTER: {Problem}. This server starts only because its data comes from a release without {Setting}. {Remedy}"
         : null;

@@ -1,6 +1,6 @@
 namespace AkkaKv.Hosting;
 
-/// <summary>The arguments or the configuration are wrong: the process ends with exit code 2 and this message.</summary>
+/// <summary>The arguments or the configuration are invalid. The server program prints the message and exits with code 2.</summary>
 public sealed class ConfigurationProblemException : Exception
 {
     public ConfigurationProblemException()
@@ -17,6 +17,6 @@ public sealed class ConfigurationProblemException : Exception
     {
     }
 
-    /// <summary>A setting that cannot be used.</summary>
+    /// <summary>Creates an exception whose message starts with the key of the invalid setting.</summary>
     public static ConfigurationProblemException ForKey(string key, string problem) => new($"{key}: {problem}");
 }

@@ -4,15 +4,15 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>One thing that is measured at a server, for Prometheus and OpenTelemetry alike.</summary>
-/// <param name="Name">As OpenTelemetry writes it: <c>akkakv.log.syncs</c>.</param>
-/// <param name="Unit">Empty, s or By.</param>
-/// <param name="IsCounter">It only grows, while the process lives.</param>
-/// <param name="Help">One sentence.</param>
-/// <param name="Read">Its value at a moment.</param>
+/// <summary>The definition of a server metric, used for both Prometheus and OpenTelemetry.</summary>
+/// <param name="Name">The OpenTelemetry name, such as <c>akkakv.log.syncs</c>.</param>
+/// <param name="Unit">Empty, <c>s</c> (seconds) or <c>By</c> (bytes).</param>
+/// <param name="IsCounter">True for a counter, which only increases while the process runs; false for a gauge.</param>
+/// <param name="Help">A one-sentence description.</param>
+/// <param name="Read">Extracts the value from a set of statistics.</param>
 public sealed record Figure(string Name, string Unit, bool IsCounter, string Help, Func<Moment, double> Read)
 {
-    /// <summary>All of them.</summary>
+    /// <summary>All metrics of a server.</summary>
     public static ImmutableArray<Figure> All { get; } =
     [
         Gauge("ready", "1 while linearizable reads and writes are served.", m => m.Status.Ready ? 1 : 0),
@@ -41,7 +41,7 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
         Gauge("log.records.waiting", "Records handed to the log and not durable yet.", m => m.Disk.Waiting),
     ];
 
-    /// <summary>As Prometheus writes it: <c>akkakv_log_syncs_total</c>.</summary>
+    /// <summary>The Prometheus name, such as <c>akkakv_log_syncs_total</c>.</summary>
     public string PrometheusName =>
         Name.Replace('.', '_') + (Unit switch { "s" => "_seconds", "By" => "_bytes", _ => "" }) + (IsCounter ? "_total" : "");
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>Whether this server reads and writes, for the health checks of the application.</summary>
+/// <summary>Reports to the application's health checks whether this server serves reads and writes.</summary>
 internal sealed class HealthOfStore(KeyValueStore store) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>

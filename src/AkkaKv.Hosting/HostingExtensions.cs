@@ -8,30 +8,33 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>Puts a server of the store into an application that Akka.Hosting runs.</summary>
+/// <summary>Embeds an AkkaKv server in an application that uses Akka.Hosting.</summary>
 public static class HostingExtensions
 {
     /// <summary>The name of the health check.</summary>
     public const string HealthCheck = "akkakv";
 
     /// <summary>
-    /// Runs a replica, a gateway for clients and, where it falls to this server, the leader in the actor system, which has the same name on
-    /// all servers and becomes a member of their cluster.
+    /// Runs a replica, a client gateway and the leader singleton in the actor system, and joins the system to the servers' Akka.NET
+    /// cluster. The actor system must have the same name on all servers.
     /// </summary>
     /// <remarks>
-    /// <c>hocon/akka.conf</c> says how the engine is set up; what the application sets itself wins. Between servers nothing crosses the
-    /// wire that the store does not need, unless the application puts back Akka's serializers and its trust in other servers.
+    /// <c>hocon/akka.conf</c> provides the Akka.NET defaults; the application's own settings override them. The defaults block all remote
+    /// messages that the store does not need. An application with remote actors of its own must restore Akka.NET's serializers and turn off
+    /// <c>untrusted-mode</c>.
     /// </remarks>
-    /// <param name="akka">The actor system.</param>
-    /// <param name="options">Which server this is, and of which store.</param>
+    /// <param name="akka">The builder of the actor system.</param>
+    /// <param name="options">The cluster's settings and this server's id.</param>
     /// <param name="onFatal">See <see cref="KeyValueStore(KeyValueStoreOptions, Action{Exception})"/>.</param>
-    /// <exception cref="ConfigurationProblemException">The options cannot be used.</exception>
-    /// <exception cref="IOException">A port is taken.</exception>
+    /// <exception cref="ConfigurationProblemException">The options are invalid.</exception>
+    /// <exception cref="IOException">The cluster port cannot be bound.</exception>
     public static AkkaConfigurationBuilder WithKeyValueStore(
         this AkkaConfigurationBuilder akka, KeyValueStoreOptions options, Action<Exception>? onFatal = null) =>
         akka.WithKeyValueStore(new KeyValueStore(options, onFatal));
 
-    /// <summary>The same, for whoever wants to keep the store when the actor system has ended.</summary>
+    /// <summary>
+    /// Runs an existing <see cref="KeyValueStore"/> in the actor system. Use this overload if the store must outlive the actor system.
+    /// </summary>
     public static AkkaConfigurationBuilder WithKeyValueStore(this AkkaConfigurationBuilder akka, KeyValueStore store)
     {
         store.PortGuard.Enforce();
@@ -57,8 +60,8 @@ public static class HostingExtensions
     }
 
     /// <summary>
-    /// Lets parts of the application ask for <see cref="IKeyValueStore"/>, and adds the health check <see cref="HealthCheck"/>, which says
-    /// whether this server reads and writes.
+    /// Registers <see cref="IKeyValueStore"/> for dependency injection, and adds the health check <see cref="HealthCheck"/>, which reports
+    /// whether this server serves reads and writes.
     /// </summary>
     public static IServiceCollection AddKeyValueStore(this IServiceCollection services)
     {
@@ -73,10 +76,10 @@ public static class HostingExtensions
             ? setup.Value.Store
             : throw new InvalidOperationException("The actor system has no key-value store: WithKeyValueStore is missing.");
 
-    /// <summary>The leader's singleton in the registry of actors.</summary>
+    /// <summary>The key of the leader singleton in the actor registry.</summary>
     private sealed class Leader;
 
-    /// <summary>Takes the store to whoever knows the actor system.</summary>
+    /// <summary>Makes the store available through the actor system's settings.</summary>
     private sealed class StoreSetup(KeyValueStore store) : Setup
     {
         public KeyValueStore Store => store;

@@ -15,21 +15,23 @@ using AkkaKv.Storage;
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// One server of a store in this process. Actor systems carry it out, one after the other where a process wants that
-/// (<see cref="HostingExtensions.WithKeyValueStore(Akka.Hosting.AkkaConfigurationBuilder, KeyValueStore)"/>); it outlives them.
+/// One AkkaKv server in this process. It runs in an actor system
+/// (<see cref="HostingExtensions.WithKeyValueStore(Akka.Hosting.AkkaConfigurationBuilder, KeyValueStore)"/>), and can be reused by a new
+/// actor system after the previous one has terminated.
 /// </summary>
 public sealed class KeyValueStore : IKeyValueStore, IDisposable
 {
-    /// <summary>The meter that has the figures of <see cref="Figure.All"/>.</summary>
+    /// <summary>The name of the meter that publishes the metrics in <see cref="Figure.All"/>.</summary>
     public const string MeterName = "AkkaKv";
 
     /// <summary>
-    /// The source of activities: one for each call of <see cref="IKeyValueStore"/>, with the name of its command. Those of writes have
-    /// parts: <c>queue</c>, <c>replicate</c>, beside it <c>sync</c> for this server's disk, and <c>apply</c>.
+    /// The name of the source that emits one activity for each <see cref="IKeyValueStore"/> call, named after its command. A write has the
+    /// child activities <c>queue</c>, <c>replicate</c>, <c>sync</c> (this server's disk, concurrent with <c>replicate</c>) and
+    /// <c>apply</c>.
     /// </summary>
     public const string ActivitySourceName = "AkkaKv";
 
-    /// <summary>The source of the same for commands of clients that are connected to this server.</summary>
+    /// <summary>The name of the source that emits activities for the commands of TCP clients connected to this server.</summary>
     public const string ClientActivitySourceName = CommandActivities.SourceName;
 
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -42,13 +44,14 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     private readonly StoreMeter _meter;
     private StoreOpening? _opening;
 
-    /// <param name="options">Which server it is, and of which store.</param>
+    /// <summary>Creates a server without starting it.</summary>
+    /// <param name="options">The cluster's settings and this server's id.</param>
     /// <param name="onFatal">
-    /// Told why the server cannot go on, if it ever cannot: its data is damaged, its disk failed, an invariant broke. It runs on the thread
-    /// that noticed, and may end the process there. Otherwise the actor system ends without a good-bye, and Akka.Hosting stops the
-    /// application.
+    /// Called if the server cannot continue: its data is damaged, its disk has failed or an invariant is violated. The callback runs on the
+    /// thread that detected the failure and may end the process. If it returns, the actor system terminates without leaving the cluster
+    /// gracefully, and Akka.Hosting stops the application.
     /// </param>
-    /// <exception cref="ConfigurationProblemException">The options cannot be used.</exception>
+    /// <exception cref="ConfigurationProblemException">The options are invalid.</exception>
     public KeyValueStore(KeyValueStoreOptions options, Action<Exception>? onFatal = null)
     {
         Options = options.Check();
@@ -66,32 +69,34 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
 
     public KeyValueStoreOptions Options { get; }
 
-    /// <summary>What can be known of the replica, from any thread.</summary>
+    /// <summary>A thread-safe view of the replica's status and data.</summary>
     public ReplicaView View { get; }
 
     internal ClusterPortGuard PortGuard { get; }
 
-    /// <summary>How this server speaks TLS; null when it does not.</summary>
+    /// <summary>This server's TLS certificate; null without TLS.</summary>
     internal ServerCertificate? Certificate { get; }
 
-    /// <summary>How it does so with other servers; null when they speak in the clear.</summary>
+    /// <summary>The certificate for connections between servers; null if those are unencrypted.</summary>
     internal PeerCertificate? PeerCertificate { get; }
 
-    /// <summary>Who may do what: as the cluster says, or the configuration as long as nobody has changed it.</summary>
+    /// <summary>The ACL users: the replicated ones, or the configured ones until a command has changed a user.</summary>
     public UserList Users => View.State.Users ?? _firstUsers;
 
-    /// <summary>What the gateway counts.</summary>
+    /// <summary>The gateway's client statistics.</summary>
     public GatewayFigures Gateway { get; } = new();
 
-    /// <summary>Why the server cannot go on; null as long as it can.</summary>
+    /// <summary>The fatal error that stopped the server; null if there was none.</summary>
     public Exception? Failure { get; private set; }
 
-    /// <summary>Completes when the actor system has ended and the files are closed; another one may have them then.</summary>
+    /// <summary>
+    /// Completes when the actor system has terminated and the data files are closed, so that another actor system can open them.
+    /// </summary>
     public Task WhenClosed { get; private set; } = Task.CompletedTask;
 
     /// <summary>
-    /// Begins to read what the server remembers. It is done when the actors start at the latest; sooner, a large store is read while the
-    /// rest starts.
+    /// Starts recovery from disk in the background. Calling this is optional, but lets a large store load while the rest of the application
+    /// starts.
     /// </summary>
     public void Open()
     {
@@ -108,17 +113,17 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
             });
     }
 
-    /// <summary>What is measured, at this moment.</summary>
+    /// <summary>Returns the server's current statistics.</summary>
     public Moment ReadStatistics() => new(View.Status, View.State, View.DiskCounters ?? default, Gateway);
 
     /// <summary>The former name of <see cref="ReadStatistics"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Moment Look() => ReadStatistics();
 
-    /// <summary>Where the time of writes goes.</summary>
+    /// <summary>The latency of each stage of a write.</summary>
     public WriteTimes WriteTimes { get; } = new() { AreTraced = static () => CommandActivities.HasListeners || LocalClient.IsTraced };
 
-    /// <summary>Nobody measures or watches any more. The server ends with its actor system.</summary>
+    /// <summary>Stops publishing metrics and notifying watchers. The server itself stops with its actor system.</summary>
     public void Dispose()
     {
         _meter.Dispose();
@@ -174,7 +179,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         }
     }
 
-    /// <summary>What the server remembers, for the actors of one system.</summary>
+    /// <summary>Opens the store for the actors of one system, and closes it when that system terminates.</summary>
     internal StoreOpening OpenFor(ActorSystem system)
     {
         Open();
@@ -192,7 +197,9 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
 
     internal void Serve(IActorRef replica) => _client.Replica = replica;
 
-    /// <summary>What is in memory is not trusted any more (rule R13), not even to say good-bye.</summary>
+    /// <summary>
+    /// Terminates the actor system without a graceful leave, because the in-memory state can no longer be trusted (rule R13).
+    /// </summary>
     internal void Fail(ActorSystem system, Exception reason)
     {
         Failure ??= reason;

@@ -3,7 +3,7 @@ using AkkaKv.Gateway.Replies;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>The store did not do what it was asked, or not surely.</summary>
+/// <summary>An operation failed, or its outcome is unknown.</summary>
 public sealed class KeyValueStoreException : Exception
 {
     public KeyValueStoreException()
@@ -28,9 +28,11 @@ public sealed class KeyValueStoreException : Exception
             or ReplyStatus.Diverged;
     }
 
-    /// <summary>It may take effect or not, at most once: read before you write again. Otherwise it certainly has none.</summary>
+    /// <summary>
+    /// True if the write may or may not take effect (at most once), so read the key before retrying. If false, the operation had no effect.
+    /// </summary>
     public bool IsUncertain { get; }
 
-    /// <summary>It has no effect, and may succeed a little later.</summary>
+    /// <summary>True if the operation had no effect and a later retry may succeed.</summary>
     public bool IsTransient { get; }
 }

@@ -9,14 +9,14 @@ using AkkaKv.Hosting.Configuration;
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// All that one server of a store is told, from a file (<see cref="SettingsReader"/>) or from code. <c>hocon/akkakv.conf</c> explains each
-/// setting; a test keeps the two in step, defaults included.
+/// The settings of one server, read from a file (<see cref="SettingsReader"/>) or set in code. <c>hocon/akkakv.conf</c> documents each
+/// setting and has the same defaults.
 /// </summary>
 public sealed record KeyValueStoreOptions
 {
     private readonly ImmutableArray<ServerEndpoint> _servers = [];
 
-    /// <summary>All servers of the store, 1, 3, 5 or 7: the same list on each of them, in any order.</summary>
+    /// <summary>All servers of the cluster: 1, 3, 5 or 7, in any order. Every server must have the same list.</summary>
     public required ImmutableArray<ServerEndpoint> Servers
     {
         get => _servers;
@@ -24,15 +24,16 @@ public sealed record KeyValueStoreOptions
             [.. value.OrderBy(server => server.Id).Select((server, slot) => server with { Slot = new ReplicaId((byte)slot) })];
     }
 
-    /// <summary>Which of them this process is.</summary>
+    /// <summary>The id of this server in <see cref="Servers"/>.</summary>
     public int ServerId { get; init; }
 
     /// <summary>
-    /// Where this server keeps its log and snapshots. What a file says is where each server has a folder: see <see cref="For"/>.
+    /// The directory of this server's log and snapshots. In options read from a file it is the parent of all servers' directories, until
+    /// <see cref="For"/> selects a server.
     /// </summary>
     public string DataDirectory { get; init; } = "data";
 
-    /// <summary>Set damaged data aside and be filled again by the other servers.</summary>
+    /// <summary>Whether damaged data is moved aside at startup, so that the server is refilled from its peers.</summary>
     public bool DiscardDamaged { get; init; }
 
     /// <summary>How long a server may serve reads locally after the leader last renewed its lease. Equal on all servers.</summary>
@@ -47,13 +48,15 @@ public sealed record KeyValueStoreOptions
     /// <summary>Whether lease holders beyond the majority acknowledge a write before their fsync. Equal on all servers.</summary>
     public bool CountReceived { get; init; }
 
-    /// <summary>If this server's data has diverged, it is replaced even while the servers run different builds.</summary>
+    /// <summary>Whether this server's diverged data is replaced even while the servers run different builds.</summary>
     public bool RepairAcrossBuilds { get; init; }
 
     /// <summary>How long a request may wait for a leader, for replicas or for its commit.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Servers speak to each other in the clear, also those with certificates, and believe who reaches their ports.</summary>
+    /// <summary>
+    /// Whether servers use plain TCP with each other, even if they have certificates. Anyone who can reach their ports is then trusted.
+    /// </summary>
     public bool InsecureCluster { get; init; }
 
     /// <summary>How long a server may be unreachable before the majority removes it from the Akka.NET cluster.</summary>
@@ -62,25 +65,25 @@ public sealed record KeyValueStoreOptions
     /// <summary>The maximum number of client connections.</summary>
     public int MaxClients { get; init; } = 10_000;
 
-    /// <summary>0 without a limit.</summary>
+    /// <summary>The maximum number of client connections from one address; 0 for no limit.</summary>
     public int MaxClientsPerAddress { get; init; }
 
-    /// <summary>0 for as many as suit the machine.</summary>
+    /// <summary>The number of threads that serve clients; 0 chooses it from the CPU count.</summary>
     public int ClientThreads { get; init; }
 
     /// <summary>The time after which an idle client is disconnected; zero for never.</summary>
     public TimeSpan ClientIdleTimeout { get; init; } = TimeSpan.Zero;
 
-    /// <summary>Empty for none.</summary>
+    /// <summary>The password of the default user; empty for none.</summary>
     public string Requirepass { get; init; } = "";
 
-    /// <summary>Empty for none.</summary>
+    /// <summary>The path of a Redis ACL file; empty for none.</summary>
     public string UsersFile { get; init; } = "";
 
-    /// <summary>How connections are protected.</summary>
+    /// <summary>The TLS settings.</summary>
     public TlsOptions Tls { get; init; } = new();
 
-    /// <summary>Where traces of clients' commands go.</summary>
+    /// <summary>The settings for exporting traces of client commands.</summary>
     public TracesOptions Traces { get; init; } = new();
 
     /// <summary>The keyspace notifications that are published.</summary>
@@ -95,7 +98,7 @@ public sealed record KeyValueStoreOptions
     /// <summary>The maximum length of a value, in bytes.</summary>
     public int MaxValueSize { get; init; } = Limits.ValueBytesDefault;
 
-    /// <summary>0 without a limit.</summary>
+    /// <summary>The memory limit for the data, in bytes; 0 for no limit.</summary>
     public long MaxMemory { get; init; }
 
     /// <summary>Which keys are evicted when the data reaches <see cref="MaxMemory"/>.</summary>
@@ -118,7 +121,7 @@ public sealed record KeyValueStoreOptions
         init => LogRetention = value;
     }
 
-    /// <summary>What a file says about the engine; laid over <c>hocon/akka.conf</c>.</summary>
+    /// <summary>Akka.NET settings (the file's <c>akka</c> section) that override <c>hocon/akka.conf</c>.</summary>
     public Config AkkaConfig { get; init; } = Config.Empty;
 
     /// <summary>The former name of <see cref="AkkaConfig"/>.</summary>
@@ -129,33 +132,35 @@ public sealed record KeyValueStoreOptions
         init => AkkaConfig = value;
     }
 
-    /// <summary>This server.</summary>
-    /// <exception cref="ConfigurationProblemException">There is none with this id.</exception>
+    /// <summary>This server's entry in <see cref="Servers"/>.</summary>
+    /// <exception cref="ConfigurationProblemException">No server has the id <see cref="ServerId"/>.</exception>
     public ServerEndpoint Self => Server(ServerId);
 
-    /// <summary>The server with an id.</summary>
-    /// <exception cref="ConfigurationProblemException">There is none.</exception>
+    /// <summary>Returns the server with the given id.</summary>
+    /// <exception cref="ConfigurationProblemException">No server has that id.</exception>
     public ServerEndpoint Server(int id) =>
         Servers.FirstOrDefault(server => server.Id == id)
         ?? throw new ConfigurationProblemException(
             $"--server {id}: akkakv.servers has no such id, only {string.Join(", ", Servers.Select(server => server.Id))}");
 
-    /// <summary>The options of one of the servers.</summary>
-    /// <param name="id">Which.</param>
-    /// <param name="directory">Its own folder; null for that of its id in <see cref="DataDirectory"/>.</param>
-    /// <exception cref="ConfigurationProblemException">There is no such server.</exception>
+    /// <summary>Returns a copy of these options for one server.</summary>
+    /// <param name="id">The server's id.</param>
+    /// <param name="directory">
+    /// The server's data directory; null for the subdirectory of <see cref="DataDirectory"/> that is named after the id.
+    /// </param>
+    /// <exception cref="ConfigurationProblemException">No server has that id.</exception>
     public KeyValueStoreOptions For(int id, string? directory = null) => this with
     {
         ServerId = Server(id).Id,
         DataDirectory = Path.GetFullPath(directory ?? Path.Combine(DataDirectory, $"{id}")),
     };
 
-    /// <summary>Servers prove to each other who they are, and nobody can listen.</summary>
+    /// <summary>Whether servers use mutual TLS with each other.</summary>
     internal bool AreServersSecure => Tls.CertificateFile.Length > 0 && !InsecureCluster;
 
     public override string ToString() => $"server {ServerId} of {Servers.Length} in {DataDirectory}";
 
-    /// <summary>What the replication core of this server needs.</summary>
+    /// <summary>The settings of this server's replication core.</summary>
     internal ReplicationSettings Replication => new()
     {
         Self = Self.Slot,
@@ -173,7 +178,7 @@ public sealed record KeyValueStoreOptions
         EvictionPolicy = MaxMemoryPolicy,
     };
 
-    /// <summary>The number that changes whenever servers of two versions could not understand each other.</summary>
+    /// <summary>The protocol version in the configuration hash. It changes only when two builds cannot interoperate.</summary>
     private static class WireFormat
     {
         public const int Version = 4;

@@ -5,7 +5,7 @@ using AkkaKv.Gateway;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>Those who watch keys of database 0. Of changes that nobody has looked at yet, the last one is enough.</summary>
+/// <summary>The active watches on keys of database 0. Changes that a watcher has not consumed yet are coalesced into one signal.</summary>
 internal sealed class KeyWatches : IChangeListener
 {
     private readonly Lock _lock = new();
@@ -59,7 +59,7 @@ internal sealed class KeyWatches : IChangeListener
         }
     }
 
-    /// <summary>One who watches a key.</summary>
+    /// <summary>One watch on one key.</summary>
     public sealed class Watch(KeyWatches all, byte[] key) : IDisposable
     {
         private readonly Channel<bool> _changes =
@@ -67,7 +67,7 @@ internal sealed class KeyWatches : IChangeListener
 
         public byte[] Key => key;
 
-        /// <summary>Completes when the key was changed since it did so last, or since the watch began.</summary>
+        /// <summary>Completes once the key has changed since the previous completion, or since the watch began.</summary>
         public ValueTask<bool> ChangedAsync(CancellationToken cancellation) => _changes.Reader.ReadAsync(cancellation);
 
         public void Tell() => _changes.Writer.TryWrite(true);

@@ -10,30 +10,32 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>Gives commands of one key to the replica of this process, as a session of a client does.</summary>
+/// <summary>Submits single-key commands to the replica in this process, as a client session does.</summary>
 internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view)
 {
     private static readonly ActivitySource Activities = new(KeyValueStore.ActivitySourceName);
 
-    /// <summary>Somebody traces the calls.</summary>
+    /// <summary>Whether any listener traces the calls.</summary>
     public static bool IsTraced => Activities.HasListeners();
 
-    /// <summary>The replica answers everything within the request's time-out; one that is gone never does.</summary>
+    /// <summary>
+    /// A running replica always replies within the request timeout. This longer timeout covers a replica that has stopped.
+    /// </summary>
     private readonly TimeSpan _patience = options.RequestTimeout * 2;
 
     private volatile IActorRef? _replica;
 
-    /// <summary>That of the actor system that runs now.</summary>
+    /// <summary>The replica actor of the current actor system.</summary>
     public IActorRef? Replica
     {
         get => _replica;
         set => _replica = value;
     }
 
-    /// <exception cref="KeyValueStoreException">It was not done, or not surely.</exception>
+    /// <exception cref="KeyValueStoreException">The command failed, or its outcome is unknown.</exception>
     public async Task<RespValue> AskAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
-        // A part of what the application does just then, for whoever traces it; null while nobody does.
+        // A child of the application's current activity; null without listeners.
         using var activity = Activities.StartActivity(command.ToUpperInvariant(), ActivityKind.Client);
         activity?.SetTag("db.system.name", "akkakv").SetTag("db.operation.name", activity.OperationName);
         try
@@ -78,7 +80,7 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         {
             var reply = await AskReplicaAsync(call => new ClientRequest(command, 1, call), request, cancellation).ConfigureAwait(false);
             if (!reply.IsEmpty)
-                return reply; // Otherwise others had asked for too much at once, and it is still to be executed.
+                return reply; // An empty reply means that the entry's budget was exhausted and the command was deferred.
         }
     }
 
@@ -102,7 +104,6 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         }
     }
 
-    /// <summary>A command and its arguments.</summary>
     private sealed class Request(Operation operation, ReadOnlyMemory<byte>[] arguments, int valueBytesMax)
     {
         private readonly OwnedRequest _words = new(operation.Name, arguments);
@@ -113,7 +114,7 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
 
         public ReadOnlyMemory<byte> Key => _words[1];
 
-        /// <summary>Answers a command that only reads, in RESP3.</summary>
+        /// <summary>Executes a read-only command and returns its RESP3 reply.</summary>
         public byte[] Read(Item? item, ReplicaView view)
         {
             using var reply = new ReplyWriter(256) { IsResp3 = true };
@@ -122,14 +123,14 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         }
     }
 
-    /// <summary>What is under way, and its one answer.</summary>
+    /// <summary>One request in flight, which receives exactly one reply.</summary>
     private sealed class Call(Request request, ReplicaView view) : IClientReplySink, IClientReadSink
     {
         private readonly TaskCompletionSource<ReadOnlyMemory<byte>> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task<ReadOnlyMemory<byte>> Answer => _answer.Task;
 
-        /// <summary>Where the time of a write went, and when it was answered; null while nobody traces calls.</summary>
+        /// <summary>The stage timings of a write and the time of its reply; null unless calls are traced.</summary>
         public (EntryTimes Times, DateTime Answered)? Trace { get; private set; }
 
         public void OnReply(ClientReply reply)

@@ -5,9 +5,9 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>A server at one moment, for figures.</summary>
-/// <param name="Status">Of the replica.</param>
-/// <param name="State">For approximate figures.</param>
-/// <param name="Disk">Of the log's writer; all 0 while there is none.</param>
-/// <param name="Gateway">Of the clients.</param>
+/// <summary>A server's statistics at one point in time, from which the metrics (<see cref="Figure"/>) are read.</summary>
+/// <param name="Status">The replica's status.</param>
+/// <param name="State">The replica's data, for approximate counts.</param>
+/// <param name="Disk">The log writer's counters; all 0 while no writer is running.</param>
+/// <param name="Gateway">The client statistics.</param>
 public sealed record Moment(ReplicaStatus Status, KeyValueState State, LogWriterCounters Disk, GatewayFigures Gateway);

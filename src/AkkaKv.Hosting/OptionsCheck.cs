@@ -2,22 +2,22 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>What options can be used: the bounds of each setting, and how they depend on each other.</summary>
+/// <summary>Validates options: the range of each setting, and the constraints between settings.</summary>
 internal static class OptionsCheck
 {
     public const long LogRetentionMax = 1L << 40;
 
     private const string Section = "akkakv";
 
-    // What an entry and a segment need beside the largest value: a key, frames, and the reserve for a full disk.
+    // The bytes that a segment needs in addition to the largest value: the key, framing, and the reserve for a full disk.
     private const int SegmentOverhead = 4 * 1024 * 1024;
 
-    // Whole pages, because the log is written in blocks of the disk.
+    // The log is written in whole disk blocks.
     private const int SegmentUnit = 4096;
 
     private static readonly int[] ServerCounts = [1, 3, 5, 7];
 
-    /// <exception cref="ConfigurationProblemException">They cannot be used; the message names the setting.</exception>
+    /// <exception cref="ConfigurationProblemException">The options are invalid; the message names the setting.</exception>
     public static KeyValueStoreOptions Check(this KeyValueStoreOptions options)
     {
         CheckServers(options);
@@ -45,7 +45,7 @@ internal static class OptionsCheck
         return options;
     }
 
-    /// <exception cref="ConfigurationProblemException">It is not.</exception>
+    /// <exception cref="ConfigurationProblemException">The value is out of range.</exception>
     public static void InRange(long value, long min, long max, string key)
     {
         if (value < min || value > max)

@@ -9,7 +9,7 @@ using AkkaKv.Hosting.Configuration;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>The actors of one server: which there are, what each is told, and in which order they stop.</summary>
+/// <summary>Creates and configures the actors of one server, and defines their shutdown order.</summary>
 internal static class ServerActors
 {
     private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
@@ -49,7 +49,7 @@ internal static class ServerActors
         system.ActorOf(MembershipActor.Props(replica.Servers, options.Self.Slot, replica.Clock), MembershipActor.Name);
     }
 
-    /// <summary>The actor system's own log counts as Akka.NET's, whose warnings the server filters out.</summary>
+    /// <summary>Messages on the actor system's own logger are attributed to Akka.NET, whose warnings the server filters out.</summary>
     private static ILoggingAdapter LogOf(ActorSystem system) => Logging.GetLogger(system, typeof(KeyValueStore));
 
     private static GatewaySettings GatewaySettingsFor(KeyValueStore store)
@@ -79,9 +79,9 @@ internal static class ServerActors
     }
 
     /// <summary>
-    /// What runs in which phase: who asks whether the server is ready hears that it is not; clients are answered and sent away while the
-    /// server is still a full member; then Akka leaves the cluster, which hands the leader over; the replica gives up its lease last, when
-    /// the next leader can be told. A server that was taken out waits for nobody: what its clients wait for cannot come before it is back.
+    /// Registers the shutdown steps. First the server reports itself as not ready. Then the gateway drains its clients while the server is
+    /// still a full member. Then Akka.NET leaves the cluster, which hands over the leader singleton. The replica gives up its lease last,
+    /// when it can notify the next leader. A downed server skips the drain, because its pending requests cannot complete before it rejoins.
     /// </summary>
     private static void StopInOrder(ActorSystem system, ReplicaView view, IActorRef keyValue, IActorRef gateway)
     {
@@ -109,15 +109,17 @@ internal static class ServerActors
         });
     }
 
-    /// <summary>As the youngest member this server is not asked to lead while others can.</summary>
+    /// <summary>Hands over leadership. The singleton runs on the oldest member, and this server rejoins as the youngest.</summary>
     private static void LeaveAndReturn(ActorSystem system)
     {
         LogOf(system).Warning("This server's store is blank, its disk is full or its data has diverged; it lets another one lead");
         _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
     }
 
-    /// <summary>Asked before the engine is, which would answer with pages of stack trace.</summary>
-    /// <exception cref="IOException">It is taken.</exception>
+    /// <summary>
+    /// Checks that the cluster port is free before Akka.NET binds it, because Akka.NET reports a failure with pages of stack trace.
+    /// </summary>
+    /// <exception cref="IOException">The port cannot be bound.</exception>
     public static void RequireClusterPort(KeyValueStoreOptions options)
     {
         var self = options.Self;
@@ -133,7 +135,7 @@ internal static class ServerActors
         }
     }
 
-    /// <summary>A server to which no client can connect does not go on.</summary>
+    /// <summary>Stops the server if its gateway could not bind the client port.</summary>
     public static async Task RequireGatewayAsync(KeyValueStore store, ActorSystem system, IActorRegistry registry)
     {
         var gateway = registry.Get<TcpGatewayActor>();

@@ -5,49 +5,53 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>One of the known servers, as <c>akkakv.servers</c> describes it.</summary>
-/// <param name="Id">1 to 255, unique; names the server to people.</param>
-/// <param name="Host">The address that it binds and that others reach it at.</param>
-/// <param name="ClusterPort">Where servers agree on who is there and who leads.</param>
-/// <param name="ClientPort">Where clients connect.</param>
+/// <summary>One entry of <c>akkakv.servers</c>.</summary>
+/// <param name="Id">The server's unique id, 1 to 255, as shown in logs and on the status page.</param>
+/// <param name="Host">The address that the server binds and that others connect to.</param>
+/// <param name="ClusterPort">The port for Akka.NET cluster membership and leader placement.</param>
+/// <param name="ClientPort">The port for Redis clients.</param>
 public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int ClientPort)
 {
     private const int PortMax = 65535;
 
-    /// <summary>Where servers send each other data: a hundred above the cluster port, or below where there is nothing above.</summary>
+    /// <summary>
+    /// The port for replication traffic. The default is the cluster port plus 100, or minus 100 if the sum would exceed 65535.
+    /// </summary>
     public int StreamPort { get; init; } = ClusterPort + (ClusterPort + 100 <= PortMax ? 100 : -100);
 
-    /// <summary>Health, metrics and the status page of the program; 0 where there is none.</summary>
+    /// <summary>The server program's port for health checks, metrics and the status page; 0 disables them.</summary>
     public int HttpPort { get; init; }
 
-    /// <summary>Where that is to be had, if not at <see cref="Host"/>: <c>127.0.0.1</c> for this machine alone.</summary>
+    /// <summary>
+    /// The address that <see cref="HttpPort"/> binds. The default is <see cref="Host"/>; <c>127.0.0.1</c> allows local access only.
+    /// </summary>
     public string HttpHost { get; init; } = Host;
 
-    /// <summary>Its place among the servers in the order of ids, from 0: what the protocol calls it.</summary>
+    /// <summary>The zero-based position of the server when sorted by id. The replication protocol identifies servers by slot.</summary>
     public ReplicaId Slot { get; internal init; }
 
-    /// <summary>All its ports.</summary>
+    /// <summary>All ports that the server listens on.</summary>
     public IEnumerable<int> Ports => [ClusterPort, StreamPort, ClientPort, .. HttpPort == 0 ? (int[])[] : [HttpPort]];
 
-    /// <summary>What servers compare, to be sure that they mean the same cluster.</summary>
+    /// <summary>This server's part of the configuration hash that servers compare.</summary>
     internal string ClusterAddress => $"{Id}={Host}:{ClusterPort}:{StreamPort}";
 
-    /// <summary>One of its ports as clients and browsers write it: an address of IPv6 stands between brackets.</summary>
+    /// <summary>Returns <c>host:port</c> for one of the server's ports, with an IPv6 address in brackets.</summary>
     public string FormatAddress(int port) => Format(Host, port);
 
     /// <summary>The former name of <see cref="FormatAddress"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public string Place(int port) => FormatAddress(port);
 
-    /// <summary>The same for HTTP.</summary>
+    /// <summary>The <c>host:port</c> of the HTTP endpoint.</summary>
     public string HttpAddress => Format(HttpHost, HttpPort);
 
     /// <summary>The former name of <see cref="HttpAddress"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public string HttpPlace => HttpAddress;
 
-    /// <summary>Where it listens for those who come to one of its ports.</summary>
-    /// <exception cref="ConfigurationProblemException">There is no such host.</exception>
+    /// <summary>Resolves the endpoint that the server binds for one of its ports.</summary>
+    /// <exception cref="ConfigurationProblemException">The host cannot be resolved.</exception>
     public IPEndPoint ResolveEndpoint(int port)
     {
         var host = port == HttpPort ? HttpHost : Host;
@@ -72,8 +76,8 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     private static string Format(string host, int port) =>
         host.Contains(':') && !host.StartsWith('[') ? $"[{host}]:{port}" : $"{host}:{port}";
 
-    /// <param name="key">What to call it in errors.</param>
-    /// <exception cref="ConfigurationProblemException">It cannot be used.</exception>
+    /// <param name="key">The entry's configuration path, for error messages.</param>
+    /// <exception cref="ConfigurationProblemException">The entry is invalid.</exception>
     internal ServerEndpoint Check(string key)
     {
         OptionsCheck.InRange(Id, 1, byte.MaxValue, $"{key}.id");

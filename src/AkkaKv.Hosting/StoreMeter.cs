@@ -3,12 +3,12 @@ using System.Diagnostics.Metrics;
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// The figures as instruments of .NET, for whoever listens to them: <c>AddMeter("AkkaKv")</c> makes OpenTelemetry export them. They cost
-/// nothing while nobody does.
+/// Publishes the metrics as .NET instruments; OpenTelemetry exports them with <c>AddMeter("AkkaKv")</c>. They cost nothing without a
+/// listener.
 /// </summary>
 internal sealed class StoreMeter : IDisposable
 {
-    /// <summary>One look serves all instruments that are read together.</summary>
+    /// <summary>How long statistics are cached, so that one read serves all instruments of a collection.</summary>
     private const int MillisecondsOfLook = 200;
 
     private readonly Lock _lock = new();

@@ -3,18 +3,18 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>How connections to a server are protected: the section <c>akkakv.tls</c>.</summary>
+/// <summary>The TLS settings: the section <c>akkakv.tls</c>.</summary>
 public sealed record TlsOptions
 {
     private const string Section = "akkakv.tls";
 
-    /// <summary>The server's certificate in PEM; empty for no TLS at all.</summary>
+    /// <summary>The PEM file with the server's certificate; empty disables TLS.</summary>
     public string CertificateFile { get; init; } = "";
 
-    /// <summary>Its private key in PEM.</summary>
+    /// <summary>The PEM file with the certificate's private key.</summary>
     public string KeyFile { get; init; } = "";
 
-    /// <summary>Who must have signed the certificates of others, in PEM; empty for whom this machine trusts.</summary>
+    /// <summary>The PEM file with the CAs that peer and client certificates must chain to; empty for the system trust store.</summary>
     public string CaFile { get; init; } = "";
 
     /// <summary>The former name of <see cref="CaFile"/>.</summary>
@@ -25,14 +25,14 @@ public sealed record TlsOptions
         init => CaFile = value;
     }
 
-    /// <summary>Clients must speak TLS.</summary>
+    /// <summary>Whether clients must use TLS.</summary>
     public bool Clients { get; init; }
 
-    /// <summary>They must have a certificate, too.</summary>
+    /// <summary>Whether clients must present a certificate. Requires <see cref="Clients"/> and <see cref="CaFile"/>.</summary>
     public bool ClientCertificates { get; init; }
 
-    /// <summary>What the files hold; null when there are none.</summary>
-    /// <exception cref="ConfigurationProblemException">They cannot be used, or a setting lacks another one.</exception>
+    /// <summary>Loads the certificate files; returns null if TLS is not configured.</summary>
+    /// <exception cref="ConfigurationProblemException">A file is invalid, or a required setting is missing.</exception>
     internal ServerCertificate? Open()
     {
         if (CertificateFile.Length == 0)

@@ -1,20 +1,20 @@
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// Where traces of clients' commands go: the section <c>akkakv.traces</c>. The program sends them; an application that runs a server itself
-/// has its own exporter (<see cref="KeyValueStore.ClientActivitySourceName"/>).
+/// The trace export settings: the section <c>akkakv.traces</c>. Only the server program uses them. An application that embeds a server
+/// configures its own exporter for <see cref="KeyValueStore.ClientActivitySourceName"/>.
 /// </summary>
 public sealed record TracesOptions
 {
     private const string Section = "akkakv.traces";
 
-    /// <summary>A collector's address for OTLP over HTTP; empty for no traces.</summary>
+    /// <summary>The URL of a collector that accepts OTLP over HTTP; empty disables tracing.</summary>
     public string Endpoint { get; init; } = "";
 
-    /// <summary>One command in so many is traced.</summary>
+    /// <summary>The sampling interval: one command in this many is traced.</summary>
     public int OneIn { get; init; } = 1000;
 
-    /// <exception cref="ConfigurationProblemException">They cannot be used.</exception>
+    /// <exception cref="ConfigurationProblemException">The options are invalid.</exception>
     internal void Check()
     {
         OptionsCheck.InRange(OneIn, 1, int.MaxValue, $"{Section}.one-in");

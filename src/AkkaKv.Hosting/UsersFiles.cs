@@ -3,10 +3,10 @@ using AkkaKv.Core.Access;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>Who may do what before anybody has changed it by a command.</summary>
+/// <summary>Loads the ACL users that apply until a command changes a user.</summary>
 internal static class UsersFiles
 {
-    /// <exception cref="ConfigurationProblemException">The file cannot be used.</exception>
+    /// <exception cref="ConfigurationProblemException">The users file is unreadable or invalid.</exception>
     public static UserList Read(KeyValueStoreOptions options)
     {
         if (options.UsersFile.Length == 0)

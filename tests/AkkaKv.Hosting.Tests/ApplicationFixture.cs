@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AkkaKv.Hosting.Tests;
 
-/// <summary>An application with a server of its own that is ready.</summary>
+/// <summary>An application with an embedded server that is ready.</summary>
 public sealed class ApplicationFixture : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-hosting-").FullName;
@@ -34,7 +34,7 @@ public sealed class ApplicationFixture : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>A store of one server.</summary>
+    /// <summary>Returns the options of a single-server cluster.</summary>
     internal static KeyValueStoreOptions OptionsFor(string folder)
     {
         var ports = FreePorts.Take(3);

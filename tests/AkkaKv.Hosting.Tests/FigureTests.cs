@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Hosting.Tests;
 
-/// <summary>What is measured, as OpenTelemetry and Prometheus see it.</summary>
+/// <summary>Metrics and traces, as OpenTelemetry and Prometheus receive them.</summary>
 public sealed partial class FigureTests(ApplicationFixture application) : IClassFixture<ApplicationFixture>
 {
     [Fact]

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AkkaKv.Hosting.Tests;
 
-/// <summary>The store as an application sees it that runs a server itself.</summary>
+/// <summary>The public API, as used by an application that embeds a server.</summary>
 public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassFixture<ApplicationFixture>
 {
     private readonly IKeyValueStore _store = application.Store;

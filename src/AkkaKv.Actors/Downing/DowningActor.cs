@@ -6,12 +6,12 @@ using Akka.Remote;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Watches the members and the connections to them. A broken connection makes it probe the process at once; a member that
-/// stays unreachable is taken out after a while. Either only while a majority of the configured servers is seen.
+/// Downs failed members. A broken connection triggers an immediate probe of the peer's process, and a member that stays unreachable is
+/// downed after a timeout. Both require that a majority of the configured servers is visible.
 /// <para>
-/// A server that is down in the membership is seen, too, while a process answers at its address: the next process of that server,
-/// which cannot become a member before the dead have left. Otherwise one that comes back while another is still dead would wait
-/// for that one, although the two that live are a majority.
+/// A downed server also counts as visible while a process listens at its address. That is its restarted process, which cannot join until
+/// the dead members are removed. Without this rule, a server that restarts while another is still dead would wait for that one, although
+/// the two live servers are a majority.
 /// </para>
 /// </summary>
 public sealed class DowningActor : ReceiveActor, IWithTimers
@@ -27,15 +27,15 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
     private readonly HashSet<Address> _unreachable = [];
     private readonly HashSet<Address> _gone = [];
 
-    /// <summary>Down in the membership, but a process answered when it was last asked.</summary>
+    /// <summary>Downed members at whose address a process was listening at the last probe.</summary>
     private readonly HashSet<Address> _waiting = [];
 
     private readonly HashSet<Address> _probing = [];
 
-    /// <summary>Would be taken out if a majority were seen, and the log has it.</summary>
+    /// <summary>Members that were not downed for lack of a majority. Ensures that this is logged only once.</summary>
     private readonly HashSet<Address> _spared = [];
 
-    /// <summary>Made by <see cref="Props"/>; public because the engine makes actors by public constructors only.</summary>
+    /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public DowningActor(DowningSettings settings, IProcessProbe probe)
     {
         _settings = settings;
@@ -56,7 +56,6 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The recipe of this actor.</summary>
     public static Props Props(DowningSettings settings, IProcessProbe probe) =>
         Akka.Actor.Props.Create(() => new DowningActor(settings, probe));
 
@@ -86,7 +85,7 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
     {
         _members[member.Address] = member;
 
-        // Nobody is told that a member is unreachable which is down already, so it is looked after from here on.
+        // Akka.NET publishes no unreachable event for a member that is already down, so start checking it now.
         if (member.Status == MemberStatus.Down && !Timers.IsTimerActive(member.Address))
             LookLater(member.Address);
     }
@@ -129,7 +128,7 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
             Self, success: isGone => new Probed(address, isGone), failure: _ => new Probed(address, false));
     }
 
-    /// <summary>Whether the server whose process was taken out has another one by now.</summary>
+    /// <summary>Probes whether a downed server has a new process.</summary>
     private void AskForTheNext(Address address) => _probe.AnswersAsync(address).PipeTo(
         Self, success: answers => new Answered(address, answers), failure: _ => new Answered(address, false));
 
@@ -151,7 +150,7 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         }
         else if (_unreachable.Contains(probed.Address))
         {
-            // A frozen process may yet be killed; that is noticed before the wait is over.
+            // A frozen process may still be killed. Probing again detects that before the timeout.
             Timers.StartSingleTimer(new ProbeAgain(probed.Address), new ProbeAgain(probed.Address), ProbeInterval);
         }
     }
@@ -171,7 +170,7 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         else
             return;
 
-        // Without a majority nothing was done; look again, because others may come back.
+        // Without a majority nothing was downed. Check again later, because other servers may return.
         LookLater(address);
     }
 
@@ -188,7 +187,7 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         if (!_members.TryGetValue(address, out var member) || member.Status == MemberStatus.Down)
             return;
 
-        // Who has said that it leaves may end before the others have heard that it is out: nothing is wrong then.
+        // A leaving member may exit before the others see its removal. That is not worth a warning.
         var level = member.Status is MemberStatus.Leaving or MemberStatus.Exiting ? LogLevel.DebugLevel : LogLevel.WarningLevel;
         var notSeen = new HashSet<Address>(_settings.Servers.Where(IsNotSeen));
         if (!_settings.MayDown(notSeen))
@@ -201,8 +200,8 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         _log.Log(level, $"{address} is taken out of the cluster: {why}");
         _cluster.Down(address);
 
-        // What is down leaves the cluster when it is unreachable, too. The failure detector would take more than a second to say so
-        // of a process that is gone; the quarantine of this incarnation says it at once.
+        // A downed member is removed only once it is also unreachable. The failure detector would need more than a second for that;
+        // quarantining this incarnation marks it immediately.
         if (_gone.Contains(address))
             _remoting.Quarantine(address, member.UniqueAddress.Uid);
     }

@@ -3,17 +3,17 @@ using Akka.Actor;
 
 namespace AkkaKv.Actors;
 
-/// <summary>What decides about downing.</summary>
-/// <param name="Servers">The cluster addresses of all configured servers, this one included.</param>
-/// <param name="DownAfter">How long a server may be unreachable before it is taken out.</param>
+/// <summary>The settings of <see cref="DowningActor"/>.</summary>
+/// <param name="Servers">The Akka.NET addresses of all configured servers, including this one.</param>
+/// <param name="DownAfter">How long a server may be unreachable before it is downed.</param>
 public sealed record DowningSettings(ImmutableArray<Address> Servers, TimeSpan DownAfter)
 {
-    /// <summary>How many of the configured servers are a majority.</summary>
+    /// <summary>The size of a majority of the configured servers.</summary>
     public int Majority => (Servers.Length / 2) + 1;
 
     /// <summary>
-    /// Whether a server that sees all configured ones but these may take others out. A server without a majority downs nobody: the
-    /// other side may be the living one.
+    /// Returns whether a server that sees all configured servers except the given ones may down others. A minority must not, because the
+    /// other side of the partition may still be serving.
     /// </summary>
     public bool MayDown(IReadOnlySet<Address> notSeen) => Servers.Count(server => !notSeen.Contains(server)) >= Majority;
 }

@@ -4,21 +4,20 @@ using Akka.Cluster;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Takes dead servers out of the Akka cluster as soon as that is known, so that the singleton, and with it the leader, moves
-/// on within a fraction of a second. Akka's split brain resolver takes seconds because its caution protects the uniqueness of
-/// the singleton; the replication protocol fences a second leader by its epoch, so a wrong guess here costs a restart of the
-/// server that was taken out, and never a write.
+/// Removes dead servers from the Akka.NET cluster as soon as their failure is known, so that the leader singleton moves within a fraction
+/// of a second. Akka.NET's split brain resolver takes seconds, because it must keep the singleton unique. Here the replication protocol
+/// fences a second leader by its epoch, so a wrong decision costs a restart of the downed server but never a write.
 /// </summary>
 /// <remarks>
-/// Chosen by <c>akka.cluster.downing-provider-class</c>. <c>akkakv.servers</c> has the addresses of the configured servers;
-/// <c>akkakv.down-after</c> says how long a server may be unreachable whose process is not certainly gone.
+/// Selected by <c>akka.cluster.downing-provider-class</c>. Reads the servers' addresses from <c>akkakv.servers</c> and their ids from
+/// <c>akkakv.server-ids</c>. <c>akkakv.down-after</c> is the timeout for an unreachable server whose process may still exist.
 /// </remarks>
 public sealed class MajorityDowningProvider : IDowningProvider
 {
     private readonly DowningSettings _settings;
 
-    /// <param name="system">The actor system, whose configuration is read.</param>
-    /// <param name="cluster">Its cluster extension.</param>
+    /// <param name="system">The actor system whose configuration is read.</param>
+    /// <param name="cluster">Unused; Akka.NET requires this constructor signature.</param>
     public MajorityDowningProvider(ActorSystem system, Cluster cluster)
     {
         var config = system.Settings.Config;

@@ -3,20 +3,20 @@ using Akka.Actor;
 
 namespace AkkaKv.Actors;
 
-/// <summary>Finds out what is certain about the process behind an address.</summary>
+/// <summary>Determines whether a process is listening at an address.</summary>
 public interface IProcessProbe
 {
-    /// <summary>True when the machine answers and says that nobody listens; false whenever that is not certain.</summary>
+    /// <summary>Returns true if the host refuses connections to the address, and false if that is not certain.</summary>
     Task<bool> IsGoneAsync(Address address);
 
-    /// <summary>True when a process listens at the address; false whenever that is not certain.</summary>
+    /// <summary>Returns true if a process accepts connections at the address, and false if that is not certain.</summary>
     Task<bool> AnswersAsync(Address address);
 }
 
 /// <summary>
-/// Asks the kernel of the other machine. The kernel of a machine whose process ended closes its sockets and refuses new
-/// connections at once; a frozen process still has its port open, and a cut network answers nothing: neither is "gone".
-/// One refusal may be a process that is just starting, so there must be two.
+/// Probes with TCP connections. After a process exits, its kernel refuses new connections immediately. A frozen process keeps its port open
+/// and a partition causes a timeout, so neither counts as gone. Two refusals are required, because one may come from a process that is just
+/// starting.
 /// </summary>
 public sealed class ProcessProbe : IProcessProbe
 {

@@ -3,19 +3,21 @@ using AkkaKv.Core;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Decides how a server that is no member yet becomes one. Where there is a cluster, it joins that. Where there is none, a majority leaves
-/// it to one of those that are up to found one, whichever servers those are. A server leaves it to the first that it hears, and takes that
-/// back only when the other has left it to somebody else itself, or has been silent for so long that it cannot count on it any more.
+/// Decides how a server becomes a cluster member. If a cluster exists, the server joins it. Otherwise any majority of the servers elects a
+/// founder. Each server votes for the lowest slot that it has heard from. It changes its vote only when that candidate votes for another
+/// server, or has been silent for so long that the vote has expired.
 /// </summary>
 internal sealed class Gathering
 {
-    /// <summary>How long a word counts.</summary>
+    /// <summary>How long a received <see cref="Presence"/> remains valid.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a silent server may still be founding. Longer than a word counts, with time for it to travel.</summary>
+    /// <summary>
+    /// How long a silent candidate may still be bootstrapping a cluster. Exceeds <see cref="Fresh"/> by an allowance for network delay.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>News of a member that has just joined may take as long to get about.</summary>
+    /// <summary>How long it may take until all members know of a new member.</summary>
     private static readonly TimeSpan MissedMax = TimeSpan.FromSeconds(2);
 
     private readonly ReplicaId _self;
@@ -30,8 +32,8 @@ internal sealed class Gathering
         _missed = new (Instant, Instant)?[servers];
     }
 
-    /// <summary>Another server was heard.</summary>
-    /// <returns>Whether it was silent before.</returns>
+    /// <summary>Records a <see cref="Presence"/> from another server.</summary>
+    /// <returns>True if that server was silent until now.</returns>
     public bool Hear(Presence said, Instant now)
     {
         var wasSilent = Heard(said.From, Fresh, now) is null;
@@ -39,7 +41,9 @@ internal sealed class Gathering
         return wasSilent;
     }
 
-    /// <summary>To whom this server leaves it to found a cluster: the first of those that it hears, itself included.</summary>
+    /// <summary>
+    /// Returns this server's vote for the founder: its current candidate, or else the lowest live slot, including its own.
+    /// </summary>
     public ReplicaId Founder(Instant now)
     {
         if (_founder != _self && Heard(_founder, Patience, now) is { } said && said.Founder == _founder)
@@ -57,7 +61,7 @@ internal sealed class Gathering
         return _founder;
     }
 
-    /// <summary>The server to join, which is this one when it is to found a cluster; null when it is too early for either.</summary>
+    /// <summary>Returns the server to join: this server if it is to bootstrap the cluster, or null if it must wait.</summary>
     public ReplicaId? Decide(Instant now)
     {
         var votes = Founder(now) == _self ? 1 : 0;
@@ -78,8 +82,8 @@ internal sealed class Gathering
     }
 
     /// <summary>
-    /// A member of what seems a larger cluster misses this server. Whoever has just joined seems so for a moment, and several may join one
-    /// after the other: only one that goes on saying it is believed.
+    /// Records that a member of an apparently larger cluster reports this server as missing. A newly joined server causes such reports
+    /// briefly, and several may join in a row, so only repeated reports from the same server count.
     /// </summary>
     /// <returns>True if this server is in the wrong cluster.</returns>
     public bool IsMissedForLong(ReplicaId by, Instant now)

@@ -8,11 +8,11 @@ using AkkaKv.Core;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Brings a server into the cluster, keeps it from staying in a wrong one, and lets it go. Akka's own way in, seed nodes, waits for
-/// seconds, and for ever when the first of them is gone.
+/// Joins a server to the Akka.NET cluster, resolves split clusters and speeds up shutdown. It replaces seed nodes, which take seconds to
+/// bootstrap a cluster and never do so if the first seed is down.
 /// <para>
-/// A member speaks to whom it misses. Who is missed by a larger cluster than its own was cut off or frozen while the others went on
-/// without it: it leaves at once and joins them.
+/// Each member sends a <see cref="Presence"/> to the configured servers that are missing from its cluster. A server that receives these
+/// from a larger cluster was removed while it was partitioned or frozen. It leaves its own cluster and joins the larger one.
 /// </para>
 /// </summary>
 public sealed class MembershipActor : ReceiveActor, IWithTimers
@@ -23,10 +23,16 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan SearchInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MissInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A member lets a server in when that one's last process is out, and does not say so.</summary>
+    /// <summary>
+    /// The retry interval for joining. A join succeeds only after the server's previous incarnation is removed, and there is no
+    /// notification of that.
+    /// </summary>
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The leader's singleton manager makes ready first; told to stop at the same time, it would not answer.</summary>
+    /// <summary>
+    /// The delay before a stopping server downs itself. The singleton manager must process the membership change first, or it would not
+    /// reply to the stop request.
+    /// </summary>
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(50);
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
@@ -40,7 +46,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     private Instant _asked;
     private bool _hasJoined;
 
-    /// <summary>Made by <see cref="Props"/>; public because the engine makes actors by public constructors only.</summary>
+    /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public MembershipActor(ImmutableArray<Address> servers, ReplicaId self, IClock clock)
     {
         (_servers, _self, _clock) = (servers, self, clock);
@@ -63,16 +69,15 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>Then it is nobody to join any more.</summary>
+    /// <summary>A stopping server sends no <see cref="Presence"/>, so that no other server joins it.</summary>
     private bool IsStopping => _shutdown.ShutdownReason is not null;
 
-    /// <summary>How many members this server can reach, itself included; 0 while it is none.</summary>
+    /// <summary>The number of reachable members, including this server; 0 before it has joined.</summary>
     private byte Members => _hasJoined ? (byte)Math.Max(1, _cluster.State.Members.Count - _cluster.State.Unreachable.Count) : (byte)0;
 
-    /// <summary>The recipe of this actor.</summary>
-    /// <param name="servers">The cluster addresses of all servers, in the order of slots.</param>
-    /// <param name="self">Which of them this is.</param>
-    /// <param name="clock">This machine's.</param>
+    /// <param name="servers">The Akka.NET addresses of all servers, in slot order.</param>
+    /// <param name="self">This server's slot.</param>
+    /// <param name="clock">This machine's clock.</param>
     public static Props Props(ImmutableArray<Address> servers, ReplicaId self, IClock clock) =>
         Akka.Actor.Props.Create(() => new MembershipActor(servers, self, clock));
 
@@ -132,8 +137,8 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         }
         else
         {
-            // Only who misses this server speaks to it. This one may well know the other as a member, and then says nothing by itself: the
-            // one who let it in can have died before he told anybody else.
+            // The sender's smaller cluster lacks this server. This server may nevertheless list the sender as a member, if the member that
+            // admitted it died before gossiping that. It would then never send a Presence itself, so reply.
             SpeakTo(said.From.Slot);
         }
     }
@@ -179,8 +184,8 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// This server stops, and so do the others, or they are not heard: nobody is left to agree that it leaves, or to hand over to. It would
-    /// wait for both until their time limits.
+    /// Downs this stopping server if all other members are also stopping or unreachable. No member is left to confirm the leave or take
+    /// over the singleton, so both steps would otherwise wait for their timeouts.
     /// </summary>
     private void GoIfNobodyStays()
     {
@@ -193,7 +198,10 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>As the others do not listen any more, it does not leave their cluster in good order.</summary>
+    /// <summary>
+    /// Shuts the actor system down so that the host can restart it and rejoin. A graceful leave is impossible, because the other servers
+    /// ignore this incarnation.
+    /// </summary>
     private void GoAndReturn()
     {
         _cluster.Down(_cluster.SelfAddress);

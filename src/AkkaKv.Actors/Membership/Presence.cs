@@ -2,16 +2,16 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Actors;
 
-/// <summary>What servers say to each other until all of them are members of one cluster.</summary>
-/// <param name="From">Who says it.</param>
-/// <param name="Members">How many members of its cluster it can reach, itself included; 0 while it is looking for one.</param>
-/// <param name="Founder">To whom it leaves it to found a cluster.</param>
+/// <summary>The message that servers exchange until all are members of one cluster.</summary>
+/// <param name="From">The sender.</param>
+/// <param name="Members">The number of members that the sender can reach, including itself; 0 before it has joined.</param>
+/// <param name="Founder">The sender's vote for the server that bootstraps the cluster.</param>
 internal readonly record struct Presence(ReplicaId From, byte Members, ReplicaId Founder)
 {
-    /// <summary>As it travels: Akka sends bytes as they are.</summary>
+    /// <summary>Encodes the message as a byte array, which Akka.NET sends unchanged.</summary>
     public byte[] ToBytes() => [From.Slot, Members, Founder.Slot];
 
-    /// <returns>Null when it comes from no server of that many.</returns>
+    /// <returns>Null if the bytes are malformed or the sender's slot is out of range.</returns>
     public static Presence? FromBytes(byte[] bytes, int servers) =>
         bytes is [var from, var members, var founder] && from < servers
             ? new Presence(new ReplicaId(from), members, new ReplicaId(founder))

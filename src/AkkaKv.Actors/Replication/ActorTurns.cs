@@ -7,14 +7,14 @@ using AkkaKv.Polling;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// The turns of actors on the thread of a loop. After each turn the streams that it wrote to are flushed, so that everything it said to one
-/// server leaves at once.
+/// Runs actor mailboxes on an event loop's thread. After each mailbox run it flushes the streams that the run wrote to, so that all
+/// messages for one server are sent together.
 /// </summary>
 internal sealed class ActorTurns(EventLoop loop, ILoggingAdapter log) : LoopMember(loop)
 {
     private const int Waiting = 1;
 
-    /// <summary>So long at a time; then the loop looks at its sockets again.</summary>
+    /// <summary>The time slice (2 ms) after which the loop polls its sockets again.</summary>
     private static readonly long TicksAtOnce = Stopwatch.Frequency / 500;
 
     private readonly ConcurrentQueue<IRunnable> _posted = new();
@@ -22,7 +22,7 @@ internal sealed class ActorTurns(EventLoop loop, ILoggingAdapter log) : LoopMemb
     private readonly List<OutgoingStream> _written = [];
     private bool _isExpected;
 
-    /// <summary>Gives an actor a turn. Callable from any thread.</summary>
+    /// <summary>Queues a mailbox run. Thread-safe.</summary>
     public void Add(IRunnable turn)
     {
         if (!Loop.IsCurrent)
@@ -36,7 +36,7 @@ internal sealed class ActorTurns(EventLoop loop, ILoggingAdapter log) : LoopMemb
         Expect();
     }
 
-    /// <summary>A stream is to be flushed after the current turn. For the loop's thread.</summary>
+    /// <summary>Marks a stream to be flushed after the current mailbox run. Must be called on the loop's thread.</summary>
     public void FlushAfterwards(OutgoingStream stream)
     {
         if (!_written.Contains(stream))

@@ -3,14 +3,11 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Actors;
 
-/// <summary>
-/// Sends an actor a message when its time has come, from the thread on which the actor runs: no other one wakes for it, as one would for a
-/// timer of Akka's.
-/// </summary>
+/// <summary>A timer that sends an actor a message from the actor's own thread. An Akka.NET timer would wake a second thread.</summary>
 internal sealed class Alarm(EventLoop loop, IActorRef actor, object message) : LoopMember(loop)
 {
-    /// <summary>Asks for the message, besides those that were asked for before. For the actor.</summary>
-    /// <param name="wait">Rounded up to milliseconds, and at least one.</param>
+    /// <summary>Schedules the message, in addition to any that are already scheduled. Must be called by the actor.</summary>
+    /// <param name="wait">The delay, rounded up to at least one whole millisecond.</param>
     public void Ring(TimeSpan wait) =>
         Loop.ScheduleTimer(this, EventLoop.Clock + Math.Clamp((long)Math.Ceiling(wait.TotalMilliseconds), 1, int.MaxValue));
 

@@ -4,26 +4,26 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Keeps the process small where keys come and go all the time. The garbage collector lets the heap grow to more than twice what is in
-/// it before it looks at old objects: here it is told to do so sooner. And what is left of old items lies scattered then; to use the room
-/// between them it would have to stop the process for longer than a lease lasts. So when there is much of it, the items are moved here: a
-/// few at a time, between requests, and the memory that they have left is collected beside everything else. The oldest ones come first, as
-/// most of the room is around them, and for a while each that is moved takes its memory twice.
+/// Limits the heap size when keys are constantly replaced. The garbage collector lets the heap grow to more than twice the live data before
+/// a full collection, so this class triggers background collections sooner. Those leave the heap fragmented, and a compacting collection
+/// would pause the process for longer than a lease. When fragmentation is high, this class therefore reallocates the items in small batches
+/// between requests, and background collections free the emptied regions. The oldest items move first, because most gaps are around them
+/// and each moved item briefly uses twice its memory.
 /// </summary>
-/// <param name="heap">What the garbage collector says and does.</param>
-/// <param name="clock">Of this server.</param>
+/// <param name="heap">The garbage collector.</param>
+/// <param name="clock">This server's clock.</param>
 internal sealed class HeapCare(IHeap heap, IClock clock)
 {
-    /// <summary>Some 500 microseconds' work.</summary>
+    /// <summary>The items per batch, which take about 500 microseconds.</summary>
     private const int ItemsAtOnce = 2048;
 
-    /// <summary>So much garbage, or scattered room, is worth no work.</summary>
+    /// <summary>Less garbage or fragmentation than this is ignored.</summary>
     private const long WasteBytesMin = 32 * 1024 * 1024;
 
-    /// <summary>The first collection finds out which parts of the heap are empty, the second one gives them back.</summary>
+    /// <summary>The first collection finds the empty regions, and the second returns them to the operating system.</summary>
     private const int CollectionsToGiveBack = 2;
 
-    /// <summary>Of the items, those that were written first.</summary>
+    /// <summary>The fraction of the items, oldest first, that the first pass moves.</summary>
     private const double ShareAtFirst = 0.3;
 
     private const int SampleItems = 1000;
@@ -36,14 +36,16 @@ internal sealed class HeapCare(IHeap heap, IClock clock)
     private LogIndex _upTo;
     private double _share = ShareAtFirst;
 
-    /// <summary>Scattered room that was left when all items had been moved: it lies within large collections, which stay.</summary>
+    /// <summary>
+    /// The fragmentation that remained after all items were moved. It lies inside large collections, which are not moved.
+    /// </summary>
     private long _remains;
     private bool _areAllMoved;
     private int _collectionsLeft;
     private long _seen;
     private long _hastened = -1;
 
-    /// <summary>To be called between two entries, as often as there is something to do anyway.</summary>
+    /// <summary>Does one bounded step of work if one is due. Call it between log entries; it needs no timer of its own.</summary>
     public void Step(KeyValueState state)
     {
         if (clock.Now < _next || state.IsHollow)
@@ -77,7 +79,7 @@ internal sealed class HeapCare(IHeap heap, IClock clock)
         }
         else if (last.Number != _hastened && heap.Bytes > WasteBytesMin + (Math.Max(state.MemoryBytes, last.LiveBytes) * 5 / 4))
         {
-            _hastened = last.Number; // It will take its time.
+            _hastened = last.Number; // Request only one, because a background collection takes time.
             heap.Collect();
         }
     }
@@ -89,7 +91,7 @@ internal sealed class HeapCare(IHeap heap, IClock clock)
         sample.Sort(static (left, right) => left.Version.CompareTo(right.Version));
         _areAllMoved = _share >= 1 || sample.Count < SampleItems;
         _upTo = _areAllMoved ? state.AppliedIndex : sample[(int)(_share * sample.Count)].Version;
-        _share *= 2; // For the next time, if this is not enough.
+        _share *= 2; // Move more in the next pass, if this one is not enough.
         Move(state);
     }
 
@@ -109,25 +111,25 @@ internal sealed class HeapCare(IHeap heap, IClock clock)
     }
 }
 
-/// <summary>The garbage collector, as far as <see cref="HeapCare"/> needs it.</summary>
+/// <summary>The garbage collector operations that <see cref="HeapCare"/> needs.</summary>
 internal interface IHeap
 {
-    /// <summary>What it takes now, garbage included.</summary>
+    /// <summary>The current heap size, including garbage.</summary>
     long Bytes { get; }
 
-    /// <summary>The last time that old objects were looked at in the background.</summary>
+    /// <summary>The result of the last background collection.</summary>
     HeapCollection LastCollection { get; }
 
-    /// <summary>Begins another one.</summary>
+    /// <summary>Starts a background collection.</summary>
     void Collect();
 }
 
-/// <param name="Number">Grows from one to the next; 0 before the first.</param>
-/// <param name="LiveBytes">What it found in use.</param>
-/// <param name="ScatteredBytes">The room that it left between old objects.</param>
+/// <param name="Number">Increases with each collection; 0 before the first.</param>
+/// <param name="LiveBytes">The bytes in use after the collection.</param>
+/// <param name="ScatteredBytes">The free bytes between objects of the oldest generation.</param>
 internal readonly record struct HeapCollection(long Number, long LiveBytes, long ScatteredBytes);
 
-/// <summary>That of .NET.</summary>
+/// <summary>The .NET garbage collector.</summary>
 internal sealed class ManagedHeap : IHeap
 {
     private const int Oldest = 2;

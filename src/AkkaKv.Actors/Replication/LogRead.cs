@@ -8,7 +8,7 @@ namespace AkkaKv.Actors;
 /// <summary>Entries that were read back from the log, and the position before them.</summary>
 internal sealed record LogRead(long Ticket, LogPosition Previous, ImmutableArray<Entry> Entries)
 {
-    /// <summary>The entry before the wanted ones is read along: its epoch belongs to the answer.</summary>
+    /// <summary>Reads the requested entries. The preceding entry is read too, because the result needs its epoch.</summary>
     public static LogRead From(DurableStore store, Effect.ReadLog effect)
     {
         if (effect.After == store.Log.Base.Index)
@@ -18,7 +18,7 @@ internal sealed record LogRead(long Ticket, LogPosition Previous, ImmutableArray
         if (entries.Count == 0 || entries[0].Index != effect.After)
             return new LogRead(effect.Ticket, LogPosition.Start, []);
 
-        // One that is large leaves no room for those that are wanted.
+        // A large preceding entry can use up the byte limit. Read again without it in that case.
         var wanted = entries.Count > 1 ? entries.Skip(1) : store.Log.Read(effect.After.Next, effect.BytesMax);
         return new LogRead(effect.Ticket, entries[0].Position, [.. wanted]);
     }

@@ -8,8 +8,8 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Every log line about replication, in one place. It names other servers by their cluster address, which operators know, and not by
-/// their number in the protocol.
+/// Writes all log lines about replication. They name servers by their configured id and epochs by their round, because operators do not see
+/// slots or nonces.
 /// </summary>
 internal static class NoticeLog
 {

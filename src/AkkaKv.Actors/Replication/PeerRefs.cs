@@ -7,16 +7,16 @@ using AkkaKv.Polling;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Where the parts of each server are. A part of another server is an <see cref="IActorRef"/> like any other, whose mail travels on a
-/// stream between the two servers; nobody but this class and its streams knows that. Places are configured, so a reference reaches
-/// whichever incarnation of the server is there, and the protocol sorts out the rest.
+/// Provides actor references to the replica and leader of each server. A remote one is an ordinary <see cref="IActorRef"/> whose messages
+/// travel over a dedicated TCP stream. Endpoints are fixed by configuration, so a reference reaches whichever incarnation of the server is
+/// running; the protocol discards stale messages.
 /// </summary>
 /// <remarks>
-/// Akka.Remote is made for control: a message takes five threads there, which is fine for gossip, and most of the cost of a write.
+/// Akka.Remote passes each message through five threads. That is acceptable for gossip, but would dominate the cost of a write.
 /// </remarks>
 internal sealed class PeerRefs : IDisposable
 {
-    /// <summary>What may wait for this server's gateway; one broadcast alone always may.</summary>
+    /// <summary>The maximum bytes of broadcasts queued for the local gateway. A single larger broadcast is still accepted.</summary>
     private const long BroadcastBytesMax = 64 * 1024 * 1024;
 
     private readonly ReplicaId _self;
@@ -27,13 +27,13 @@ internal sealed class PeerRefs : IDisposable
     private readonly ActorTurns _turns;
     private IActorRef _gateway = ActorRefs.Nobody;
 
-    /// <summary>Bytes of broadcasts that this server's gateway has not taken yet.</summary>
+    /// <summary>The bytes of broadcasts that the local gateway has not processed yet.</summary>
     private long _broadcastBytes;
 
-    /// <param name="system">Whose actors speak.</param>
-    /// <param name="loop">Where the streams live.</param>
-    /// <param name="turns">Of the actors that speak.</param>
-    /// <param name="options">Say where the servers are.</param>
+    /// <param name="system">The actor system of the local actors.</param>
+    /// <param name="loop">The event loop that owns the streams.</param>
+    /// <param name="turns">The run queue of the local actors.</param>
+    /// <param name="options">The servers' addresses and certificate.</param>
     public PeerRefs(ActorSystem system, EventLoop loop, ActorTurns turns, ReplicaOptions options)
     {
         _self = options.Replication.Self;
@@ -59,14 +59,16 @@ internal sealed class PeerRefs : IDisposable
         }
     }
 
-    /// <summary>A part of a server; nobody while this one has no such part.</summary>
+    /// <summary>
+    /// Returns a server's replica or leader. For this server, returns <see cref="ActorRefs.Nobody"/> if that actor is not running.
+    /// </summary>
     public IActorRef this[ReplicaId server, Part part] => RefsOf(part)[server.Slot];
 
-    /// <summary>A part of this very server has started, or ended: then it is nobody.</summary>
+    /// <summary>Registers a local actor, or <see cref="ActorRefs.Nobody"/> when it stops.</summary>
     public void SetLocal(Part part, IActorRef actor) => RefsOf(part)[_self.Slot] = actor;
 
-    /// <summary>Looks after what gateways say to each other, which is no matter of replication.</summary>
-    /// <returns>False for all other mail.</returns>
+    /// <summary>Handles the messages that relay broadcasts between gateways, which bypass the replication protocol.</summary>
+    /// <returns>False for any other message.</returns>
     public bool TryCarry(object message, IActorRef sender)
     {
         if (message is HearBroadcasts)
@@ -78,11 +80,11 @@ internal sealed class PeerRefs : IDisposable
         return true;
     }
 
-    /// <summary>Begins to hear the other servers.</summary>
-    /// <exception cref="System.Net.Sockets.SocketException">The port cannot be used.</exception>
+    /// <summary>Starts accepting streams from the other servers.</summary>
+    /// <exception cref="System.Net.Sockets.SocketException">The port cannot be bound.</exception>
     public void Listen() => _incoming.Listen();
 
-    /// <summary>Ends all streams. What was said still arrives.</summary>
+    /// <summary>Closes all streams. Bytes already written to a socket are still delivered.</summary>
     public void Dispose()
     {
         _incoming.Dispose();
@@ -111,7 +113,7 @@ internal sealed class PeerRefs : IDisposable
             this[_self, to].Tell(known, ActorRefs.NoSender);
     }
 
-    /// <summary>A gateway that falls behind misses some, or the rest would fill its memory.</summary>
+    /// <summary>Drops the broadcast if the gateway is too far behind, which bounds memory use.</summary>
     private void DeliverBroadcast(byte[] bytes)
     {
         if (_gateway.IsNobody())
@@ -124,7 +126,7 @@ internal sealed class PeerRefs : IDisposable
 
     private IActorRef[] RefsOf(Part part) => part == Part.Replica ? _replicas : _leaders;
 
-    /// <summary>A part of another server.</summary>
+    /// <summary>A reference to the replica or leader of another server.</summary>
     private sealed class Peer(ActorPath path, IActorRefProvider provider, OutgoingStream stream, ActorTurns turns, Part part)
         : MinimalActorRef
     {
@@ -150,7 +152,7 @@ internal sealed class PeerRefs : IDisposable
             turns.FlushAfterwards(stream);
         }
 
-        /// <summary>Said on another thread.</summary>
+        /// <summary>Moves a send from another thread to the loop's thread.</summary>
         private sealed class Writing(Peer peer, PeerMessage mail) : IRunnable
         {
             public void Run() => peer.Write(mail);
@@ -166,6 +168,6 @@ public static class ActorPaths
     /// <summary>The name of every server's <see cref="KeyValueActor"/>.</summary>
     public const string ReplicaName = "key-value";
 
-    /// <summary>The name of the leader's singleton manager, and of the leader below it.</summary>
+    /// <summary>The name of the leader's singleton manager, and of the leader actor that is its child.</summary>
     public const string LeaderName = "leader";
 }

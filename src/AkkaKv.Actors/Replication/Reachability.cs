@@ -5,18 +5,18 @@ using Akka.Cluster;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// How many of the configured servers this one can reach, as the cluster sees it. It decides between two ways of saying no, and
-/// nothing else. The view is told whether this server is a member itself.
+/// Counts the configured servers that the Akka.NET cluster considers reachable. The count only selects the error for a request that cannot
+/// be served; safety does not depend on it. Also updates the view's membership flag.
 /// </summary>
 internal sealed class Reachability(ImmutableArray<Address> servers, Address self, ReplicaView view)
 {
     private readonly HashSet<Address> _members = [];
     private readonly HashSet<Address> _unreachable = [];
 
-    /// <summary>This server included.</summary>
+    /// <summary>The number of reachable servers, including this one.</summary>
     public int Count => servers.Count(server => server.Equals(self) || (_members.Contains(server) && !_unreachable.Contains(server)));
 
-    /// <returns>False when the message is none about members.</returns>
+    /// <returns>False if the message is not a cluster event.</returns>
     public bool Observe(object message)
     {
         switch (message)

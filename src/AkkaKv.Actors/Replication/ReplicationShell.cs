@@ -6,10 +6,10 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// What the actors around the two halves of the core have in common: their rhythm, and the way out.
+/// The base class of the replica and leader actors. Provides batching, timers, sending and fatal error handling.
 /// <para>
-/// Rhythm: the first message after a quiet moment puts a flush behind the mail that is waiting already; when the flush comes to
-/// its turn, everything that came with it goes out together. So batches grow with the load, and a lone request waits for nobody.
+/// The first message after an idle period queues a flush after the messages already in the mailbox. The flush sends the output of all of
+/// them together. Batches therefore grow with load, and a single request is not delayed.
 /// </para>
 /// </summary>
 public abstract class ReplicationShell : UntypedActor
@@ -37,11 +37,11 @@ public abstract class ReplicationShell : UntypedActor
     private protected ILoggingAdapter Log { get; } = Context.GetLogger();
 
     /// <summary>
-    /// Handles one message; an exception ends the process, because what is in memory can no longer be trusted (rule R13).
+    /// Handles one message. An exception is fatal to the server, because the in-memory state can no longer be trusted (rule R13).
     /// </summary>
     private protected abstract void Handle(object message);
 
-    /// <summary>The server must not go on.</summary>
+    /// <summary>Reports a fatal error and stops the actor.</summary>
     private protected virtual void Fail(Exception failure)
     {
         Options.OnFatal(failure);
@@ -80,14 +80,14 @@ public abstract class ReplicationShell : UntypedActor
         PeerMessage? last = null;
         foreach (var (to, part, message) in outgoing)
         {
-            // A broadcast is one object, encoded once.
+            // Consecutive recipients of the same message share one object, so it is encoded once.
             if (last is null || !ReferenceEquals(last.Message, message))
                 last = new PeerMessage(SelfId, _part, message);
             Peers[to, part].Tell(last, Self);
         }
     }
 
-    /// <summary>A tick that comes too early does no harm, so another one is asked for only when it must come earlier.</summary>
+    /// <summary>Schedules a tick unless an earlier one is pending. An early tick is harmless.</summary>
     private protected void TickAt(Instant wake)
     {
         if (_tickAt is { } at && at <= wake)

@@ -6,13 +6,13 @@ using AkkaKv.Polling;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// The thread on which a server's replica and leader run, and which waits for the streams of the other servers. What arrives is carried
-/// out where it arrived, and what is to be said is written to its socket by who says it: a message between two servers wakes one thread.
-/// Nothing else that a server does can hold it up.
+/// The dedicated thread that runs a server's replica and leader actors and polls the streams to the other servers. Messages are handled on
+/// the thread that received them and written directly to the socket, so a message between servers wakes only one thread. The server's other
+/// work cannot block it.
 /// </summary>
 internal sealed class ReplicationThread : IExtension, IDisposable
 {
-    /// <summary>The dispatcher of the actors that run here, defined in hocon/akka.conf.</summary>
+    /// <summary>The id of the dispatcher that runs actors on this thread, defined in hocon/akka.conf.</summary>
     public const string Dispatcher = "akka.actor.replication-dispatcher";
 
     private static readonly TimeSpan EndLimit = TimeSpan.FromSeconds(5);
@@ -29,10 +29,10 @@ internal sealed class ReplicationThread : IExtension, IDisposable
         system.RegisterOnTermination(Dispose);
     }
 
-    /// <summary>That of an actor system, which has one when somebody asks for it.</summary>
+    /// <summary>Returns an actor system's replication thread, starting it on first use.</summary>
     public static ReplicationThread Of(ActorSystem system) => system.WithExtension<ReplicationThread, Provider>();
 
-    /// <summary>References to the parts of all servers. The first one who asks says which servers there are.</summary>
+    /// <summary>Returns the references to all servers. The options of the first call define the servers.</summary>
     public PeerRefs Peers(ReplicaOptions options)
     {
         if (_peers is not null)
@@ -42,10 +42,10 @@ internal sealed class ReplicationThread : IExtension, IDisposable
         return _peers;
     }
 
-    /// <summary>An alarm for an actor that runs here.</summary>
+    /// <summary>Creates a timer for an actor that runs on this thread.</summary>
     public Alarm AlarmFor(IActorRef actor, object message) => new(_loop, actor, message);
 
-    /// <summary>Ends the thread, and with it the streams: their ports are free afterwards.</summary>
+    /// <summary>Stops the thread and closes the streams, which frees their ports.</summary>
     public void Dispose() => _loop.Stop(EndLimit);
 
     private sealed class Provider : ExtensionIdProvider<ReplicationThread>
@@ -60,7 +60,7 @@ internal sealed class ReplicationThread : IExtension, IDisposable
         protected override void OnStopped() => Peers?.Dispose();
     }
 
-    /// <summary>Makes the actors of a dispatcher run here: the value of its setting <c>executor</c>.</summary>
+    /// <summary>Runs a dispatcher's actors on the replication thread. Selected by the dispatcher's <c>executor</c> setting.</summary>
     public sealed class Executor(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
     {
         /// <inheritdoc/>
@@ -72,7 +72,7 @@ internal sealed class ReplicationThread : IExtension, IDisposable
 
             public override void Shutdown()
             {
-                // The thread is the system's, and ends with it.
+                // The thread belongs to the actor system and stops with it.
             }
         }
     }

@@ -4,39 +4,39 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// When a snapshot is due: after so many bytes of entries, and not before the log is as long as the last snapshot, so that writing
-/// snapshots costs no more than writing the log, however large the state is. Redis rewrites its log by the same measure
-/// (auto-aof-rewrite-percentage 100). A longer log would cost less and be read for longer at the next start. What a few bytes of it may
-/// ask for is done once more then, too, so it counts as well.
+/// Decides when to take a snapshot: after <c>snapshot-after</c> bytes of entries, but not before the log is as large as the last snapshot.
+/// Snapshots therefore never cost more I/O than the log, whatever the size of the state. Redis uses the same rule
+/// (auto-aof-rewrite-percentage 100). The work of applying entries counts too, because recovery repeats it.
 /// </summary>
 /// <remarks>
-/// All servers write the same log. Their turns are kept apart in it, or they would all be slow at once: the first turn of slot s among
-/// n comes after (s + 1)/n of the way, and with that the others between two turns of one. A server that starts goes on with what it
-/// finds; one that installs another's snapshot keeps as far away from the other as their slots are; and a snapshot that somebody
-/// wanted is one more, and moves no turn. No turn ever comes later than without the shares.
+/// All servers write the same log, so their snapshots are staggered to avoid slowing all of them at once. Slot s of n takes its first
+/// snapshot after (s + 1)/n of the interval. A restart preserves the offset. After installing a peer's snapshot, a server offsets itself by
+/// its slot distance from that peer. A requested snapshot is an extra one and does not shift the schedule. Staggering never delays a
+/// snapshot.
 /// <para>
-/// A snapshot is also what frees a disk, by the log that it makes unnecessary. So one is due sooner when room grows scarce, and where there
-/// is too little of it, after every change: what was deleted may just have made the next one small enough.
+/// A snapshot also frees disk space by making log segments obsolete. It is due sooner when space is low, and after every change when the
+/// disk is full, because a deletion may have made it small enough to fit.
 /// </para>
 /// </remarks>
 /// <param name="bytesMin">The setting <c>snapshot-after</c>.</param>
-/// <param name="self">This server.</param>
-/// <param name="servers">How many servers there are.</param>
-/// <param name="clock">This machine's clocks.</param>
+/// <param name="self">This server's slot.</param>
+/// <param name="servers">The number of servers.</param>
+/// <param name="clock">This machine's clock.</param>
 internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int servers, IClock clock)
 {
     private const int SoonerWhenLow = 8;
     private const int DoublingsMax = 5;
 
-    /// <summary>What counts like a byte of the log, of the work that it asks for: seconds of it for the default of 64 MiB.</summary>
+    /// <summary>The units of apply work that count as one byte of log. With the default of 64 MiB, this bounds replay to seconds.</summary>
     private const int WorkOfByte = 256;
 
     /// <summary>
-    /// After one that was not written, twice as long after each, and after every one on a full disk; and never shorter than it took.
+    /// The minimum back-off after a failed snapshot, and after any snapshot on a full disk. It doubles with each failure, and is never
+    /// shorter than the attempt took.
     /// </summary>
     private static readonly TimeSpan RestMin = TimeSpan.FromSeconds(2);
 
-    // Of the way to the next turn. What another slot's share takes off counts as logged.
+    // Progress towards the next scheduled snapshot. The initial value staggers the servers.
     private long _bytes = bytesMin / servers * (servers - 1 - self.Slot);
     private long _bytesAtStart;
     private long _workDone;
@@ -58,9 +58,9 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
 
     private bool IsShort => _room <= DiskRoom.Short;
 
-    /// <summary>The server starts and found this on its disk.</summary>
-    /// <param name="snapshotLength">Of its snapshot; null when there is none.</param>
-    /// <param name="entries">After the snapshot.</param>
+    /// <summary>Restores the schedule from what recovery found on disk.</summary>
+    /// <param name="snapshotLength">The snapshot's size; null if there is none.</param>
+    /// <param name="entries">The entries after the snapshot.</param>
     public void OnRecovered(long? snapshotLength, IReadOnlyList<Entry> entries)
     {
         if (snapshotLength is { } length)
@@ -69,17 +69,17 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
             _bytes += entry.EncodedLength;
     }
 
-    /// <summary>Another server needs one, whatever the log's length.</summary>
+    /// <summary>Makes a snapshot due regardless of the log's size, because another server needs one.</summary>
     public void OnWanted() => _wanted = true;
 
-    /// <summary>The disk has less room than before, or more.</summary>
+    /// <summary>Records a change in free disk space.</summary>
     public void OnRoom(DiskRoom room) => _room = room;
 
-    /// <param name="records">What is new on the disk.</param>
+    /// <param name="records">The records that are being appended to the log.</param>
     /// <param name="workDone">See <see cref="AkkaKv.Core.State.KeyValueState.WorkDone"/>.</param>
     public void Count(List<DurableRecord> records, long workDone)
     {
-        _workDone = Math.Min(_workDone, workDone); // It is less when there is another map.
+        _workDone = Math.Min(_workDone, workDone); // The counter restarts when the state is replaced.
         var bytes = (workDone - _workDone) / WorkOfByte;
         _bytes += bytes;
         _workDone += bytes * WorkOfByte;
@@ -107,8 +107,8 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     }
 
     /// <summary>
-    /// It was not written. Who wanted it still does; otherwise the next one is due when as much again was logged, or has changed on a full
-    /// disk.
+    /// Records a failed snapshot. A requested one is retried. Otherwise the next is due after another interval, or after any change on a
+    /// full disk.
     /// </summary>
     public void OnMissed()
     {
@@ -117,13 +117,13 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
         _misses = Math.Min(_misses + 1, DoublingsMax);
     }
 
-    /// <summary>A snapshot of another server has taken the place of this server's log.</summary>
-    /// <param name="length">Of the snapshot.</param>
-    /// <param name="sender">Whose turn it was.</param>
+    /// <summary>Records that a peer's snapshot has replaced this server's log.</summary>
+    /// <param name="length">The snapshot's size.</param>
+    /// <param name="sender">The server that sent it.</param>
     public void OnInstalled(long length, ReplicaId sender)
     {
         _lastLength = length;
-        _bytesAtStart = 0; // One of the state before may still be on its way to the disk.
+        _bytesAtStart = 0; // A snapshot of the previous state may still be in progress.
         var behind = (self.Slot - sender.Slot + servers) % servers;
         _bytes = behind == 0 ? 0 : Way / servers * (servers - behind);
     }

@@ -8,25 +8,24 @@ using AkkaKv.Storage.Snapshots;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// The slow work on snapshots, run as tasks beside the replica: each method takes what it needs as arguments and returns what the
-/// replica is told. Transfers of one kind are named, so the files behind them are kept here between the steps.
+/// The slow snapshot I/O, which runs in background tasks. Each method returns the result that is passed to the replica. The open files of
+/// each transfer are held here between steps.
 /// </summary>
 internal sealed class SnapshotWork(DurableStore store)
 {
     private readonly ConcurrentDictionary<SnapshotTransfer, SnapshotFileReader> _outgoing = new();
     private readonly ConcurrentDictionary<SnapshotTransfer, SnapshotFileWriter> _incoming = new();
 
-    /// <summary>Where work on received snapshots belongs: their pieces come in order and stay in order.</summary>
+    /// <summary>The queue for work on incoming snapshots, which writes their chunks in order.</summary>
     public TaskQueue Incoming { get; } = new();
 
     /// <summary>
-    /// Where work on snapshots that are being sent belongs: one reader serves one piece at a time, the pieces leave in the order in which
-    /// the receiver can use them, and none is read from a file that was closed meanwhile.
+    /// The queue for work on outgoing snapshots. It reads one chunk at a time, in order, and never from a file that has been closed.
     /// </summary>
     public TaskQueue Outgoing { get; } = new();
 
     /// <summary>Writes a snapshot of the replica's own state.</summary>
-    /// <returns>Its position and length.</returns>
+    /// <returns>The snapshot's position and size.</returns>
     public (LogPosition Position, long Length) Take(Capture capture, ClusterId cluster)
     {
         using (capture)
@@ -42,7 +41,7 @@ internal sealed class SnapshotWork(DurableStore store)
         }
     }
 
-    /// <summary>Opens the newest snapshot, which there is, for a transfer to another server.</summary>
+    /// <summary>Opens the latest snapshot, which must exist, for a transfer to another server.</summary>
     public (LogPosition Position, long Length) Open(SnapshotTransfer transfer)
     {
         var reader = store.OpenSnapshot()!;
@@ -51,7 +50,7 @@ internal sealed class SnapshotWork(DurableStore store)
         return (reader.Position, reader.Length);
     }
 
-    /// <summary>Reads a piece of a snapshot that is being sent.</summary>
+    /// <summary>Reads a chunk of an outgoing snapshot.</summary>
     public ReadOnlyMemory<byte> Read(SnapshotTransfer transfer, long offset, int length)
     {
         var bytes = new byte[length];
@@ -59,8 +58,8 @@ internal sealed class SnapshotWork(DurableStore store)
         return bytes.AsMemory(0, read);
     }
 
-    /// <summary>A transfer to another server is over.</summary>
-    /// <returns>Whether there was one.</returns>
+    /// <summary>Ends an outgoing transfer.</summary>
+    /// <returns>False if the transfer was not open.</returns>
     public bool Close(SnapshotTransfer transfer)
     {
         if (!_outgoing.TryRemove(transfer, out var reader))
@@ -69,8 +68,8 @@ internal sealed class SnapshotWork(DurableStore store)
         return true;
     }
 
-    /// <summary>Writes a piece of a snapshot that is being received; offset 0 begins it anew.</summary>
-    /// <returns>How many bytes there are now.</returns>
+    /// <summary>Writes a chunk of an incoming snapshot. Offset 0 restarts the file.</summary>
+    /// <returns>The number of bytes written so far.</returns>
     public long Write(Effect.WriteSnapshot piece)
     {
         if (piece.Offset == 0)
@@ -79,7 +78,7 @@ internal sealed class SnapshotWork(DurableStore store)
             _incoming[piece.Transfer] = store.Snapshots.Receive(piece.Cluster, piece.Position);
         }
 
-        // A piece of a transfer that was given up meanwhile changes nothing.
+        // Ignore a chunk of an abandoned transfer.
         if (!_incoming.TryGetValue(piece.Transfer, out var file))
             return 0;
         if (file.Length == piece.Offset)
@@ -87,8 +86,8 @@ internal sealed class SnapshotWork(DurableStore store)
         return file.Length;
     }
 
-    /// <summary>Completes a received snapshot.</summary>
-    /// <returns>What it holds, but for the items, and its length.</returns>
+    /// <summary>Completes an incoming snapshot.</summary>
+    /// <returns>The snapshot's metadata-only state and its size.</returns>
     public (KeyValueState State, long Length) Install(SnapshotTransfer transfer, LogPosition position)
     {
         if (!_incoming.TryRemove(transfer, out var file))
@@ -99,18 +98,18 @@ internal sealed class SnapshotWork(DurableStore store)
         return (Read(reader, keepsItems: false), reader.Length);
     }
 
-    /// <summary>Loads a snapshot that was received.</summary>
+    /// <summary>Loads an installed snapshot, including its items.</summary>
     public KeyValueState Load(LogPosition position)
     {
         using var reader = store.Snapshots.Open(position);
         return Load(reader);
     }
 
-    /// <summary>The state that a snapshot holds; an empty one when there is none.</summary>
+    /// <summary>Loads the state from a snapshot file, or returns an empty state if there is none.</summary>
     public static KeyValueState Load(SnapshotFileReader? file, ClusterId cluster) =>
         file is null ? new KeyValueState(cluster) : Load(file);
 
-    /// <summary>The state that a snapshot holds.</summary>
+    /// <summary>Loads the state from a snapshot file.</summary>
     public static KeyValueState Load(SnapshotFileReader file) => Read(file, keepsItems: true);
 
     private static KeyValueState Read(SnapshotFileReader file, bool keepsItems)
@@ -127,7 +126,7 @@ internal sealed class SnapshotWork(DurableStore store)
         return reader.Complete();
     }
 
-    /// <summary>The server stops: no transfer goes on.</summary>
+    /// <summary>Closes all transfers when the server stops.</summary>
     public void Close()
     {
         Abandon();

@@ -4,7 +4,7 @@ using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Actors;
 
-/// <summary>The log's writer speaks from its own thread; the actor reads it as mail.</summary>
+/// <summary>Forwards the log writer's callbacks from its thread to the replica actor as messages.</summary>
 internal sealed class WriterMail(IActorRef replica) : ILogWriterListener
 {
     public void OnPersisted(long ticket) => replica.Tell(new KeyValueActor.Persisted(ticket), ActorRefs.NoSender);

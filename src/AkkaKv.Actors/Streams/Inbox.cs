@@ -5,8 +5,8 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Puts the messages of one stream together again. The bytes come from another machine: memory is taken for what has arrived, never for
-/// what was announced.
+/// Reassembles the messages of one stream from frames. The bytes are untrusted, so memory is allocated only for bytes that have arrived,
+/// never for an announced length.
 /// </summary>
 internal sealed class Inbox
 {
@@ -14,12 +14,12 @@ internal sealed class Inbox
     private readonly IncomingLane _broadcasts = new();
 
     /// <summary>Reads the next frame.</summary>
-    /// <param name="input">What has arrived.</param>
-    /// <param name="used">How many of those bytes it took.</param>
-    /// <param name="to">The part of this server that the message is for.</param>
-    /// <param name="message">A message that is complete now; null when there is none.</param>
-    /// <returns>Whether there was a whole frame.</returns>
-    /// <exception cref="SerializationException">This is no mail of a server of this version; nothing that follows can be read.</exception>
+    /// <param name="input">The received bytes.</param>
+    /// <param name="used">The number of bytes consumed.</param>
+    /// <param name="to">The local recipient of the message.</param>
+    /// <param name="message">The message that this frame completes, or null.</param>
+    /// <returns>False if the input does not hold a complete frame.</returns>
+    /// <exception cref="SerializationException">The frame is invalid, and the rest of the stream cannot be read.</exception>
     public bool TryRead(ReadOnlySpan<byte> input, out int used, out Part to, out byte[]? message)
     {
         (used, to, message) = (0, default, null);
@@ -42,7 +42,7 @@ internal sealed class Inbox
         return true;
     }
 
-    /// <summary>The stream has ended, and with it what has not arrived.</summary>
+    /// <summary>Discards incomplete messages when the stream ends.</summary>
     public void Clear()
     {
         _data.Clear();
@@ -50,8 +50,8 @@ internal sealed class Inbox
     }
 
     /// <summary>
-    /// One message at a time that comes in several frames. They are gathered in blocks of a pool: arrays of their own would be moved by the
-    /// garbage collector.
+    /// Reassembles one multi-frame message at a time. Chunks are collected in pooled blocks, because the garbage collector would move
+    /// separately allocated arrays.
     /// </summary>
     private sealed class IncomingLane
     {
@@ -60,7 +60,7 @@ internal sealed class Inbox
         private readonly List<byte[]> _blocks = [];
         private int _bytes;
 
-        /// <returns>The whole message when this was the last piece of it.</returns>
+        /// <returns>The complete message if this was its last chunk; otherwise null.</returns>
         public byte[]? Gather(StreamFormat.Frame frame, ReadOnlySpan<byte> piece)
         {
             if (frame.Before != _bytes > 0)

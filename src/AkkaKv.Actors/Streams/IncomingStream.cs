@@ -7,12 +7,11 @@ using AkkaKv.Polling;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// A connection that somebody made to this server's port for streams. Until it greets as a server does it may be anything, and costs next
-/// to nothing.
+/// An inbound connection to the stream port. It is untrusted, and uses minimal resources until it has sent a valid greeting.
 /// </summary>
 internal sealed class IncomingStream : LoopMember, IDisposable
 {
-    /// <summary>So much is taken in a turn: then the replica works on it, and other streams are read.</summary>
+    /// <summary>The maximum number of reads per event. The replica and the other streams then get to run.</summary>
     private const int ReceivesAtOnce = 4;
 
     private readonly ReceiveBuffer _input = new();
@@ -22,8 +21,8 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     private int _withoutReceipt;
     private bool _hasEnded;
 
-    /// <param name="streams">Where it belongs.</param>
-    /// <param name="socket">The connection.</param>
+    /// <param name="streams">The listener that accepted the connection.</param>
+    /// <param name="socket">The accepted socket.</param>
     public IncomingStream(IncomingStreams streams, Socket socket)
         : base(streams.Loop)
     {
@@ -33,10 +32,9 @@ internal sealed class IncomingStream : LoopMember, IDisposable
             : new PolledSocket(this, socket, NativeSocket.In);
     }
 
-    /// <summary>The server that speaks; null before it has greeted.</summary>
+    /// <summary>The sending server; null before the greeting.</summary>
     public ReplicaId? Peer { get; private set; }
 
-    /// <summary>Ends the connection.</summary>
     public void Dispose()
     {
         if (_hasEnded)
@@ -107,11 +105,11 @@ internal sealed class IncomingStream : LoopMember, IDisposable
         }
     }
 
-    /// <summary>Says how much was read: no more than so much and a little is under way, however long that takes.</summary>
+    /// <summary>Acknowledges received bytes. The sender uses the receipts to limit the bytes in flight.</summary>
     private void GiveReceipts(int received)
     {
         for (_withoutReceipt += received; _withoutReceipt >= StreamFormat.ReceiptBytes; _withoutReceipt -= StreamFormat.ReceiptBytes)
-            _ = _connection.Send([0]); // There is room, unless the other one does not read them: then it has itself to blame.
+            _ = _connection.Send([0]); // The send fails only if the peer does not read its receipts, which stalls only that peer.
     }
 
     private bool TryBeGreeted()

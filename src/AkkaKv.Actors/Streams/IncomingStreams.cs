@@ -10,20 +10,20 @@ using AkkaKv.Polling;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Listens for the streams of the other servers: one from each. Whoever else connects is sent away as soon as that shows, and a flood of
-/// those that say nothing keeps no server out: the oldest of them gives way.
+/// Accepts one stream from each other server. Any other connection is closed as soon as it is identified. Silent connections cannot lock a
+/// server out, because the oldest one is closed when the limit is reached.
 /// </summary>
 internal sealed class IncomingStreams : LoopMember, IDisposable
 {
-    /// <summary>Connections that have not greeted yet.</summary>
+    /// <summary>The maximum number of connections that have not sent their greeting yet.</summary>
     private const int StrangersMax = 128;
 
-    /// <summary>Fewer than the strangers there may be: whoever greets at once is heard before he could have to give way.</summary>
+    /// <summary>Less than <see cref="StrangersMax"/>, so that a prompt greeting is read before its connection can be evicted.</summary>
     private const int AcceptsAtOnce = 64;
     private const long GreetingMilliseconds = 2000;
     private const long RestMilliseconds = 100;
 
-    /// <summary>Between two complaints of one server: it will try again at once.</summary>
+    /// <summary>The minimum interval between warnings about one server, which reconnects immediately.</summary>
     private const long ComplaintMilliseconds = 60_000;
 
     private readonly ReplicaId _self;
@@ -36,14 +36,14 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     private PolledSocket? _listener;
     private Socket? _socket;
 
-    /// <param name="loop">Where it lives.</param>
-    /// <param name="self">This server.</param>
-    /// <param name="places">Where the servers listen for streams, in the order of slots.</param>
+    /// <param name="loop">The event loop that owns the sockets.</param>
+    /// <param name="self">This server's slot.</param>
+    /// <param name="places">The stream endpoints of all servers, in slot order.</param>
     /// <param name="deliver">
-    /// Takes what arrives, by whom it was said and for whom. A <see cref="SerializationException"/>, as it cannot be read, ends the stream.
+    /// Receives each message with its sender and recipient. Throwing a <see cref="SerializationException"/> closes the stream.
     /// </param>
-    /// <param name="certificate">By which servers know each other; null where they believe everybody.</param>
-    /// <param name="log">For what an operator has to mend.</param>
+    /// <param name="certificate">The certificate for mutual TLS; null for plain TCP.</param>
+    /// <param name="log">Receives the problems that an operator must fix.</param>
     public IncomingStreams(
         EventLoop loop,
         ReplicaId self,
@@ -66,8 +66,8 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
 
     public ILoggingAdapter Log { get; }
 
-    /// <summary>Begins to listen, unless it does.</summary>
-    /// <exception cref="SocketException">The port cannot be used.</exception>
+    /// <summary>Starts listening, unless already started.</summary>
+    /// <exception cref="SocketException">The port cannot be bound.</exception>
     public void Listen()
     {
         if (_listener is not null)
@@ -76,7 +76,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         _listener = new PolledSocket(this, _socket, NativeSocket.In);
     }
 
-    /// <summary>Ends all.</summary>
+    /// <summary>Closes the listener and all streams.</summary>
     public void Dispose()
     {
         _listener?.Dispose();
@@ -85,7 +85,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
             stream?.Dispose();
     }
 
-    /// <summary>Tells the operator why a server is not heard.</summary>
+    /// <summary>Logs why a server's stream is rejected. Rate-limited per server.</summary>
     public void Complain(ReplicaId server, string complaint)
     {
         var now = EventLoop.Clock;
@@ -95,7 +95,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         Log.Warning("{0}:{1} {2}; it is not heard", _places[server.Slot].Host, _places[server.Slot].Port, complaint);
     }
 
-    /// <summary>The same of one that cannot prove to be a server.</summary>
+    /// <summary>Logs a connection that failed TLS authentication. Rate-limited.</summary>
     public void ComplainOfStranger(string problem)
     {
         var now = EventLoop.Clock;
@@ -107,8 +107,8 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
 
     public void Deliver(ReplicaId from, Part to, byte[] message) => _deliver(from, to, message);
 
-    /// <summary>A stream has greeted. A server that connects anew has given up its former stream, whether that shows or not.</summary>
-    /// <returns>Whether it is one of the others, and speaks as this one does.</returns>
+    /// <summary>Validates a stream's greeting. A new stream from a server replaces its previous one, which may be half-open.</summary>
+    /// <returns>True if the sender is another configured server with the same stream version.</returns>
     public bool Accept(IncomingStream stream, StreamFormat.Greeting greeting, PolledConnection connection)
     {
         var slot = greeting.From.Slot;
@@ -118,7 +118,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
             return false;
         }
 
-        // Also to one that is refused: it says in its own log why.
+        // Reply even to a peer that is about to be rejected, so that it can log the reason.
         Span<byte> answer = stackalloc byte[StreamFormat.GreetingBytes];
         StreamFormat.WriteGreeting(answer, _self, greeting.From);
         _ = connection.Send(answer);
@@ -169,7 +169,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         }
         catch (SocketException e)
         {
-            socket?.Dispose(); // It left already.
+            socket?.Dispose(); // The peer has already disconnected.
             if (socket is null && e.SocketErrorCode != SocketError.WouldBlock)
                 Rest();
             return socket is not null;
@@ -183,7 +183,9 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         return true;
     }
 
-    /// <summary>Out of file descriptors, for example, which would be told again and again.</summary>
+    /// <summary>
+    /// Pauses accepting after an error such as running out of file descriptors, which would otherwise repeat in a busy loop.
+    /// </summary>
     private void Rest()
     {
         _listener!.SetInterest(0);

@@ -3,21 +3,21 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Mail that waits for its stream. What carries data of clients is sent in pieces, and the rest, which is small, gets between: heartbeats,
-/// acknowledgements and promises wait for one piece at most, never for a large value or a snapshot. What clients say to each other has a
-/// lane of its own, by turns with their data: a flood of messages leaves writes their half of the way.
+/// The messages queued for one stream, in three lanes. Bulk data is sent in chunks with small messages in between, so heartbeats,
+/// acknowledgements and promises wait for at most one chunk, never for a large value or snapshot. Pub/sub broadcasts alternate with bulk
+/// data, so they cannot take more than half of the bandwidth from writes.
 /// </summary>
 internal sealed class Outbox
 {
     /// <summary>
-    /// Bytes of clients' data that may wait; more is dropped. The protocol never has more than some 9 MiB under way to one server, unless a
-    /// single value is larger, so this is reached by a server that takes nothing any more.
+    /// The maximum queued bytes per bulk lane; further messages are dropped. The protocol has at most about 9 MiB in flight to one server,
+    /// unless a single value is larger, so only a stalled peer reaches this limit.
     /// </summary>
     public const int BytesMax = 16 * 1024 * 1024;
 
     /// <summary>
-    /// Other messages that may wait, of some 50 bytes each: a second of the busiest server's. They are counted by themselves, because a
-    /// large value that is under way must not keep heartbeats out.
+    /// The maximum number of queued small messages (about 50 bytes each): one second's worth at peak load. The limit is separate, so that a
+    /// large value cannot cause heartbeats to be dropped.
     /// </summary>
     public const int SmallMax = 64 * 1024;
 
@@ -26,7 +26,7 @@ internal sealed class Outbox
     private readonly OutgoingLane _broadcasts = new(BytesMax);
     private bool _areBroadcastsFirst;
 
-    /// <summary>Adds a message, unless too much waits.</summary>
+    /// <summary>Queues a message, or drops it if its lane is full.</summary>
     public void Add(Part to, PeerMessage message)
     {
         if (!message.IsBulk)
@@ -40,14 +40,14 @@ internal sealed class Outbox
         }
     }
 
-    /// <summary>Adds what this server's gateway says, unless too much of that waits.</summary>
+    /// <summary>Queues a gateway broadcast, or drops it if its lane is full.</summary>
     public void AddBroadcast(ReadOnlyMemory<byte> bytes) => _broadcasts.Add(new StreamMail(Part.Gateway, new WireBytes(bytes)));
 
-    /// <summary>Moves as much as fits into a packet.</summary>
-    /// <param name="packet"><see cref="StreamFormat.PacketBytes"/> long.</param>
-    /// <param name="withBulk">Whether clients' data may go now.</param>
-    /// <param name="withBroadcasts">Whether broadcasts may.</param>
-    /// <returns>How many bytes; 0 when nothing waits that may go.</returns>
+    /// <summary>Moves as many queued bytes as fit into a packet.</summary>
+    /// <param name="packet">A buffer of <see cref="StreamFormat.PacketBytes"/> bytes.</param>
+    /// <param name="withBulk">Whether bulk data may be sent now.</param>
+    /// <param name="withBroadcasts">Whether broadcasts may be sent now.</param>
+    /// <returns>The number of bytes written; 0 if nothing can be sent.</returns>
     public int Fill(Span<byte> packet, bool withBulk = true, bool withBroadcasts = true)
     {
         var filled = 0;
@@ -69,7 +69,7 @@ internal sealed class Outbox
         return filled;
     }
 
-    /// <summary>Forgets everything: the connection is gone, and with it what began to be sent on it.</summary>
+    /// <summary>Discards all messages, including partly sent ones, when the connection is lost.</summary>
     public void Clear()
     {
         _small.Clear();
@@ -78,5 +78,5 @@ internal sealed class Outbox
     }
 }
 
-/// <summary>A message and the part of the server that it is for.</summary>
+/// <summary>An encoded message and its recipient within the receiving server.</summary>
 internal readonly record struct StreamMail(Part To, WireBytes Bytes);

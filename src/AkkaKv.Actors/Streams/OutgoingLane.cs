@@ -1,16 +1,16 @@
 namespace AkkaKv.Actors;
 
-/// <summary>Large messages that wait for a stream, and are sent in pieces, one after another.</summary>
-/// <param name="bytesMax">So much may wait; more is dropped.</param>
+/// <summary>A queue of large messages, which are sent in order and in chunks.</summary>
+/// <param name="bytesMax">The maximum queued bytes; further messages are dropped.</param>
 internal sealed class OutgoingLane(int bytesMax)
 {
     private readonly Queue<StreamMail> _mail = new();
     private long _bytes;
 
-    /// <summary>Of the first message, what was sent already.</summary>
+    /// <summary>The bytes of the first message that have been sent.</summary>
     private int _sent;
 
-    /// <summary>Adds a message, unless too much waits.</summary>
+    /// <summary>Queues a message, or drops it if the lane is full.</summary>
     public void Add(StreamMail mail)
     {
         if (_bytes >= bytesMax)
@@ -19,22 +19,21 @@ internal sealed class OutgoingLane(int bytesMax)
         _bytes += mail.Bytes.Length;
     }
 
-    /// <summary>Moves as much as fits into a packet.</summary>
+    /// <summary>Moves as many queued bytes as fit into a packet.</summary>
     public void Fill(Span<byte> packet, ref int filled)
     {
         while (_mail.TryPeek(out var mail) && TryWritePiece(packet, mail, ref filled))
             _mail.Dequeue();
     }
 
-    /// <summary>Forgets everything.</summary>
     public void Clear()
     {
         _mail.Clear();
         _bytes = _sent = 0;
     }
 
-    /// <summary>Writes what fits, which may be all of it.</summary>
-    /// <returns>Whether nothing of it is left.</returns>
+    /// <summary>Writes as much of a message as fits.</summary>
+    /// <returns>True if the message is now completely written.</returns>
     private bool TryWritePiece(Span<byte> packet, StreamMail mail, ref int filled)
     {
         var room = packet.Length - filled - StreamFormat.HeaderBytes;

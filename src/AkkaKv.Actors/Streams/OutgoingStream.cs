@@ -7,51 +7,51 @@ using AkkaKv.Polling;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// The stream on which this server speaks to another one. It connects when there is something to say. While the other cannot be reached,
-/// mail is dropped and the protocol asks again: nothing is kept for a server that may never come back.
+/// The stream on which this server sends to one peer. It connects on demand. While the peer is unreachable, messages are dropped and the
+/// protocol retransmits, so nothing accumulates for a server that may never return.
 /// </summary>
-/// <param name="loop">Where it lives; all methods are for its thread.</param>
-/// <param name="self">This server.</param>
-/// <param name="peer">The other one.</param>
-/// <param name="place">Where the other one listens for streams.</param>
-/// <param name="certificate">By which servers know each other; null where they believe everybody.</param>
-/// <param name="log">For what an operator has to mend.</param>
+/// <param name="loop">The event loop that owns the socket. All methods must be called on its thread.</param>
+/// <param name="self">This server's slot.</param>
+/// <param name="peer">The peer's slot.</param>
+/// <param name="place">The peer's stream endpoint.</param>
+/// <param name="certificate">The certificate for mutual TLS; null for plain TCP.</param>
+/// <param name="log">Receives the problems that an operator must fix.</param>
 internal sealed class OutgoingStream(
     EventLoop loop, ReplicaId self, ReplicaId peer, DnsEndPoint place, PeerCertificate? certificate, ILoggingAdapter log)
     : LoopMember(loop), IDisposable
 {
     private const int Resolved = 1;
 
-    /// <summary>For a connection to come about and to be greeted.</summary>
+    /// <summary>The timeout for connecting and receiving the peer's greeting.</summary>
     private const long PatienceMilliseconds = 1000;
 
-    /// <summary>Between two tries, at most: a server that was started again is spoken to so soon.</summary>
+    /// <summary>The maximum back-off between connection attempts, which bounds the time to reach a restarted server.</summary>
     private const long PauseMillisecondsMax = 100;
     private const long PauseMillisecondsMin = 10;
 
-    /// <summary>The same when one does not trust the other: to mend that takes people, and each try costs both some time.</summary>
+    /// <summary>The back-off after a TLS failure. Fixing that takes an operator, and each handshake costs both sides CPU time.</summary>
     private const long DistrustMilliseconds = 1000;
 
-    /// <summary>So much is written in a turn, 1 MiB: then others of this thread have theirs, however fast the other one reads.</summary>
+    /// <summary>The maximum packets (1 MiB) per call, so that a fast reader cannot monopolize the thread.</summary>
     private const int PacketsAtOnce = 16;
 
     /// <summary>
-    /// Bytes that may be under way when clients' data is sent. The kernels would take ten times as much, and a heartbeat behind it would
-    /// come too late for a lease when the other server is busy and reads slowly.
+    /// Bulk data is sent only while fewer bytes than this are in flight. The kernel buffers would hold ten times as much, and a heartbeat
+    /// queued after that would reach a busy peer too late to renew its lease.
     /// </summary>
     private const long UnreadBytesMax = 4 * 1024 * 1024;
 
-    /// <summary>The same for broadcasts: less, so that clients' data does not have to queue behind them.</summary>
+    /// <summary>The in-flight limit for broadcasts. It is lower, so that bulk data does not queue behind them.</summary>
     private const long UnreadBeforeBroadcastsMax = UnreadBytesMax / 4;
 
     private readonly Outbox _outbox = new();
 
-    /// <summary>What is being sent: whole frames.</summary>
+    /// <summary>The packet that is being sent. It contains only complete frames.</summary>
     private readonly byte[] _packet = GC.AllocateUninitializedArray<byte>(StreamFormat.PacketBytes);
     private int _sent;
     private int _filled;
 
-    /// <summary>Bytes that the other one has not read yet, as far as is known.</summary>
+    /// <summary>The bytes sent that the peer has not acknowledged with a receipt.</summary>
     private long _unread;
 
     private Phase _phase;
@@ -59,39 +59,39 @@ internal sealed class OutgoingStream(
     private IPAddress[] _addresses = [];
     private int _tries;
 
-    /// <summary>When the phase must be over, or the pause is.</summary>
+    /// <summary>The deadline of the current phase, or the end of the back-off.</summary>
     private long _until;
     private string? _complaint;
 
     private enum Phase
     {
-        /// <summary>Not connected; the next mail after the pause begins to connect.</summary>
+        /// <summary>The first message after the back-off starts a connection attempt.</summary>
         Away,
 
-        /// <summary>Waits for the address of the host.</summary>
+        /// <summary>Waiting for the DNS lookup.</summary>
         Resolving,
         Connecting,
 
-        /// <summary>Waits to be greeted back: until then, the other may be anything.</summary>
+        /// <summary>Waiting for the peer's greeting, which confirms its identity.</summary>
         Greeting,
         Open,
     }
 
-    /// <summary>Takes a message along with the next <see cref="Flush"/>.</summary>
+    /// <summary>Queues a message for the next <see cref="Flush"/>. During a back-off the message is dropped.</summary>
     public void Add(Part to, PeerMessage message)
     {
         if (_phase != Phase.Away || EventLoop.Clock >= _until)
             _outbox.Add(to, message);
     }
 
-    /// <summary>The same for what this server's gateway says to the other one's.</summary>
+    /// <summary>Queues a gateway broadcast for the next <see cref="Flush"/>. During a back-off the broadcast is dropped.</summary>
     public void AddBroadcast(ReadOnlyMemory<byte> bytes)
     {
         if (_phase != Phase.Away || EventLoop.Clock >= _until)
             _outbox.AddBroadcast(bytes);
     }
 
-    /// <summary>Sends what was added, as far as there is room.</summary>
+    /// <summary>Sends as many queued messages as possible, connecting first if necessary.</summary>
     public void Flush()
     {
         try
@@ -103,11 +103,13 @@ internal sealed class OutgoingStream(
         }
         catch (Exception failure)
         {
-            OnFailure(failure); // It is this stream's alone, not of the actor whose turn it is.
+            OnFailure(failure); // A stream failure must not propagate to the running actor.
         }
     }
 
-    /// <summary>Ends the connection. What was sent still arrives, as a rule.</summary>
+    /// <summary>
+    /// Closes the connection and discards queued messages. Bytes already written to the socket are normally still delivered.
+    /// </summary>
     public void Dispose()
     {
         _phase = Phase.Away;
@@ -170,8 +172,7 @@ internal sealed class OutgoingStream(
             return;
         }
 
-        // Anew for each connection: the name of a server that moved leads somewhere else. Where it led before is good enough while nobody
-        // can say.
+        // Resolve for every connection, because a server's address can change. If DNS fails, use the previous addresses.
         Dns.GetHostAddressesAsync(place.Host).ContinueWith(
             found =>
             {
@@ -215,7 +216,7 @@ internal sealed class OutgoingStream(
 
     private void OnGreeted()
     {
-        // It comes in one piece: nothing was sent before it.
+        // The greeting is the first data on the connection, so it arrives in a single read.
         Span<byte> bytes = stackalloc byte[StreamFormat.GreetingBytes];
         var received = _connection!.Receive(bytes);
         if (received <= 0)
@@ -243,7 +244,7 @@ internal sealed class OutgoingStream(
         Send();
     }
 
-    /// <returns>False when the stream has ended.</returns>
+    /// <returns>False if the connection is closed.</returns>
     private bool TryReadReceipts()
     {
         Span<byte> receipts = stackalloc byte[64];
@@ -286,13 +287,13 @@ internal sealed class OutgoingStream(
         _connection!.SetInterest(NativeSocket.In | NativeSocket.Out);
     }
 
-    /// <summary>It has not greeted.</summary>
-    /// <param name="problem">Why it may not be trusted, or not trust this server; null for no such reason.</param>
+    /// <summary>Handles a connection that closed before the peer's greeting.</summary>
+    /// <param name="problem">The possible TLS failure, or null.</param>
     private void GiveUp(string? problem)
     {
         if (problem is null || _tries == 0)
         {
-            Retry(); // Once may be a server that has ended in that moment.
+            Retry(); // A single failure may just be a peer that exited during the handshake.
             return;
         }
 
@@ -308,7 +309,10 @@ internal sealed class OutgoingStream(
         Retry();
     }
 
-    /// <summary>At once when the connection had been good: its server may be there again already.</summary>
+    /// <summary>
+    /// Closes the connection and backs off. The first retry after a working connection is immediate, because the peer may have restarted
+    /// already.
+    /// </summary>
     private void Retry()
     {
         Dispose();

@@ -5,37 +5,37 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// What travels on the stream from one server to another, little-endian:
+/// The wire format of a stream from one server to another, little-endian:
 /// <code>
-/// greeting: "AkkaKv" | version u8 | slot of who speaks u8 | slot of who is spoken to u8
-/// then, from the server that connected: frames = length u24, mark u8, so many bytes of a message (PeerMessageCodec)
-/// mark: part of the server that the message is for, in bits 0 and 1; bit 6, more of this message follows; bit 7, more came before
-/// and back: any byte as a receipt for each 256 KiB that were read
+/// greeting  "AkkaKv" | version u8 | sender's slot u8 | receiver's slot u8
+/// frame     length u24 | flags u8 | length bytes of a message (PeerMessageCodec)
+/// flags     bits 0-1: recipient (Part); bit 6: the message continues; bit 7: continuation of a message
+/// receipt   one byte of any value, sent back for every 256 KiB read
 /// </code>
-/// The server that connected greets first, and speaks when it was greeted back. A message that is cut into several frames may have others
-/// between them, but no other one that is cut, unless one of the two is for the gateway. What gateways say is no message of the protocol.
+/// The connecting server sends its greeting, waits for the peer's, and then sends frames. Single-frame messages may appear between the
+/// frames of a split message. Two split messages interleave only if exactly one is a gateway broadcast, whose content is opaque here.
 /// </summary>
 internal static class StreamFormat
 {
-    /// <summary>The number that changes when two versions could not understand each other.</summary>
+    /// <summary>The stream version. It changes only when two builds cannot interoperate.</summary>
     public const byte Version = 1;
 
     public const int GreetingBytes = 9;
     public const int HeaderBytes = 4;
 
-    /// <summary>The longest piece of a message in one frame: what waits behind it waits for no more than that.</summary>
+    /// <summary>The maximum chunk in one frame, which bounds how long a small message waits.</summary>
     public const int PieceBytesMax = PacketBytes - HeaderBytes;
 
-    /// <summary>The shortest piece that others follow: crumbs would cost more memory than they hold.</summary>
+    /// <summary>The minimum size of any chunk but the last, which bounds the overhead per chunk.</summary>
     public const int PieceBytesMin = 1024;
 
-    /// <summary>What is written to the socket at once.</summary>
+    /// <summary>The maximum bytes per socket write.</summary>
     public const int PacketBytes = 64 * 1024;
 
-    /// <summary>What one receipt is for.</summary>
+    /// <summary>The bytes that one receipt acknowledges.</summary>
     public const int ReceiptBytes = 256 * 1024;
 
-    /// <summary>The longest message: one entry of the largest size, or several that are smaller, and what stands around them.</summary>
+    /// <summary>The maximum message size: one entry of the largest size or several smaller ones, plus framing.</summary>
     public const int MessageBytesMax = Limits.EntryBytesMax + (2 * Limits.MessageBytesTarget);
 
     private const byte PartBits = 3;
@@ -52,15 +52,15 @@ internal static class StreamFormat
         room[8] = to.Slot;
     }
 
-    /// <summary>Who greets whom; null when it is no server of this store.</summary>
-    /// <param name="greeting">As many bytes as have arrived: those of another protocol need not be waited for.</param>
+    /// <summary>Parses a greeting. Returns null as soon as the bytes cannot be one, and version 0 if more bytes are needed.</summary>
+    /// <param name="greeting">The bytes received so far.</param>
     public static Greeting? ReadGreeting(ReadOnlySpan<byte> greeting)
     {
         var known = Math.Min(greeting.Length, Name.Length);
         if (!greeting[..known].SequenceEqual(Name[..known]))
             return null;
         if (greeting.Length > Name.Length && greeting[Name.Length] == 0)
-            return null; // There is no such version, and it would look as if more were to come, for ever.
+            return null; // Version 0 does not exist, and would be mistaken for an incomplete greeting.
         return greeting.Length < GreetingBytes
             ? default(Greeting)
             : new Greeting(greeting[6], new ReplicaId(greeting[7]), new ReplicaId(greeting[8]));
@@ -70,7 +70,7 @@ internal static class StreamFormat
         BinaryPrimitives.WriteInt32LittleEndian(
             room, length | (((byte)to | (follows ? MoreFollows : 0) | (before ? MoreBefore : 0)) << 24));
 
-    /// <summary>Writes a piece of a message, or all of it, as a frame behind what a packet has already.</summary>
+    /// <summary>Appends a frame with a message, or a chunk of it, to a packet.</summary>
     public static void WriteFrame(Span<byte> packet, StreamMail mail, int offset, int length, ref int filled)
     {
         WriteHeader(packet[filled..], length, mail.To, follows: offset + length < mail.Bytes.Length, before: offset > 0);
@@ -82,16 +82,16 @@ internal static class StreamFormat
         BinaryPrimitives.ReadInt32LittleEndian(header) & 0xFFFFFF, (Part)(header[3] & PartBits),
         (header[3] & MoreFollows) != 0, (header[3] & MoreBefore) != 0);
 
-    /// <summary>How a stream begins.</summary>
-    /// <param name="Version">0 when not all of it has arrived.</param>
-    /// <param name="From">Who speaks.</param>
-    /// <param name="To">Who is spoken to.</param>
+    /// <summary>The first bytes of a stream.</summary>
+    /// <param name="Version">The stream version; 0 if the greeting is incomplete.</param>
+    /// <param name="From">The sender.</param>
+    /// <param name="To">The intended receiver.</param>
     public readonly record struct Greeting(byte Version, ReplicaId From, ReplicaId To);
 
-    /// <summary>What a frame's header says.</summary>
-    /// <param name="Length">Bytes behind the header.</param>
-    /// <param name="To">The part of the server that the message is for.</param>
-    /// <param name="Follows">The message goes on in a later frame.</param>
+    /// <summary>A decoded frame header.</summary>
+    /// <param name="Length">The number of bytes after the header.</param>
+    /// <param name="To">The recipient within the receiving server.</param>
+    /// <param name="Follows">The message continues in a later frame.</param>
     /// <param name="Before">The message began in an earlier frame.</param>
     public readonly record struct Frame(int Length, Part To, bool Follows, bool Before);
 }

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Actors;
 
-/// <summary>The sockets between servers, and what is asked of the kernel for them.</summary>
+/// <summary>Creates and configures the sockets between servers.</summary>
 internal static class StreamSocket
 {
     private const int Tcp = 6;
@@ -12,19 +12,19 @@ internal static class StreamSocket
     private const int NotSentLowWater = 25;
 
     /// <summary>
-    /// Without an acknowledgement for so long, a connection is given up. The kernel would ask less and less often, and still be waiting to
-    /// ask again seconds after a cut cable was mended.
+    /// TCP_USER_TIMEOUT. Without it, the kernel's exponential retransmission back-off would stall a connection for seconds after a
+    /// partition heals.
     /// </summary>
     private const int UnacknowledgedMilliseconds = 1500;
 
-    /// <summary>What the kernel may hold besides what is on its way: a heartbeat waits for no more than that.</summary>
+    /// <summary>TCP_NOTSENT_LOWAT: the unsent bytes that the kernel may buffer, which bounds how long a heartbeat waits.</summary>
     private const int UnsentBytes = 256 * 1024;
 
-    /// <summary>Seconds of silence after which it is asked whether the other one is still there.</summary>
+    /// <summary>The idle time before TCP keep-alive probes start.</summary>
     private const int SilentSeconds = 5;
 
-    /// <summary>Begins to connect.</summary>
-    /// <returns>False when that failed already.</returns>
+    /// <summary>Starts a non-blocking connect.</summary>
+    /// <returns>False if it failed immediately.</returns>
     public static bool TryConnect(IPEndPoint place, [NotNullWhen(true)] out Socket? socket)
     {
         socket = null;
@@ -37,7 +37,7 @@ internal static class StreamSocket
         }
         catch (SocketException e) when (socket is not null && e.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
         {
-            return true; // The loop tells when it is there.
+            return true; // The event loop reports completion.
         }
         catch (SocketException)
         {
@@ -47,8 +47,8 @@ internal static class StreamSocket
         }
     }
 
-    /// <summary>Listens for the streams of other servers.</summary>
-    /// <exception cref="SocketException">The port cannot be used, or there is no such host.</exception>
+    /// <summary>Opens a non-blocking listening socket.</summary>
+    /// <exception cref="SocketException">The port cannot be bound, or the host cannot be resolved.</exception>
     public static Socket Listen(DnsEndPoint place)
     {
         var address = IPAddress.TryParse(place.Host, out var known) ? known : Dns.GetHostAddresses(place.Host)[0];
@@ -66,8 +66,8 @@ internal static class StreamSocket
         }
     }
 
-    /// <summary>Tells the kernel what the connection is for.</summary>
-    /// <exception cref="SocketException">The connection has ended already.</exception>
+    /// <summary>Sets the socket options of a stream.</summary>
+    /// <exception cref="SocketException">The connection is already closed.</exception>
     public static void Prepare(Socket socket)
     {
         socket.NoDelay = true;

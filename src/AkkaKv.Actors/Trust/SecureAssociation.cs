@@ -8,20 +8,19 @@ using Google.Protobuf;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// One connection of a <see cref="SecureTransport"/>. What is said are frames: a length in four bytes, little-endian, and so many bytes of
-/// the engine's.
+/// One connection of a <see cref="SecureTransport"/>. Each frame is a four-byte little-endian length followed by an Akka.Remote payload.
 /// </summary>
-/// <param name="stream">Both sides know each other already.</param>
-/// <param name="frameBytesMax">Longest frame.</param>
-/// <param name="local">This server.</param>
-/// <param name="remote">The other one.</param>
-/// <param name="ended">Called when it is over.</param>
+/// <param name="stream">The stream, with its handshake completed.</param>
+/// <param name="frameBytesMax">The maximum frame size.</param>
+/// <param name="local">This server's address.</param>
+/// <param name="remote">The peer's address.</param>
+/// <param name="ended">Called when the connection has closed.</param>
 internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Address local, Address remote, Action<SecureAssociation> ended)
     : AssociationHandle(local, remote)
 {
     private const int HeaderBytes = 4;
 
-    /// <summary>Messages that wait; the engine keeps more by itself, and tries again.</summary>
+    /// <summary>The maximum number of queued messages. Beyond it, Akka.Remote buffers and retries.</summary>
     private const int WaitingMax = 1000;
 
     private static readonly TimeSpan FarewellLimit = TimeSpan.FromMilliseconds(500);
@@ -42,7 +41,7 @@ internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Add
     [Obsolete("The engine calls it.")]
     public override void Disassociate() => _ = EndAsync();
 
-    /// <summary>Sends what waits, if the other one takes it, and closes the connection.</summary>
+    /// <summary>Sends the queued messages, within a time limit, and closes the connection.</summary>
     public async Task EndAsync()
     {
         _waiting.Writer.TryComplete();
@@ -69,7 +68,7 @@ internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Add
         }
         catch (Exception failure) when (IsOfConnection(failure))
         {
-            _waiting.Writer.TryComplete(); // Who reads notices, too, and tells.
+            _waiting.Writer.TryComplete(); // The read loop also sees the failure and reports it.
         }
     }
 
@@ -92,7 +91,7 @@ internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Add
         }
         catch (Exception failure) when (IsOfConnection(failure))
         {
-            // It is told below.
+            // Reported below as a disassociation.
         }
 
         engine.Notify(new Disassociated(DisassociateInfo.Unknown));

@@ -10,13 +10,13 @@ using Akka.Remote.Transport;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Carries what the engine's servers say to each other over TLS, for servers that have a <see cref="PeerCertificate"/>. The engine's own
-/// transport can do that, too, but ends the whole actor system when a server to which it connects cannot prove who it is, or dies or
-/// freezes in that moment: one bad certificate, or one dying server, would take all others with it.
+/// An Akka.Remote transport over mutual TLS, for servers that have a <see cref="PeerCertificate"/>. Akka.NET's own transport supports TLS,
+/// but terminates the actor system when an outbound handshake fails. One bad certificate, or one server that dies during a handshake, would
+/// then stop all other servers.
 /// </summary>
 public sealed class SecureTransport : Transport
 {
-    /// <summary>Connections whose other side has not proved yet who it is. One more, and the oldest gives way.</summary>
+    /// <summary>The maximum number of pending inbound handshakes. Beyond it, the oldest is closed.</summary>
     private const int StrangersMax = 128;
 
     private static readonly TimeSpan GreetingLimit = TimeSpan.FromSeconds(3);
@@ -34,9 +34,9 @@ public sealed class SecureTransport : Transport
     private Socket? _socket;
     private DateTime _quietUntil;
 
-    /// <summary>Called by the engine.</summary>
-    /// <param name="system">Has a <see cref="PeerCertificate"/> in its setup.</param>
-    /// <param name="config">Says <c>hostname</c> and <c>port</c>.</param>
+    /// <summary>Called by Akka.NET.</summary>
+    /// <param name="system">An actor system with a <see cref="PeerCertificate"/> in its setup.</param>
+    /// <param name="config">The transport's section, with <c>hostname</c> and <c>port</c>.</param>
     public SecureTransport(ActorSystem system, Config config)
     {
         (System, Config) = (system, config);
@@ -116,7 +116,7 @@ public sealed class SecureTransport : Transport
             {
                 if (listener.SafeHandle.IsClosed)
                     return;
-                await Task.Delay(Rest).ConfigureAwait(false); // Out of file descriptors, or it left before it was accepted.
+                await Task.Delay(Rest).ConfigureAwait(false); // Out of file descriptors, or the peer disconnected early.
             }
         }
     }
@@ -126,7 +126,7 @@ public sealed class SecureTransport : Transport
         SslStream? stream = null;
         try
         {
-            (socket.Blocking, socket.NoDelay) = (true, true); // The listener's does not wait, and a stream's has to.
+            (socket.Blocking, socket.NoDelay) = (true, true); // NetworkStream requires a blocking socket.
             var from = (IPEndPoint)socket.RemoteEndPoint!;
             stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
             using var limit = new CancellationTokenSource(GreetingLimit);
@@ -176,7 +176,7 @@ public sealed class SecureTransport : Transport
             _associations.Remove(association);
     }
 
-    /// <summary>Once, and not as often as somebody tries.</summary>
+    /// <summary>Logs a failed authentication. Rate-limited.</summary>
     private void Complain(Exception failure)
     {
         lock (_lock)

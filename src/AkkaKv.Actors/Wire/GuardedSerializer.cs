@@ -7,15 +7,15 @@ using Akka.Serialization;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// One of Akka's serializers that servers need, as safe as it can be. Akka follows a message in a message in a message until the stack is
-/// used up, which ends the process; this follows them as deep as servers ever go: a message of the cluster, in an envelope for a path.
-/// And Akka loads the type that a manifest names, where the serializer has no use for one; this loads none.
+/// Wraps an Akka.NET serializer that servers need, and protects it against hostile input. Akka.NET deserializes nested messages until the
+/// stack overflows, which ends the process. This wrapper allows only the depth that servers use: a cluster message in an actor selection
+/// envelope. It also prevents Akka.NET from loading a type that the manifest names.
 /// </summary>
 public abstract class GuardedSerializer : SerializerWithStringManifest
 {
     private const int DepthMax = 2;
 
-    /// <summary>How many messages this thread is inside of: a message is read with all that it holds in one go.</summary>
+    /// <summary>The current nesting depth. A message and its nested messages are deserialized on one thread.</summary>
     [ThreadStatic]
     private static int _depth;
 
@@ -51,14 +51,14 @@ public abstract class GuardedSerializer : SerializerWithStringManifest
     }
 }
 
-/// <summary>For what the members of the cluster tell each other.</summary>
+/// <summary>The serializer for cluster messages.</summary>
 public sealed class GuardedClusterSerializer(ExtendedActorSystem system)
     : GuardedSerializer(system, new ClusterMessageSerializer(system));
 
-/// <summary>For envelopes: messages to whoever is at a path.</summary>
+/// <summary>The serializer for actor selection envelopes.</summary>
 public sealed class GuardedEnvelopeSerializer(ExtendedActorSystem system)
     : GuardedSerializer(system, new MessageContainerSerializer(system));
 
-/// <summary>For plain bytes.</summary>
+/// <summary>The serializer for byte arrays.</summary>
 public sealed class GuardedBytesSerializer(ExtendedActorSystem system)
     : GuardedSerializer(system, new ByteArraySerializer(system));

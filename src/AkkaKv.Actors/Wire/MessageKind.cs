@@ -1,6 +1,6 @@
 namespace AkkaKv.Actors;
 
-/// <summary>The numbers of the messages on the wire: for ever the same, and never used again for another one.</summary>
+/// <summary>The wire codes of the messages. A code is never changed or reused.</summary>
 internal enum MessageKind : byte
 {
     Inspect = 1,

@@ -3,34 +3,30 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Actors;
 
-/// <summary>
-/// A message of the protocol on its way between two servers. A broadcast tells all its receivers one object, so that it is
-/// encoded once.
-/// </summary>
-/// <param name="from">The server that sends it.</param>
-/// <param name="sender">Whether its replica or its leader speaks.</param>
-/// <param name="message">What is said.</param>
+/// <summary>A protocol message in transit between servers. Several recipients can share one instance, so that it is encoded once.</summary>
+/// <param name="from">The sending server.</param>
+/// <param name="sender">Whether that server's replica or leader sent the message.</param>
+/// <param name="message">The protocol message.</param>
 public sealed class PeerMessage(ReplicaId from, Part sender, Message message)
 {
     private const int ShortBytesMax = 32 * 1024;
 
     private WireBytes _encoded;
 
-    /// <summary>The server that sends it.</summary>
+    /// <summary>The sending server.</summary>
     public ReplicaId From { get; } = from;
 
-    /// <summary>Whether its replica or its leader speaks.</summary>
+    /// <summary>Whether the sending server's replica or leader sent the message.</summary>
     public Part Sender { get; } = sender;
 
-    /// <summary>What is said.</summary>
     public Message Message { get; } = message;
 
-    /// <summary>The binary form. For the thread of the streams.</summary>
+    /// <summary>The cached encoding. Only for use on the replication thread.</summary>
     internal WireBytes Encoded => _encoded.Length == 0 ? _encoded = PeerMessageCodec.Encode(this) : _encoded;
 
     /// <summary>
-    /// Whether it may be large. Those keep their order among themselves: an entry that overtook the one before it would have to be sent
-    /// again. Requests have no order, and short ones pass a long value on its way to the leader.
+    /// Whether the message uses the bulk lane, which preserves order: an entry that overtook its predecessor would have to be
+    /// retransmitted. Forwarded requests need no order, so short ones may overtake a large value.
     /// </summary>
     internal bool IsBulk => Message is Message.Replicate or Message.Fetched or Message.SnapshotChunk
         or Message.Forward { Requests.Length: > ShortBytesMax };

@@ -8,15 +8,15 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// The binary form of the messages between servers. Little-endian, fields in the order of the records in
+/// Encodes and decodes the messages between servers. Little-endian, with fields in the order of the records in
 /// <see cref="Message"/>:
 /// <code>
 /// kind u8 | sender's part u8 | epoch (round u64, slot u8, nonce u64) | fields of the message
 /// index i64; position = epoch, index; duration i64 in ticks of 100 ns; ids 16 bytes big-endian; block = length i32, bytes;
 /// list = count i32, items; entries as EntryCodec writes them
 /// </code>
-/// Which server speaks is known from the stream. While a cluster is upgraded, newer servers speak with older ones: a server passes over
-/// kinds that it does not know, and over what follows the fields that it knows. So messages and fields can be added, fields at the end.
+/// The stream identifies the sending server. For rolling upgrades, a server ignores unknown kinds and any bytes after the fields that it
+/// knows. New kinds can therefore be added, and new fields appended.
 /// </summary>
 public static class PeerMessageCodec
 {
@@ -24,7 +24,7 @@ public static class PeerMessageCodec
     private const int EpochBytes = 17;
     private const int PeerBytes = 11;
 
-    // Enough for every message without entries or blocks; those add their own lengths.
+    // Enough for any message, excluding its entries and blocks.
     private const int FixedBytes = HeaderBytes + 128;
 
     internal static MessageKind KindOf(Message message) => message switch
@@ -68,7 +68,6 @@ public static class PeerMessageCodec
         _ => throw new UnreachableException($"{message.GetType()} has no number."),
     };
 
-    /// <summary>Writes a message.</summary>
     public static WireBytes Encode(PeerMessage peer)
     {
         var message = peer.Message;
@@ -93,11 +92,11 @@ public static class PeerMessageCodec
         return writer.Take();
     }
 
-    /// <summary>Reads a message. Its blocks and entries stay where they are, so the bytes are the message's from now on.</summary>
-    /// <param name="bytes">All of it.</param>
-    /// <param name="from">The server that sent it.</param>
+    /// <summary>Decodes a message. Its blocks and entries refer to the input, so the caller must not reuse the bytes.</summary>
+    /// <param name="bytes">The complete message.</param>
+    /// <param name="from">The sending server.</param>
     /// <returns>Null for a kind that this version does not know.</returns>
-    /// <exception cref="SerializationException">The bytes are no such message.</exception>
+    /// <exception cref="SerializationException">The message is malformed.</exception>
     public static PeerMessage? Decode(ReadOnlyMemory<byte> bytes, ReplicaId from)
     {
         var reader = new WireReader(bytes);
@@ -134,7 +133,10 @@ public static class PeerMessageCodec
         return bytes;
     }
 
-    /// <summary>Room for a block, unless it is lent; a second long one makes the writer grow.</summary>
+    /// <summary>
+    /// Returns the buffer capacity for a block: 0 if it is large enough to be borrowed. Only one block is borrowed; a second large one
+    /// grows the writer.
+    /// </summary>
     private static int LengthOf(ReadOnlyMemory<byte> block) => block.Length < WireWriter.LentBytesMin ? block.Length : 0;
 
     private static WireWriter WriteEntries(WireWriter writer, ImmutableArray<Entry> entries)

@@ -6,25 +6,24 @@ using Akka.Serialization;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Stands in <c>hocon/akka.conf</c> where Akka has serializers that no server needs. Those make an object of any type that the sender
-/// names, or run its constructor, and the sender is whoever reaches the cluster port.
+/// Replaces, in <c>hocon/akka.conf</c>, the Akka.NET serializers that servers do not need. Those would let anyone who can reach the cluster
+/// port instantiate arbitrary types.
 /// </summary>
 public sealed class RefusingSerializer : SerializerWithStringManifest
 {
-    /// <param name="system">The actor system that asks.</param>
+    /// <param name="system">The actor system that creates the serializer.</param>
     public RefusingSerializer(ExtendedActorSystem system)
         : base(system)
     {
     }
 
-    /// <param name="system">The actor system that asks.</param>
-    /// <param name="settings">Those of the serializer that would stand here; some have any.</param>
+    /// <param name="system">The actor system that creates the serializer.</param>
+    /// <param name="settings">The replaced serializer's settings, which are ignored.</param>
     public RefusingSerializer(ExtendedActorSystem system, Config settings)
         : this(system) => _ = settings;
 
     /// <summary>
-    /// The number of Akka's JSON serializer. The others that this one stands for have none any more, and Akka refuses numbers that it
-    /// does not know.
+    /// The id of Akka.NET's JSON serializer. The ids of the other replaced serializers stay unregistered, so Akka.NET rejects them.
     /// </summary>
     public override int Identifier => 1;
 

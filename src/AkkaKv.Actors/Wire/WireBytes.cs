@@ -1,17 +1,17 @@
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// A message as it travels. A long block in it stays where it is until it is sent: a copy of 8 MiB needs memory that is new to the process.
+/// An encoded message. One large block is borrowed instead of copied, because a copy of several MiB would need freshly mapped memory.
 /// </summary>
-/// <param name="Own">All but the block.</param>
-/// <param name="At">What of that comes before the block.</param>
-/// <param name="Lent">The block; nobody writes to it any more.</param>
+/// <param name="Own">All bytes except the borrowed block.</param>
+/// <param name="At">The offset in those bytes at which the block belongs.</param>
+/// <param name="Lent">The borrowed block, which must not be modified.</param>
 public readonly record struct WireBytes(ReadOnlyMemory<byte> Own, int At = 0, ReadOnlyMemory<byte> Lent = default)
 {
-    /// <summary>Bytes of all of it.</summary>
+    /// <summary>The total length of the message.</summary>
     public int Length => Own.Length + Lent.Length;
 
-    /// <summary>Copies what is there from an offset on, as much as there is room for.</summary>
+    /// <summary>Copies bytes from an offset until the destination is full or the message ends.</summary>
     public void CopyTo(int offset, Span<byte> room)
     {
         Copy(Own.Span[..At], ref offset, ref room);
@@ -19,7 +19,7 @@ public readonly record struct WireBytes(ReadOnlyMemory<byte> Own, int At = 0, Re
         Copy(Own.Span[At..], ref offset, ref room);
     }
 
-    /// <summary>All of it in one piece.</summary>
+    /// <summary>Copies the whole message into one array.</summary>
     public byte[] ToArray()
     {
         var bytes = new byte[Length];

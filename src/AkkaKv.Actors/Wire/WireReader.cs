@@ -7,8 +7,8 @@ using AkkaKv.Core;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Reads what <see cref="WireWriter"/> wrote. The bytes come from another machine: every length is checked before it is
-/// believed, and nothing but <see cref="SerializationException"/> is thrown. Blocks and entries stay where they are.
+/// Reads what <see cref="WireWriter"/> wrote. The bytes are untrusted: every length is validated, and only
+/// <see cref="SerializationException"/> is thrown. Blocks and entries refer to the input and are not copied.
 /// </summary>
 internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
 {
@@ -71,7 +71,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
         return entries.MoveToImmutable();
     }
 
-    /// <summary>How many items follow; never more than the bytes can hold.</summary>
+    /// <summary>Reads the length of a list, and checks that the remaining bytes can hold that many items.</summary>
     public int Count(int itemBytesMin)
     {
         var count = Int32();

@@ -5,12 +5,12 @@ using AkkaKv.Core;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Writes fixed-width little-endian fields into a pooled array that grows only when the first guess was short. Every message is written
-/// once: what it leaves to the garbage collector is its result alone. One long block of it is not even copied (<see cref="WireBytes"/>).
+/// Writes fixed-width little-endian fields into a pooled array, which grows if the estimate was too small. Only the result is allocated,
+/// and one large block is borrowed instead of copied (<see cref="WireBytes"/>).
 /// </summary>
 internal sealed class WireWriter(int bytesExpected)
 {
-    /// <summary>Shorter blocks are copied.</summary>
+    /// <summary>The minimum size of a borrowed block. Smaller blocks are copied.</summary>
     public const int LentBytesMin = 256 * 1024;
 
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(bytesExpected);
@@ -56,7 +56,7 @@ internal sealed class WireWriter(int bytesExpected)
 
     public WireWriter Position(LogPosition value) => Epoch(value.Epoch).Index(value.Index);
 
-    /// <summary>A length, and as many bytes.</summary>
+    /// <summary>Writes a length followed by the bytes.</summary>
     public WireWriter Block(ReadOnlyMemory<byte> value)
     {
         Int32(value.Length);
@@ -69,7 +69,7 @@ internal sealed class WireWriter(int bytesExpected)
         return Bytes(entry.Payload);
     }
 
-    /// <summary>What was written. Ends the writer.</summary>
+    /// <summary>Returns the encoded message and releases the buffer. The writer cannot be used afterwards.</summary>
     public WireBytes Take()
     {
         var result = new WireBytes(_bytes.AsSpan(0, _length).ToArray(), _lentAt, _lent);

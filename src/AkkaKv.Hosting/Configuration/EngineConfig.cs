@@ -6,24 +6,25 @@ using Akka.Configuration;
 namespace AkkaKv.Hosting.Configuration;
 
 /// <summary>
-/// What the engine of one server is told: addresses from <c>akkakv.servers</c>, whatever else is said, and below what the application and
-/// the user's own <c>akka</c> section say, <c>hocon/akka.conf</c>.
+/// Builds a server's Akka.NET configuration. In order of precedence: the addresses from <c>akkakv.servers</c>, the application's settings,
+/// the user's <c>akka</c> section, and <c>hocon/akka.conf</c>.
 /// </summary>
 internal static class EngineConfig
 {
-    /// <summary>The cluster addresses of all servers, written as the engine writes them.</summary>
-    /// <param name="options">The servers.</param>
-    /// <param name="system">The name of the actor system, the same on every server.</param>
+    /// <summary>Returns the Akka.NET addresses of all servers, in slot order.</summary>
+    /// <param name="options">The options that list the servers.</param>
+    /// <param name="system">The name of the actor system, which is the same on every server.</param>
     public static ImmutableArray<Address> AddressesOf(KeyValueStoreOptions options, string system) =>
         [.. options.Servers.Select(server => Address.Parse($"akka.tcp://{system}@{server.FormatAddress(server.ClusterPort)}"))];
 
     /// <summary>
-    /// What nobody may change. A founder is a member at once: while all are still joining, two of them may each make itself the oldest, and
-    /// the singleton manager of the one that yields never starts a leader again. <see cref="Actors.MembershipActor"/> waits for a majority.
+    /// Returns the settings that cannot be overridden. <c>min-nr-of-members</c> is 1 so that the founder is up immediately. Otherwise two
+    /// joining members could each consider itself the oldest, and the singleton manager of the one that yields would never start a leader
+    /// again. <see cref="Actors.MembershipActor"/> waits for a majority instead.
     /// </summary>
     public static Config Fixed(KeyValueStoreOptions options)
     {
-        // Who reads them puts the name of the system there that it is in.
+        // "any" is a placeholder. The downing provider substitutes the name of its own actor system.
         var servers = string.Join(", ", AddressesOf(options, "any").Select(address => $"\"{address}\""));
         var self = options.Self;
         var transport = options.AreServersSecure ? "secure" : "dot-netty.tcp";
@@ -44,13 +45,13 @@ internal static class EngineConfig
             """));
     }
 
-    /// <summary>What an application may say otherwise.</summary>
+    /// <summary>Returns the settings that an application may override.</summary>
     public static Config Defaults(KeyValueStoreOptions options) => options.AkkaConfig.WithFallback(Shipped("akka.conf"));
 
-    /// <summary>One of the files of <c>hocon/</c>, which are part of this assembly.</summary>
+    /// <summary>Parses one of the <c>hocon/</c> files that are embedded in this assembly.</summary>
     public static Config Shipped(string name) => ConfigurationFactory.ParseString(TextOf(name));
 
-    /// <summary>The same as it is written.</summary>
+    /// <summary>Returns the text of an embedded <c>hocon/</c> file.</summary>
     public static string TextOf(string name)
     {
         using var reader = new StreamReader(typeof(EngineConfig).Assembly.GetManifestResourceStream(name)!);

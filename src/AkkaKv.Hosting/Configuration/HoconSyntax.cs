@@ -3,15 +3,15 @@ using Akka.Configuration;
 namespace AkkaKv.Hosting.Configuration;
 
 /// <summary>
-/// Reads HOCON and says in which line it is wrong. The engine's own parser names no lines, guesses what a missing bracket or quote meant,
-/// and never comes back from some characters in a list: so these are looked for first.
+/// Parses HOCON and reports syntax errors with a line number. Akka.NET's parser reports no lines, tolerates missing brackets and quotes,
+/// and loops forever on some characters in a list, so those cases are checked first.
 /// </summary>
 internal static class HoconSyntax
 {
     private const string OnlyInQuotes = "`^?!@*&\\";
     private const string Quotes = "\"\"\"";
 
-    /// <exception cref="FormatException">The text is no HOCON; the message begins with the line.</exception>
+    /// <exception cref="FormatException">The text is not valid HOCON; the message starts with the line number.</exception>
     public static Config Parse(string text)
     {
         CheckBrackets(text);
@@ -72,7 +72,7 @@ internal static class HoconSyntax
 
     private static int EndOfLine(string text, int from) => text.IndexOf('\n', from) is >= 0 and var end ? end : text.Length;
 
-    /// <summary>Behind the quotes at the end; negative when there are none.</summary>
+    /// <summary>Returns the index after the closing quotes, or -1 if the string is unterminated.</summary>
     private static int EndOfString(string text, int from)
     {
         if (text.AsSpan(from).StartsWith(Quotes))
@@ -89,7 +89,10 @@ internal static class HoconSyntax
         return -1;
     }
 
-    /// <summary>The parser takes half a text for a whole one, so it stumbles first when the line at fault is there.</summary>
+    /// <summary>
+    /// Finds the line of an error by parsing ever longer prefixes. The parser accepts truncated text, so the same error first occurs once
+    /// the faulty line is included.
+    /// </summary>
     private static int LineOf(string problem, string text)
     {
         var line = 1;
@@ -105,7 +108,7 @@ internal static class HoconSyntax
             }
             catch (Exception)
             {
-                // Half a text may have problems of its own.
+                // Truncated text can cause unrelated errors.
             }
         }
 

@@ -7,8 +7,8 @@ using AkkaKv.Gateway.PubSub;
 namespace AkkaKv.Hosting.Configuration;
 
 /// <summary>
-/// Reads a user's file over the defaults of <c>hocon/akkakv.conf</c>, and says precisely what is wrong with it: the key at fault, and
-/// the line where the text itself cannot be read.
+/// Reads a configuration file on top of the defaults in <c>hocon/akkakv.conf</c>. An error names the invalid key, or the line of a syntax
+/// error.
 /// </summary>
 public static class SettingsReader
 {
@@ -16,9 +16,9 @@ public static class SettingsReader
 
     private static readonly string[] ServerKeys = ["id", "host", "cluster-port", "stream-port", "client-port", "http-host", "http-port"];
 
-    /// <summary>Reads the configuration in a file: that of all servers, see <see cref="KeyValueStoreOptions.For"/>.</summary>
-    /// <param name="file">A file that holds at least <c>akkakv.servers</c>.</param>
-    /// <exception cref="ConfigurationProblemException">It cannot be used.</exception>
+    /// <summary>Reads the configuration that all servers share. Use <see cref="KeyValueStoreOptions.For"/> to select one server.</summary>
+    /// <param name="file">A file that sets at least <c>akkakv.servers</c>.</param>
+    /// <exception cref="ConfigurationProblemException">The file is unreadable or invalid.</exception>
     public static KeyValueStoreOptions Read(string file)
     {
         try
@@ -31,10 +31,10 @@ public static class SettingsReader
         }
     }
 
-    /// <summary>Reads a configuration.</summary>
-    /// <param name="text">HOCON.</param>
-    /// <param name="name">What to call it in errors.</param>
-    /// <exception cref="ConfigurationProblemException">It cannot be used.</exception>
+    /// <summary>Parses a configuration from text.</summary>
+    /// <param name="text">The HOCON text.</param>
+    /// <param name="name">The name of the source, for error messages.</param>
+    /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static KeyValueStoreOptions Parse(string text, string name)
     {
         var defaults = EngineConfig.Shipped("akkakv.conf");
@@ -235,7 +235,7 @@ public static class SettingsReader
         }
         catch (Exception e)
         {
-            // The engine throws what the base library's parsers do, and more, and says little.
+            // Akka.NET throws many different exception types here, none with a useful message.
             throw new ConfigurationProblemException($"{parent}.{key}: {value.GetString() ?? "this"} is {isNot}", e);
         }
     }

@@ -7,7 +7,7 @@ using AkkaKv.Actors.Tests.Wire;
 
 namespace AkkaKv.Actors.Tests.Clustering;
 
-/// <summary>Whatever comes to the cluster port costs no more than the connection that it came on, and members find each other.</summary>
+/// <summary>Garbage on the cluster port affects only its own connection, and does not prevent a cluster from forming.</summary>
 public sealed class FloodTests
 {
     [Fact]
@@ -31,7 +31,9 @@ public sealed class FloodTests
         await Task.WhenAll(crowd.Select(IsClosedAsync));
     }
 
-    /// <summary>Nothing, or a frame that is random, cut off, or of a length that nothing has, perhaps with a greeting first.</summary>
+    /// <summary>
+    /// Returns no bytes, random bytes, or a frame that is random, truncated or of an invalid length, sometimes after a handshake.
+    /// </summary>
     private static byte[] Nonsense(Random random)
     {
         var content = new byte[random.Next(4096)];
@@ -47,7 +49,7 @@ public sealed class FloodTests
         };
     }
 
-    /// <summary>What an actor system says first: that it associates, its address, and the number of its incarnation.</summary>
+    /// <summary>Returns Akka.Remote's handshake frame: an associate command with the sender's address and uid.</summary>
     private static byte[] Greeting(int port)
     {
         byte[] address =
@@ -83,12 +85,12 @@ public sealed class FloodTests
             var answer = new byte[256];
             while (await socket.ReceiveAsync(answer, SocketFlags.None, patience.Token) > 0)
             {
-                // A greeting, or a heartbeat.
+                // Discard handshakes and heartbeats.
             }
         }
         catch (SocketException)
         {
-            // Closed with something unread.
+            // The server reset the connection because it had unread data.
         }
 
         socket.Dispose();

@@ -6,10 +6,7 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Clustering;
 
-/// <summary>
-/// Members of one cluster as actor systems of this process, with remoting over loopback and the configuration that ships with the server,
-/// but without stores. Everything ends with the test.
-/// </summary>
+/// <summary>Akka.NET cluster members in this process, with loopback remoting and the shipped configuration, but without stores.</summary>
 internal sealed class Nodes : IAsyncDisposable
 {
     private const string SystemName = "AkkaKv";
@@ -17,7 +14,7 @@ internal sealed class Nodes : IAsyncDisposable
     private readonly ImmutableArray<Address> _addresses;
     private readonly List<ActorSystem> _systems = [];
 
-    /// <param name="count">How many the configuration names; each is started by its number.</param>
+    /// <param name="count">The number of configured members. Each is started by its index.</param>
     public Nodes(int count) =>
         _addresses = [.. FreePorts.Take(count).Select(port => new Address("akka.tcp", SystemName, "127.0.0.1", port))];
 
@@ -37,7 +34,7 @@ internal sealed class Nodes : IAsyncDisposable
         return system;
     }
 
-    /// <summary>Waits until these, and no others, are members and each of them knows it.</summary>
+    /// <summary>Waits until every given system sees exactly these systems as Up.</summary>
     public static Task AllUpAsync(params ActorSystem[] systems) => Replication.Servers.Eventually(
         () => systems.All(system => Cluster.Get(system).State.Members is var members
             && members.Count == systems.Length && members.All(member => member.Status == MemberStatus.Up)),

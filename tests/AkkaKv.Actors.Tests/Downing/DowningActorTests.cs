@@ -6,7 +6,7 @@ using Akka.Remote;
 namespace AkkaKv.Actors.Tests.Downing;
 
 /// <summary>
-/// A broken connection is told to the actor as the event that remoting would publish; a fake probe says what became of the process.
+/// The tests simulate a broken connection with the event that remoting would publish. A fake probe reports the state of the process.
 /// </summary>
 public sealed class DowningActorTests : Akka.TestKit.Xunit2.TestKit
 {
@@ -72,15 +72,15 @@ public sealed class DowningActorTests : Akka.TestKit.Xunit2.TestKit
 
         await BreakAsync(actor, address);
 
-        // What the first probe found was handled before the second one was asked for.
+        // The first probe's result is handled before the second probe starts.
         await BreakAsync(actor, address);
         Assert.True(IsUp(address));
         await other.Terminate().WaitAsync(Patience);
     }
 
     /// <summary>
-    /// Of three, one was taken out and the other one died: the first one's next process waits to be a member until the dead have left,
-    /// and the two are a majority.
+    /// Of three servers, one was downed and another has died. The first one's new process cannot join until the dead members are removed,
+    /// but forms a majority with the survivor.
     /// </summary>
     [Theory]
     [InlineData(true)]
@@ -121,7 +121,7 @@ public sealed class DowningActorTests : Akka.TestKit.Xunit2.TestKit
         await other.Terminate().WaitAsync(Patience);
     }
 
-    /// <summary>Tells of a broken connection, again until the actor knows the member and asks the probe about it.</summary>
+    /// <summary>Reports a broken connection repeatedly, until the actor knows the member and probes it.</summary>
     private Task BreakAsync(IActorRef actor, Address address)
     {
         var before = _probe.Asked.Count;
@@ -144,7 +144,7 @@ public sealed class DowningActorTests : Akka.TestKit.Xunit2.TestKit
     private IActorRef Start(TimeSpan downAfter, params Address[] servers) => Sys.ActorOf(DowningActor.Props(
         new DowningSettings(servers.Length == 0 ? [Self, Server(2), Server(3)] : [.. servers], downAfter), _probe));
 
-    /// <summary>A second member in this process, seen by the first one.</summary>
+    /// <summary>Starts another member in this process, and waits until the first one sees it as Up.</summary>
     private async Task<(ActorSystem System, Address Address)> JoinAnotherAsync()
     {
         var other = ActorSystem.Create(Sys.Name, Hocon);

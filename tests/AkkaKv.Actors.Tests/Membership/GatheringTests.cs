@@ -2,7 +2,6 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests.Membership;
 
-/// <summary>Who founds a cluster, and who joins it.</summary>
 public sealed class GatheringTests
 {
     private static readonly ReplicaId First = new(0);
@@ -84,7 +83,7 @@ public sealed class GatheringTests
         Assert.Equal(Second, second.Decide(At(3000)));
     }
 
-    /// <summary>Servers start when they like, hear each other late or not, and some never start.</summary>
+    /// <summary>Servers start at random times or never, and their messages are delayed or lost.</summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
@@ -102,7 +101,7 @@ public sealed class GatheringTests
 
     private static Instant At(long milliseconds) => new(1_000_000 * (milliseconds + 1_000_000));
 
-    /// <summary>Speak as <see cref="MembershipActor"/> does, over a network with delays and losses.</summary>
+    /// <summary>Servers that exchange messages as <see cref="MembershipActor"/> does, over a network with delays and losses.</summary>
     private sealed class SimulatedServers
     {
         private const int TickMilliseconds = 100;

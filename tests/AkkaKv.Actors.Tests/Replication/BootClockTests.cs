@@ -47,7 +47,7 @@ public sealed class BootClockTests
         var between = wrong.Now;
         var after = clock.Now;
 
-        // The rounding of the multiplication is far below a microsecond.
+        // The rounding error of the multiplication is far below a microsecond.
         Assert.InRange(between.Nanoseconds / rate, before.Nanoseconds - 1000.0, after.Nanoseconds + 1000.0);
     }
 

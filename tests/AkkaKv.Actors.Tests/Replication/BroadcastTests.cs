@@ -4,7 +4,6 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
-/// <summary>What the gateway of one server says is heard by those of all others.</summary>
 public sealed class BroadcastTests
 {
     [Fact]
@@ -18,7 +17,7 @@ public sealed class BroadcastTests
             server.KeyValue.Tell(new HearBroadcasts(), gateway);
         }
 
-        // Streams come about with the first mail, which may be lost.
+        // The first messages open the streams and may be lost.
         await Servers.Eventually(
             () =>
             {

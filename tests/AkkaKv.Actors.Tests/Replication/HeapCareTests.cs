@@ -3,7 +3,6 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
-/// <summary>Items are moved when much of the heap is room between them, and only then.</summary>
 public sealed class HeapCareTests
 {
     private const long Megabyte = 1024 * 1024;

@@ -2,7 +2,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
-/// <summary>What the actors of the servers do together, with real stores and real remoting.</summary>
+/// <summary>The lifecycle of a server's replica, with a real store.</summary>
 public sealed class KeyValueActorTests
 {
     [Fact]

@@ -8,7 +8,7 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
-/// <summary>A replica before it can serve and after it no longer does: it says so, and executes nothing.</summary>
+/// <summary>Before recovery and after stopping, a replica refuses requests and executes nothing.</summary>
 public sealed class LoneReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
 {
     private static readonly Config Hocon =
@@ -92,7 +92,7 @@ public sealed class LoneReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifeti
 
     private ClientRead Get() => new(ReadScope.Key, Encoding.UTF8.GetBytes("key"), new Sink(TestActor));
 
-    /// <summary>A slow disk: its directory is not taken before the gate opens.</summary>
+    /// <summary>A slow disk, which cannot be locked until the gate opens.</summary>
     private sealed class GatedFiles(IFileSystem files, ManualResetEventSlim gate) : IFileSystem
     {
         public string Root => files.Root;

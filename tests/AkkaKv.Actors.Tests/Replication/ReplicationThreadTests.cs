@@ -6,7 +6,6 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
-/// <summary>The thread and the references that replica and leader have, used by actors of this test.</summary>
 public sealed class ReplicationThreadTests
 {
     private static readonly Config Hocon =

@@ -15,8 +15,7 @@ using AkkaKv.TestSupport;
 namespace AkkaKv.Actors.Tests.Replication;
 
 /// <summary>
-/// The servers of one cluster as actor systems of this process, with remoting over loopback, stores on the real disk and the
-/// configuration that ships with the server. Everything ends with the test.
+/// The servers of one cluster as actor systems in this process, with loopback remoting, real stores and the shipped configuration.
 /// </summary>
 internal sealed class Servers : IAsyncDisposable
 {
@@ -33,11 +32,11 @@ internal sealed class Servers : IAsyncDisposable
         All = [.. Enumerable.Range(0, count).Select(slot => new Server(this, new ReplicaId((byte)slot)))];
     }
 
-    /// <summary>What ships with the server.</summary>
+    /// <summary>The Akka.NET configuration that ships with the server.</summary>
     public static Config Shipped { get; } =
         ConfigurationFactory.ParseString(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "hocon", "akka.conf")));
 
-    /// <summary>Generous, for machines that have other things to do.</summary>
+    /// <summary>A generous timeout, for heavily loaded machines.</summary>
     public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(60);
 
     public ImmutableArray<Server> All { get; }
@@ -51,7 +50,7 @@ internal sealed class Servers : IAsyncDisposable
         return servers;
     }
 
-    /// <summary>The server beside which the leader runs, once all that live agree on it.</summary>
+    /// <summary>Waits until all running servers agree on a leader, and returns its server.</summary>
     public async Task<Server> LeaderAsync()
     {
         Server? leader = null;
@@ -83,7 +82,7 @@ internal sealed class Servers : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>One server: what the process of a server puts together, without gateway and HTTP.</summary>
+    /// <summary>One server: the replica and the leader's singleton manager, without a gateway or HTTP.</summary>
     internal sealed class Server(Servers servers, ReplicaId id)
     {
         private readonly List<StoreOpening> _stores = [];
@@ -91,7 +90,7 @@ internal sealed class Servers : IAsyncDisposable
 
         public ReplicaView View { get; } = new(id);
 
-        /// <summary>What ended this server, if anything did.</summary>
+        /// <summary>The fatal error that stopped this server, if any.</summary>
         public Exception? Fatal { get; private set; }
 
         public ReplicaId Id => id;
@@ -115,7 +114,7 @@ internal sealed class Servers : IAsyncDisposable
                 ActorPaths.LeaderName);
         }
 
-        /// <summary>Leaves the cluster as a server does that is asked to stop.</summary>
+        /// <summary>Leaves the cluster gracefully, as a server does on SIGTERM.</summary>
         public async Task LeaveAsync()
         {
             var shutdown = CoordinatedShutdown.Get(System);
@@ -136,7 +135,7 @@ internal sealed class Servers : IAsyncDisposable
             await CloseStoresAsync();
         }
 
-        /// <summary>Waits for what is being read, and gives the directory free.</summary>
+        /// <summary>Waits for recovery to end and unlocks the data directory.</summary>
         public async Task CloseStoresAsync()
         {
             foreach (var store in _stores)
@@ -144,7 +143,7 @@ internal sealed class Servers : IAsyncDisposable
             _stores.Clear();
         }
 
-        /// <summary>Writes, as a session does, and asks again while there is no leader.</summary>
+        /// <summary>Writes a key as a client session does, retrying while there is no leader.</summary>
         public async Task PutAsync(string key, string value)
         {
             ClientReply reply;
@@ -165,7 +164,7 @@ internal sealed class Servers : IAsyncDisposable
             return sink.Reply.WaitAsync(Patience);
         }
 
-        /// <summary>Reads as a session does that was not served from the view at once.</summary>
+        /// <summary>Reads a key through the replica actor, as a client session does without a lease.</summary>
         public Task<(ReplyStatus Refusal, string? Value)> ReadAsync(string key)
         {
             var sink = new ReadSink(Bytes(key));
@@ -173,7 +172,7 @@ internal sealed class Servers : IAsyncDisposable
             return sink.Answer.WaitAsync(Patience);
         }
 
-        /// <summary>For one replica.</summary>
+        /// <summary>Returns options with a newly opened store, for use by one replica.</summary>
         public ReplicaOptions Options() => Options(id, files => files);
 
         public ReplicaOptions Options(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap) => new()
@@ -183,7 +182,7 @@ internal sealed class Servers : IAsyncDisposable
                 Self = id,
                 ReplicaCount = servers._addresses.Length,
                 Configuration = 7,
-                // A machine that builds and tests other things must not lose leases by its pauses.
+                // Long enough to survive the pauses of a loaded machine.
                 Lease = TimeSpan.FromSeconds(1),
                 RequestTimeout = TimeSpan.FromSeconds(30),
             },

@@ -19,7 +19,7 @@ public sealed class SnapshotScheduleTests
         Assert.True(schedule.IsDue);
     }
 
-    /// <summary>Or the next start would take as long as all of it took since the last one.</summary>
+    /// <summary>Otherwise recovery would take as long as all the work since the last snapshot.</summary>
     [Fact]
     public void Entries_that_ask_for_much_with_a_few_bytes_count_for_more()
     {
@@ -35,7 +35,7 @@ public sealed class SnapshotScheduleTests
         Assert.True(schedule.IsDue);
         schedule.OnStarted();
         schedule.OnTaken(length: 1);
-        schedule.Count([], EntryBytes * 256); // Another map has been installed.
+        schedule.Count([], EntryBytes * 256); // The state has been replaced.
         Assert.False(schedule.IsDue);
     }
 
@@ -180,7 +180,7 @@ public sealed class SnapshotScheduleTests
     [InlineData(7)]
     public void Servers_with_the_same_log_take_turns(int servers)
     {
-        const int cycle = 105; // Entries; each number of servers divides it.
+        const int cycle = 105; // In entries; divisible by every cluster size.
         var schedules = Enumerable.Range(0, servers)
             .Select(slot => new SnapshotSchedule(cycle * EntryBytes, new ReplicaId((byte)slot), servers, new HandClock())).ToArray();
         var turns = schedules.Select(_ => new List<int>()).ToArray();
@@ -220,7 +220,7 @@ public sealed class SnapshotScheduleTests
         var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(0), 3, new HandClock());
         schedule.OnRecovered(snapshotLength: 10 * EntryBytes, Entries(8));
 
-        // The snapshot is longer than the setting.
+        // The snapshot is larger than the setting, so its size is the interval.
         AssertDueAfter(2, schedule);
     }
 

@@ -15,7 +15,7 @@ public sealed class StoreOpeningTests : IDisposable
     {
         await Begin().DisposeAsync();
 
-        // Its lock would refuse a second one.
+        // The first store's lock would block this one.
         await using var again = Begin();
         Assert.Equal(2, (await again.Take()).Replica.Incarnation);
     }

@@ -6,7 +6,7 @@ public sealed class TaskQueueTests
 
     private readonly TaskQueue _queue = new();
 
-    /// <summary>Pieces of a snapshot that are told out of order look like lost ones.</summary>
+    /// <summary>Snapshot chunks that are reported out of order would look lost.</summary>
     [Fact]
     public async Task Work_begins_when_the_result_before_it_has_been_told()
     {

@@ -3,13 +3,13 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Actors.Tests.Streams;
 
-/// <summary>Listens where a server should, and is something else: what it does with its connections is the test's to say.</summary>
+/// <summary>Listens at a server's stream endpoint, and handles connections as the test specifies.</summary>
 internal sealed class Foreigner : IDisposable
 {
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
-    /// <param name="place">Where it listens.</param>
-    /// <param name="serve">Called for each connection, on a thread of its own; the connection ends with it.</param>
+    /// <param name="place">The endpoint to listen at.</param>
+    /// <param name="serve">Called on a new thread for each connection, which is closed when the call returns.</param>
     public Foreigner(DnsEndPoint place, Action<Socket> serve)
     {
         _listener.Bind(new IPEndPoint(IPAddress.Parse(place.Host), place.Port));
@@ -31,7 +31,7 @@ internal sealed class Foreigner : IDisposable
         }
         catch (Exception end) when (end is SocketException or ObjectDisposedException)
         {
-            // The test is over.
+            // The test has ended.
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed class Foreigner : IDisposable
         }
         catch (SocketException)
         {
-            // The other end has had enough.
+            // The peer has disconnected.
         }
     }
 }

@@ -6,7 +6,7 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Actors.Tests.Streams;
 
-/// <summary>What goes into an outbox comes out of the inbox at the other end, and an inbox is harmed by nothing else.</summary>
+/// <summary>Messages pass unchanged from an outbox to an inbox, and an inbox rejects invalid bytes.</summary>
 public sealed class FramingTests
 {
     private const int MiB = 1024 * 1024;
@@ -44,7 +44,7 @@ public sealed class FramingTests
         {
             var numbers = Read([packet]).ConvertAll(Mail.NumberOf);
             if (small > 100)
-                Assert.Equal(small, numbers[0]); // It was said just before.
+                Assert.Equal(small, numbers[0]); // The latest small message comes first.
             received.AddRange(numbers.Where(number => number < 100));
             if (received.Count < sizes.Length)
                 _outbox.Add(Part.Replica, Mail.Small(Sender, ++small));
@@ -91,7 +91,7 @@ public sealed class FramingTests
             _inbox.ReadAll(packet, messages, broadcasts);
         }
 
-        Assert.InRange(packetsOfData, 16, 36); // Alone it would take 16, and behind the broadcasts more than 60.
+        Assert.InRange(packetsOfData, 16, 36); // The data alone needs 16 packets; after all broadcasts it would need more than 60.
         Assert.Equal(Enumerable.Range(0, 10), messages.Select(Mail.NumberOf));
         Assert.Equal(sent, broadcasts);
     }

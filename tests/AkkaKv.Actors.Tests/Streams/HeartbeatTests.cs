@@ -2,7 +2,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests.Streams;
 
-/// <summary>A leader that cannot renew its leases in time cannot serve: what renews them must not wait for what clients wrote.</summary>
+/// <summary>Heartbeats renew the read leases, so they must not queue behind client data.</summary>
 public sealed class HeartbeatTests
 {
     /// <summary>A lease lasts 400 ms, and several heartbeats have to arrive while it does.</summary>
@@ -18,14 +18,14 @@ public sealed class HeartbeatTests
         using var busy = new StreamServer(1, places);
         speaker.Reach(busy);
 
-        // While it reads fast, the kernel makes more and more room for what it has not read yet.
+        // While the peer reads quickly, its kernel grows the receive buffer.
         for (var i = 1; i <= 5; i++)
         {
             speaker.Say(1, Mail.Bulk(speaker.Id, i, Limits.ValueBytesMax));
             Assert.Equal(i, busy.Hear());
         }
 
-        // Time is counted in its turns, so that pauses of this machine do not matter.
+        // Time is counted in the peer's work steps, so that pauses of this machine do not matter.
         busy.Work(Turn);
         speaker.Say(1, Mail.Bulk(speaker.Id, 1000, Limits.ValueBytesMax));
         var waits = new List<TimeSpan>();
@@ -37,7 +37,7 @@ public sealed class HeartbeatTests
             waits.Add((busy.Turns - said) * Turn);
         }
 
-        // Half of them at least: this machine may hold up any single one.
+        // Check the median, because this machine may delay any single heartbeat.
         Assert.InRange(waits.Order().ElementAt(waits.Count / 2), TimeSpan.Zero, WaitMax);
     }
 }

@@ -5,8 +5,8 @@ namespace AkkaKv.Actors.Tests.Streams;
 
 internal static class InboxReading
 {
-    /// <summary>Reads all whole frames.</summary>
-    /// <returns>How many bytes they took.</returns>
+    /// <summary>Reads all complete frames.</summary>
+    /// <returns>The number of bytes consumed.</returns>
     public static int ReadAll(this Inbox inbox, ReadOnlySpan<byte> bytes, List<PeerMessage>? into = null, List<byte[]>? broadcasts = null)
     {
         var total = 0;

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace AkkaKv.Actors.Tests.Streams;
 
-/// <summary>The port where servers hear each other is open to whoever finds it.</summary>
+/// <summary>The stream port tolerates connections that are not from a server.</summary>
 public sealed class IncomingStreamsTests
 {
     [Theory]
@@ -50,7 +50,7 @@ public sealed class IncomingStreamsTests
         {
         }
 
-        Assert.InRange(sent, 0, 64 * 1024 * 1024); // What the kernels hold.
+        Assert.InRange(sent, 0, 64 * 1024 * 1024); // At most what the kernel buffers hold.
     }
 
     private static Socket Stranger(DnsEndPoint place, string says)
@@ -74,7 +74,7 @@ public sealed class IncomingStreamsTests
             }
             catch (SocketException end) when (end.SocketErrorCode == SocketError.ConnectionReset)
             {
-                // So it was.
+                // A reset also counts as closed.
             }
         }
     }

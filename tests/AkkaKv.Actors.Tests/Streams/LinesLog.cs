@@ -3,7 +3,7 @@ using Akka.Event;
 
 namespace AkkaKv.Actors.Tests.Streams;
 
-/// <summary>A log whose lines a test reads.</summary>
+/// <summary>A logger that records its lines for assertions.</summary>
 internal sealed class LinesLog() : LoggingAdapterBase(DefaultLogMessageFormatter.Instance)
 {
     private readonly ConcurrentQueue<string> _lines = new();

@@ -4,16 +4,16 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Actors.Tests.Streams;
 
-/// <summary>Messages with a number, so that a test can tell which of them arrived.</summary>
+/// <summary>Creates numbered messages, so that a test can check which ones arrived.</summary>
 internal static class Mail
 {
-    /// <summary>As small as a heartbeat, and sent like one.</summary>
+    /// <summary>Returns a message that is sized and prioritized like a heartbeat.</summary>
     public static PeerMessage Small(ReplicaId from, int number) => new(from, Part.Leader, new Message.Revoke(default, number));
 
-    /// <summary>Carries what clients wrote.</summary>
-    /// <param name="from">Who sends it.</param>
-    /// <param name="number">Its number.</param>
-    /// <param name="bytes">At least 4.</param>
+    /// <summary>Returns a bulk message.</summary>
+    /// <param name="from">The sender.</param>
+    /// <param name="number">The message's number.</param>
+    /// <param name="bytes">The payload size, at least 4.</param>
     public static PeerMessage Bulk(ReplicaId from, int number, int bytes)
     {
         var piece = new byte[bytes];

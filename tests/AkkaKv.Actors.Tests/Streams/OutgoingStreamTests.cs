@@ -3,7 +3,7 @@ using System.Text;
 
 namespace AkkaKv.Actors.Tests.Streams;
 
-/// <summary>How a server speaks to others, whatever is, or is not, where they should be.</summary>
+/// <summary>Sending to peers that are missing, stalled or not AkkaKv servers.</summary>
 public sealed class OutgoingStreamTests
 {
     [Fact]
@@ -14,7 +14,7 @@ public sealed class OutgoingStreamTests
         for (var life = 0; life < 3; life++)
         {
             for (var i = 0; i < 100; i++)
-                speaker.Say(1, Mail.Bulk(speaker.Id, 99, 1_000_000)); // To nobody.
+                speaker.Say(1, Mail.Bulk(speaker.Id, 99, 1_000_000)); // No peer is listening yet.
             speaker.Do(() => { });
 
             using var listener = new StreamServer(1, places);

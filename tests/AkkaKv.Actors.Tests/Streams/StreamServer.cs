@@ -9,7 +9,7 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Streams;
 
-/// <summary>A server reduced to its streams: what it is told to say it says, and what it hears it keeps.</summary>
+/// <summary>A server reduced to its streams. It sends what the test requests and records what it receives.</summary>
 internal sealed class StreamServer : IDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -22,9 +22,9 @@ internal sealed class StreamServer : IDisposable
     private volatile int _worked;
     private volatile int _called;
 
-    /// <param name="slot">Which of the places is its own; it listens there from the beginning.</param>
+    /// <param name="slot">The index of its own endpoint, at which it starts listening.</param>
     /// <param name="places">See <see cref="Places"/>.</param>
-    /// <param name="certificate">For servers that speak TLS.</param>
+    /// <param name="certificate">The certificate for mutual TLS, or null.</param>
     public StreamServer(int slot, ImmutableArray<DnsEndPoint> places, PeerCertificate? certificate = null)
     {
         Id = new ReplicaId((byte)slot);
@@ -38,22 +38,21 @@ internal sealed class StreamServer : IDisposable
 
     public ReplicaId Id { get; }
 
-    /// <summary>What an operator reads.</summary>
     public LinesLog Log { get; } = new();
 
-    /// <summary>How often it has worked since it was told to.</summary>
+    /// <summary>The number of steps completed since <see cref="Work"/> was called.</summary>
     public int Turns => _worked;
 
-    /// <summary>Messages that wait for <see cref="Hear"/>.</summary>
+    /// <summary>The number of messages waiting for <see cref="Hear"/>.</summary>
     public int Heard => _heard.Count;
 
     private IncomingStreams Incoming { get; }
 
-    /// <summary>So many places on loopback where nobody listens yet.</summary>
+    /// <summary>Returns unused loopback endpoints.</summary>
     public static ImmutableArray<DnsEndPoint> Places(int count) =>
         [.. FreePorts.Take(count).Select(port => new DnsEndPoint("127.0.0.1", port))];
 
-    /// <summary>Says something to another server, in one turn.</summary>
+    /// <summary>Sends messages to another server with a single flush.</summary>
     public void Say(int to, params PeerMessage[] messages) => Post(() =>
     {
         foreach (var message in messages)
@@ -61,21 +60,21 @@ internal sealed class StreamServer : IDisposable
         _turns.FlushAfterwards(_outgoing[to]);
     });
 
-    /// <summary>The number of the next message that it hears, besides calls.</summary>
+    /// <summary>Returns the number of the next received message, excluding pings.</summary>
     public int Hear()
     {
         Assert.True(_heard.TryTake(out var number, Patience), "Nothing was heard.");
         return number;
     }
 
-    /// <summary>Calls another server until that hears it: mail is lost while a stream comes about.</summary>
+    /// <summary>Pings another server until it receives a ping. Messages are lost while a stream is connecting.</summary>
     public void Reach(StreamServer other)
     {
         _calls++;
         CallUntil(other.Id.Slot, () => other._called == -_calls);
     }
 
-    /// <summary>Calls another server again and again, as servers do.</summary>
+    /// <summary>Pings another server repeatedly until a condition holds.</summary>
     public void CallUntil(int to, Func<bool> condition)
     {
         var end = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
@@ -87,7 +86,7 @@ internal sealed class StreamServer : IDisposable
         }
     }
 
-    /// <summary>From now on it works all the time, and looks at its streams in between: so it reads some 50 MB/s.</summary>
+    /// <summary>Keeps the server's thread busy between polls, which limits reading to about 50 MB/s.</summary>
     public void Work(TimeSpan turn) => Post(() =>
     {
         Thread.Sleep(turn);
@@ -95,7 +94,7 @@ internal sealed class StreamServer : IDisposable
         Work(turn);
     });
 
-    /// <summary>Does something on its thread, and waits until it is done.</summary>
+    /// <summary>Runs an action on the server's thread and waits for it.</summary>
     public void Do(Action action)
     {
         var done = new TaskCompletionSource();
@@ -114,7 +113,7 @@ internal sealed class StreamServer : IDisposable
         Assert.True(done.Task.Wait(Patience), "The server is busy.");
     }
 
-    /// <summary>Does something on its thread. Until it is done, the server is frozen.</summary>
+    /// <summary>Queues an action on the server's thread. The server is frozen while the action runs.</summary>
     public void Post(Action action) => _turns.Add(new ActionRunnable(action));
 
     public void Dispose() => Assert.True(_loop.Stop(Patience));

@@ -5,7 +5,7 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Trust;
 
-/// <summary>Servers that have certificates hear each other, and nobody else.</summary>
+/// <summary>With certificates, servers exchange messages only with authenticated peers.</summary>
 public sealed class SecureStreamTests : IDisposable
 {
     private readonly CertificateFolder _certificates = new();
@@ -54,7 +54,7 @@ public sealed class SecureStreamTests : IDisposable
         });
 
         SpeakUntil(speaker, () => listener.Log.Lines.Length > 0);
-        var enough = Environment.TickCount64 + 1200; // It tries once more.
+        var enough = Environment.TickCount64 + 1200; // Long enough for one more attempt.
         SpeakUntil(speaker, () => Environment.TickCount64 > enough);
 
         Assert.Contains(complaint, Assert.Single(listener.Log.Lines), StringComparison.Ordinal);

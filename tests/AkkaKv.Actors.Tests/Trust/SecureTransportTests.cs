@@ -8,7 +8,7 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Trust;
 
-/// <summary>What the engine's servers say to each other, when they have certificates.</summary>
+/// <summary>Akka.Remote over mutual TLS.</summary>
 public sealed class SecureTransportTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -43,7 +43,7 @@ public sealed class SecureTransportTests : IDisposable
         Assert.False(listener.WhenTerminated.IsCompleted);
     }
 
-    /// <summary>As when a server dies, or freezes, in the moment in which another one connects.</summary>
+    /// <summary>Simulates a server that dies or freezes during the TLS handshake.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -4,7 +4,9 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors.Tests.Wire;
 
-/// <summary>Everything that an object holds, as text: records compare arrays and memory by reference, which says nothing here.</summary>
+/// <summary>
+/// Formats an object and all its contents. Record equality compares arrays and memory by reference, so the tests compare this text instead.
+/// </summary>
 internal static class DeepText
 {
     private const BindingFlags Own = BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public | BindingFlags.DeclaredOnly;
@@ -21,7 +23,7 @@ internal static class DeepText
 
     private static string Of(FieldInfo field, object value) => $"{field.Name} = {Of(field.GetValue(value))}";
 
-    // Fields, because properties such as Epoch.Leader say the same again. Those of base records belong to the message too.
+    // Use fields, including inherited ones, because properties such as Epoch.Leader only repeat them.
     private static IEnumerable<FieldInfo> Fields(Type type)
     {
         for (var at = type; at is not null && at != typeof(object); at = at.BaseType)

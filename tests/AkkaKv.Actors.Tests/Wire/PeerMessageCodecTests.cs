@@ -4,7 +4,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Actors.Tests.Wire;
 
-/// <summary>What servers say to each other survives the wire, and whatever else arrives is refused and harms nothing.</summary>
+/// <summary>Every message survives encoding, and malformed bytes cause nothing but a SerializationException.</summary>
 public sealed class PeerMessageCodecTests
 {
     private static readonly ReplicaId Sender = new(2);
@@ -109,7 +109,7 @@ public sealed class PeerMessageCodecTests
         }
         catch (SerializationException)
         {
-            // Refused, and said so.
+            // Rejecting the bytes is a valid outcome.
         }
     }
 }

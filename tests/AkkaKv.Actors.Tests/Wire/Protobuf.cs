@@ -2,10 +2,10 @@ using System.Text;
 
 namespace AkkaKv.Actors.Tests.Wire;
 
-/// <summary>As much of its format as it takes to say something by hand to Akka.</summary>
+/// <summary>The minimum of the protobuf format that is needed to build Akka.NET messages by hand.</summary>
 internal static class Protobuf
 {
-    /// <summary>A field with a content of its own: number and kind, length, content.</summary>
+    /// <summary>Encodes a length-delimited field: tag, length, content.</summary>
     public static byte[] Field(int number, byte[] content)
     {
         using var bytes = new MemoryStream();

@@ -6,14 +6,12 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors.Tests.Wire;
 
-/// <summary>
-/// One of each message of the protocol, made by reflection, every field with a value of its own and none with its default.
-/// </summary>
+/// <summary>Creates a sample of each protocol message by reflection. Every field has a distinct, non-default value.</summary>
 internal sealed class SampleMessages
 {
     private int _counter = 100;
 
-    /// <summary>Every kind of message that exists.</summary>
+    /// <summary>All message types.</summary>
     public static IReadOnlyList<Type> Kinds { get; } =
     [
         .. typeof(Message).GetNestedTypes().Where(type => type.IsSubclassOf(typeof(Message)))

@@ -11,8 +11,8 @@ using AkkaKv.Actors.Tests.Replication;
 namespace AkkaKv.Actors.Tests.Wire;
 
 /// <summary>
-/// Whoever reaches the cluster port can speak Akka's protocol. What he sends comes from an actor system with Akka's own settings, and is
-/// sent to such a system first: there it does what it is meant to do.
+/// Anyone who can reach the cluster port can use Akka.Remote's protocol. The tests send from an actor system with default settings. A
+/// control system with default settings confirms that the payloads would otherwise take effect.
 /// </summary>
 public sealed class StrangerTests : IAsyncLifetime
 {
@@ -38,7 +38,9 @@ public sealed class StrangerTests : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    /// <summary>Waits for neither: an actor that a server refused to make never says that it ended.</summary>
+    /// <summary>
+    /// Does not wait for termination, because a remote actor that the server refused to deploy never reports that it stopped.
+    /// </summary>
     public Task DisposeAsync()
     {
         _ = _stranger.Terminate();
@@ -65,7 +67,7 @@ public sealed class StrangerTests : IAsyncLifetime
         Assert.Equal(1, _sprung);
     }
 
-    /// <summary>Akka follows them until the stack is used up: 100 KB of envelopes would end the process, and all tests with it.</summary>
+    /// <summary>Akka.NET recurses until the stack overflows, so 100 KB of envelopes would end the test process.</summary>
     [Theory]
     [InlineData(6, "")]
     [InlineData(5, RouterPool)]
@@ -83,7 +85,7 @@ public sealed class StrangerTests : IAsyncLifetime
         Assert.Contains("more messages in this message", await NextAsync(refusals), StringComparison.Ordinal);
     }
 
-    /// <summary>A serializer that a new version of Akka brings along has to be looked at.</summary>
+    /// <summary>Fails if a new Akka.NET version adds a serializer, which must then be reviewed.</summary>
     [Fact]
     public async Task Servers_read_what_the_cluster_and_its_singleton_say_and_plain_bytes()
     {
@@ -111,7 +113,7 @@ public sealed class StrangerTests : IAsyncLifetime
 
     private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
-    /// <summary>What the system logs of messages that it could not read.</summary>
+    /// <summary>Returns the system's warnings about messages that it could not deserialize.</summary>
     private static ChannelReader<string> Refusals(ActorSystem system)
     {
         var refusals = Channel.CreateUnbounded<string>();
@@ -121,16 +123,16 @@ public sealed class StrangerTests : IAsyncLifetime
 
     private static Task<string> NextAsync(ChannelReader<string> refusals) => refusals.ReadAsync().AsTask().WaitAsync(Servers.Patience);
 
-    /// <summary>An envelope for no path, with another one in it.</summary>
+    /// <summary>Wraps an envelope in another actor selection envelope with an empty path.</summary>
     private static byte[] EnvelopeOf(byte[] envelope) => Protobuf.Field(1, [.. Protobuf.Field(1, envelope), 0x10, 6]);
 
-    /// <summary>The only message of the cluster that has another one in it.</summary>
+    /// <summary>Wraps a router pool in another. It is the only cluster message that can contain a message.</summary>
     private static byte[] PoolOf(byte[] pool) => Protobuf.Field(1, [0x08, 5, .. Protobuf.Field(2, RouterPool), .. Protobuf.Field(3, pool)]);
 
-    /// <summary>A message as it stands on the wire.</summary>
+    /// <summary>A message in its serialized form.</summary>
     public sealed record Letter(int Serializer, string Manifest, byte[] Content);
 
-    /// <summary>Writes whatever number of a serializer the letter names.</summary>
+    /// <summary>Sends a <see cref="Letter"/> under the serializer id that it specifies.</summary>
     public sealed class LetterSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
     {
         private int _identifier = 1000;
@@ -148,7 +150,7 @@ public sealed class StrangerTests : IAsyncLifetime
         public override object FromBinary(byte[] bytes, string manifest) => throw new NotSupportedException();
     }
 
-    /// <summary>Notices when it is made from bytes, as the others do.</summary>
+    /// <summary>Counts its instantiations by deserialization, as the other traps do.</summary>
     public sealed class Trap
     {
         [OnDeserialized]

@@ -4,7 +4,7 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Hosting.Tests.Configuration;
 
-/// <summary>Addresses come from akkakv.servers, then the user's word counts, then what ships.</summary>
+/// <summary>Addresses from akkakv.servers override the user's settings, which override the shipped defaults.</summary>
 public sealed class EngineConfigTests
 {
     [Fact]

@@ -7,12 +7,12 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Hosting.Tests.Configuration;
 
-/// <summary>The reference file explains every setting that exists, and no other.</summary>
+/// <summary>The reference file documents exactly the settings that exist.</summary>
 public sealed partial class ReferenceFileTests
 {
     private static readonly string Text = EngineConfig.TextOf("akkakv.conf");
 
-    /// <summary>All that is not about one server alone, or about the engine.</summary>
+    /// <summary>The options that correspond to a key under akkakv, without the former names of renamed options.</summary>
     private static IEnumerable<PropertyInfo> Settings => typeof(KeyValueStoreOptions).GetProperties().Where(property => property.CanWrite
         && !property.IsDefined(typeof(EditorBrowsableAttribute))
         && property.Name is not (nameof(KeyValueStoreOptions.AkkaConfig) or nameof(KeyValueStoreOptions.ServerId)
