@@ -8,7 +8,7 @@ public enum EntryKind : byte
 
     /// <summary>
     /// Requests of a version that executed all of them, whatever they cost. Their results were given out, so they are executed as far as a
-    /// server can. Each command has a layout of its own there, see <c>FormerRequests</c>.
+    /// server can. Each command has a layout of its own there, see <c>LegacyRequestFormat</c>.
     /// </summary>
     UnboundedRequests = 2,
 

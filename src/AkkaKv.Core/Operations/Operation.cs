@@ -93,7 +93,7 @@ public abstract class Operation : CommandSpec
             var isKey = isListed || i == destination;
             var bytesMax = isKey ? keyBytesMax : valueBytesMax;
             if (arguments[i].Length > bytesMax) return Errors.TooLong(isKey ? "key" : "value", bytesMax);
-            if (isKey && arguments[i].SequenceEqual(ChangeLog.Name) && Is(CommandFlags.Write)) return ChangeLog.NotWritten;
+            if (isKey && arguments[i].SequenceEqual(ChangeLog.Name) && Is(CommandFlags.Write)) return ChangeLog.ReadOnlyError;
         }
 
         return null;

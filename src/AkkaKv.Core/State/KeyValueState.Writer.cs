@@ -257,7 +257,7 @@ public sealed partial class KeyValueState
 
     /// <summary>The requests of an entry that is no barrier, for <see cref="RequestCodec"/>.</summary>
     internal static ReadOnlyMemory<byte> RequestsOf(Entry entry) =>
-        entry.Kind == EntryKind.UnboundedRequests ? FormerRequests.Translate(entry.Payload.Span) : entry.Payload;
+        entry.Kind == EntryKind.UnboundedRequests ? LegacyRequestFormat.Translate(entry.Payload.Span) : entry.Payload;
 
     /// <summary>What only reads may remove keys whose time is over, but nobody can see that: it is over for readers as well.</summary>
     private void Mark(in OperationFrame command, LogIndex index)

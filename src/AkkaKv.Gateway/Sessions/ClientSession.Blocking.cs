@@ -141,13 +141,13 @@ internal sealed partial class ClientSession
     private SessionStep ReadLog(RequestArguments arguments)
     {
         var log = new ChangeLog(Gateway.View.State, Gateway.Log);
-        var rest = ((ILogReading)_current!).ReadLog(arguments, log, Replies, Gateway.Settings.ReplyBytesMax);
+        var rest = ((IChangeLogCommand)_current!).ReadLog(arguments, log, Replies, Gateway.Settings.ReplyBytesMax);
         _resolvedArguments = rest ?? _resolvedArguments;
-        _isWaitingForDisk = log.IsEarly;
-        if (log.IsAtEnd && (!log.IsEarly || IsBlocked))
+        _isWaitingForDisk = log.IsAwaitingDisk;
+        if (log.IsAtEnd && (!log.IsAwaitingDisk || IsBlocked))
             return SessionStep.Next;
         Replies.Truncate(_replyStart);
-        if (log.IsEarly)
+        if (log.IsAwaitingDisk)
             Thread.Sleep(1);
         _blocked?.Wake(0);
         return SessionStep.Yield;

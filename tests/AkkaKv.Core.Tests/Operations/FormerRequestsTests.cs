@@ -42,7 +42,7 @@ public sealed class FormerRequestsTests
     [InlineData("[66][6]", "CLOSESESSION 3")]
     public void Each_command_is_said_in_today_s_words(string former, string today)
     {
-        var translated = FormerRequests.Translate(Request(session: 7, sequence: 8, former, former));
+        var translated = LegacyRequestFormat.Translate(Request(session: 7, sequence: 8, former, former));
         var rest = translated.Span;
         Assert.True(RequestCodec.TryRead(ref rest, out var request));
         Assert.True(rest.IsEmpty);

@@ -132,7 +132,7 @@ public sealed class GeoTests
             var (width, height) = (Math.Pow(10, random.Below(80) / 10.0), Math.Pow(10, random.Below(80) / 10.0));
             var isBox = i % 2 == 0;
             var area = new Area(center, isBox ? width / 2 : width, isBox ? height / 2 : width, isBox);
-            var expected = members.Where(member => area.Has(member.Place, out _)).Select(static member => member.Name);
+            var expected = members.Where(member => area.Contains(member.Place, out _)).Select(static member => member.Name);
             string[] shape = isBox ? ["BYBOX", $"{width}", $"{height}"] : ["BYRADIUS", $"{width}"];
             var found = _log.Do(["GEOSEARCH", "g", "FROMMEMBER", name, .. shape, "m"])[1..^1].Split(", ");
             Assert.Equal(expected.Order(StringComparer.Ordinal), found.Order(StringComparer.Ordinal));

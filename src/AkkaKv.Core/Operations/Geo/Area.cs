@@ -2,60 +2,60 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Geo;
 
-/// <summary>A circle or a box around a place.</summary>
-/// <param name="Width">From the middle to the east and to the west, in meters: the radius of a circle.</param>
-/// <param name="Height">The same to the north and to the south.</param>
+/// <summary>A circle or box around a point.</summary>
+/// <param name="Width">The distance from the center to the east and west edges, in meters. For a circle, the radius.</param>
+/// <param name="Height">The distance from the center to the north and south edges, in meters.</param>
 internal readonly record struct Area(Coordinates Center, double Width, double Height, bool IsBox)
 {
-    /// <summary>Fields of the map that the area lies in, at most, in each direction.</summary>
-    private const int FieldsMax = 3;
+    /// <summary>The maximum number of geohash cells that cover the area in each direction.</summary>
+    private const int CellsMax = 3;
 
-    /// <summary>What is looked at is a little more than the area, since numbers are rounded.</summary>
+    /// <summary>The factor by which the scanned region exceeds the area, to allow for rounding.</summary>
     private const double Margin = 1.001;
 
-    /// <summary>True if a place lies in the area.</summary>
-    /// <param name="distance">From its middle, in meters.</param>
-    public bool Has(Coordinates place, out double distance)
+    /// <summary>Returns true if a point lies in the area.</summary>
+    /// <param name="distance">The point's distance from the center, in meters.</param>
+    public bool Contains(Coordinates point, out double distance)
     {
         distance = 0;
-        if (IsBox && Sphere.DistanceOfLatitudes(place.Latitude, Center.Latitude) > Height) return false;
-        if (IsBox && Sphere.Distance(place, place with { Longitude = Center.Longitude }) > Width) return false;
-        distance = Sphere.Distance(Center, place);
+        if (IsBox && Sphere.DistanceOfLatitudes(point.Latitude, Center.Latitude) > Height) return false;
+        if (IsBox && Sphere.Distance(point, point with { Longitude = Center.Longitude }) > Width) return false;
+        distance = Sphere.Distance(Center, point);
         return IsBox || distance <= Width;
     }
 
-    /// <summary>Where members stand that may lie in the area: all that do, and not many others.</summary>
+    /// <summary>Returns rank ranges that contain every member in the area and few others.</summary>
     public List<Stretch> Find(SortedSetValue set)
     {
         var latitudes = Sphere.LatitudesIn(Height) * Margin;
         var south = Math.Max(Center.Latitude - latitudes, -Coordinates.LatitudeMax);
         var north = Math.Min(Center.Latitude + latitudes, Coordinates.LatitudeMax);
-        var (low, high) = (Coordinates.Place(south, Coordinates.LatitudeMax), Coordinates.Place(north, Coordinates.LatitudeMax));
+        var (low, high) = (Coordinates.Quantize(south, Coordinates.LatitudeMax), Coordinates.Quantize(north, Coordinates.LatitudeMax));
         var spans = Longitudes(Math.Max(Math.Abs(south), Math.Abs(north)));
 
-        // Fields as small as can be, if only a few are to cover the area.
+        // Choose the smallest cells of which only a few cover the area.
         var shift = 1;
-        while (FieldsIn(low, high, shift) > FieldsMax || spans.Sum(span => FieldsIn(span.West, span.East, shift)) > FieldsMax + 1) shift++;
-        var fields = new SortedSet<ulong>();
+        while (CellsIn(low, high, shift) > CellsMax || spans.Sum(span => CellsIn(span.West, span.East, shift)) > CellsMax + 1) shift++;
+        var cells = new SortedSet<ulong>();
         foreach (var (west, east) in spans)
         {
             for (var x = west >> shift; x <= east >> shift; x++)
-                for (var y = low >> shift; y <= high >> shift; y++) fields.Add(Coordinates.Interleave(x, y));
+                for (var y = low >> shift; y <= high >> shift; y++) cells.Add(Coordinates.Interleave(x, y));
         }
 
-        // All places of a field have the same first bits, and nobody else has.
-        var found = new List<Stretch>();
-        foreach (var field in fields)
+        // The scores in a cell share a unique bit prefix, so each cell is one rank range.
+        var ranges = new List<Stretch>();
+        foreach (var cell in cells)
         {
-            var start = set.CountBelow(field << (2 * shift), orEqual: false);
-            found.Add(new Stretch(start, set.CountBelow((field + 1) << (2 * shift), orEqual: false)));
+            var start = set.CountBelow(cell << (2 * shift), orEqual: false);
+            ranges.Add(new Stretch(start, set.CountBelow((cell + 1) << (2 * shift), orEqual: false)));
         }
 
-        return found;
+        return ranges;
     }
 
-    /// <summary>From where to where the area goes; in two parts if the map ends in between.</summary>
-    /// <param name="latitude">The one in the area that is farthest from the equator.</param>
+    /// <summary>Returns the longitude span of the area, split in two if it crosses the antimeridian.</summary>
+    /// <param name="latitude">The latitude in the area that is farthest from the equator.</param>
     private (uint West, uint East)[] Longitudes(double latitude)
     {
         const double max = Coordinates.LongitudeMax;
@@ -67,8 +67,8 @@ internal readonly record struct Area(Coordinates Center, double Width, double He
             : [Span(west, east)];
     }
 
-    private static long FieldsIn(uint from, uint to, int shift) => (to >> shift) - (from >> shift) + 1;
+    private static long CellsIn(uint from, uint to, int shift) => (to >> shift) - (from >> shift) + 1;
 
     private static (uint West, uint East) Span(double west, double east) =>
-        (Coordinates.Place(west, Coordinates.LongitudeMax), Coordinates.Place(east, Coordinates.LongitudeMax));
+        (Coordinates.Quantize(west, Coordinates.LongitudeMax), Coordinates.Quantize(east, Coordinates.LongitudeMax));
 }

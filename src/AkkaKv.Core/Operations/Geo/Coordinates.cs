@@ -4,22 +4,22 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Geo;
 
 /// <summary>
-/// A place on the earth, in degrees. As the score of a member it is a number of 52 bits: 26 say where between west and east, and 26 where
-/// between south and north, by turns and from the greatest halves down. So places that are near each other mostly have scores that are.
+/// A point on the earth, in degrees. It is stored as a 52-bit score that interleaves 26 bits of longitude and 26 bits of latitude, most
+/// significant first, so nearby points usually have similar scores.
 /// </summary>
 internal readonly record struct Coordinates(double Longitude, double Latitude)
 {
-    /// <summary>Halves that are told apart.</summary>
-    public const int Steps = 26;
+    /// <summary>The number of bits per coordinate.</summary>
+    public const int BitsPerCoordinate = 26;
 
     public const double LongitudeMax = 180;
 
-    /// <summary>Beyond it the maps of the web end.</summary>
+    /// <summary>The latitude limit of the Web Mercator projection.</summary>
     public const double LatitudeMax = 85.05112878;
 
     private const string Alphabet = "0123456789bcdefghjkmnpqrstuvwxyz";
 
-    /// <summary>What is wrong with two arguments; null when they are coordinates.</summary>
+    /// <summary>Validates a longitude and latitude pair. Returns the error reply, or null if it is valid.</summary>
     public static string? Check(RequestArguments arguments, int at)
     {
         if (!FloatText.TryParse(arguments[at], out var longitude) || !FloatText.TryParse(arguments[at + 1], out var latitude))
@@ -32,40 +32,40 @@ internal readonly record struct Coordinates(double Longitude, double Latitude)
     public static Coordinates Read(RequestArguments arguments, int at) =>
         new(FloatText.Read(arguments[at]), FloatText.Read(arguments[at + 1]));
 
-    /// <summary>The middle of the field that a score stands for.</summary>
+    /// <summary>Returns the center of the cell that a score encodes.</summary>
     public static Coordinates Of(double score)
     {
         var bits = score is >= 0 and < long.MaxValue ? (ulong)score : 0;
-        return new Coordinates(Middle(Every2nd(bits >> 1), LongitudeMax), Middle(Every2nd(bits), LatitudeMax));
+        return new Coordinates(CellCenter(EvenBits(bits >> 1), LongitudeMax), CellCenter(EvenBits(bits), LatitudeMax));
     }
 
-    public double ToScore() => Interleave(Place(Longitude, LongitudeMax), Place(Latitude, LatitudeMax));
+    public double ToScore() => Interleave(Quantize(Longitude, LongitudeMax), Quantize(Latitude, LatitudeMax));
 
-    /// <summary>The text that other programs know as a geohash; for them latitudes go up to 90.</summary>
-    public string ToText()
+    /// <summary>Returns the standard geohash string, which is based on latitudes up to 90 degrees.</summary>
+    public string ToGeohash()
     {
-        var bits = Interleave(Place(Longitude, LongitudeMax), Place(Latitude, 90));
+        var bits = Interleave(Quantize(Longitude, LongitudeMax), Quantize(Latitude, 90));
         return string.Create(11, bits, static (text, bits) =>
         {
-            for (var i = 0; i < text.Length - 1; i++) text[i] = Alphabet[(int)(bits >> ((2 * Steps) - (5 * (i + 1)))) & 31];
-            text[^1] = Alphabet[0]; // There are no bits left for it.
+            for (var i = 0; i < text.Length - 1; i++) text[i] = Alphabet[(int)(bits >> ((2 * BitsPerCoordinate) - (5 * (i + 1)))) & 31];
+            text[^1] = Alphabet[0]; // The 52 bits only fill ten characters.
         });
     }
 
-    /// <summary>In which of 2^26 equal parts from -max to max something lies.</summary>
-    public static uint Place(double degrees, double max) => (uint)((degrees + max) / (max + max) * (1 << Steps));
+    /// <summary>Returns which of the 2^26 equal intervals from -max to max contains <paramref name="degrees"/>.</summary>
+    public static uint Quantize(double degrees, double max) => (uint)((degrees + max) / (max + max) * (1 << BitsPerCoordinate));
 
-    /// <summary>The bits of two places by turns.</summary>
+    /// <summary>Interleaves the bits of two quantized coordinates.</summary>
     public static ulong Interleave(uint longitude, uint latitude) => (Spread(longitude) << 1) | Spread(latitude);
 
-    private static double Middle(uint place, double max)
+    private static double CellCenter(uint cell, double max)
     {
-        var from = -max + (place * 1.0 / (1 << Steps) * (max + max));
-        var to = -max + ((place + 1) * 1.0 / (1 << Steps) * (max + max));
+        var from = -max + (cell * 1.0 / (1 << BitsPerCoordinate) * (max + max));
+        var to = -max + ((cell + 1) * 1.0 / (1 << BitsPerCoordinate) * (max + max));
         return Math.Clamp((from + to) / 2, -max, max);
     }
 
-    /// <summary>Puts a zero in front of each bit.</summary>
+    /// <summary>Inserts a zero bit before each bit.</summary>
     private static ulong Spread(uint bits)
     {
         var spread = (ulong)bits;
@@ -76,8 +76,8 @@ internal readonly record struct Coordinates(double Longitude, double Latitude)
         return (spread | (spread << 1)) & 0x5555555555555555;
     }
 
-    /// <summary>The opposite: leaves every second bit out.</summary>
-    private static uint Every2nd(ulong bits)
+    /// <summary>Extracts the even bits; the inverse of <see cref="Spread"/>.</summary>
+    private static uint EvenBits(ulong bits)
     {
         bits &= 0x5555555555555555;
         bits = (bits | (bits >> 1)) & 0x3333333333333333;

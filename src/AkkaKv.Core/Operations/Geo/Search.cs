@@ -4,32 +4,32 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Geo;
 
-internal sealed class GeoSearch() : SearchOperation(
-    254, "GEOSEARCH key" + Area + Options + With, "Returns the members in an area.", SearchForm.Search, CommandFlags.ReadOnly,
+internal sealed class GeoSearch() : GeoSearchOperation(
+    254, "GEOSEARCH key" + Area + Options + With, "Returns the members in an area.", GeoSearchForm.Search, CommandFlags.ReadOnly,
     KeySpec.One);
 
-internal sealed class GeoSearchStore() : SearchOperation(
-    255, "GEOSEARCHSTORE destination source" + Area + Options + " [STOREDIST]", "Stores the members in an area.", SearchForm.SearchStore,
+internal sealed class GeoSearchStore() : GeoSearchOperation(
+    255, "GEOSEARCHSTORE destination source" + Area + Options + " [STOREDIST]", "Stores the members in an area.", GeoSearchForm.SearchStore,
     Writes | CommandFlags.HidesContents, KeySpec.Two with { Roles = KeyRoles.IntoFirst });
 
-internal sealed class GeoRadius() : SearchOperation(
-    256, "GEORADIUS key longitude latitude radius M|KM|FT|MI" + Options + With + Store, "The old name of GEOSEARCH and GEOSEARCHSTORE.",
-    SearchForm.Radius, Writes, KeySpec.One with { StoreFrom = 6 });
+internal sealed class GeoRadius() : GeoSearchOperation(
+    256, "GEORADIUS key longitude latitude radius M|KM|FT|MI" + Options + With + Store, "Older form of GEOSEARCH and GEOSEARCHSTORE.",
+    GeoSearchForm.Radius, Writes, KeySpec.One with { StoreFrom = 6 });
 
-internal sealed class GeoRadiusByMember() : SearchOperation(
-    257, "GEORADIUSBYMEMBER key member radius M|KM|FT|MI" + Options + With + Store, "The old name of GEOSEARCH and GEOSEARCHSTORE.",
-    SearchForm.RadiusByMember, Writes, KeySpec.One with { StoreFrom = 5 });
+internal sealed class GeoRadiusByMember() : GeoSearchOperation(
+    257, "GEORADIUSBYMEMBER key member radius M|KM|FT|MI" + Options + With + Store, "Older form of GEOSEARCH and GEOSEARCHSTORE.",
+    GeoSearchForm.RadiusByMember, Writes, KeySpec.One with { StoreFrom = 5 });
 
-internal sealed class GeoRadiusRo() : SearchOperation(
-    258, "GEORADIUS_RO key longitude latitude radius M|KM|FT|MI" + Options + With, "The old name of GEOSEARCH.", SearchForm.Radius,
+internal sealed class GeoRadiusRo() : GeoSearchOperation(
+    258, "GEORADIUS_RO key longitude latitude radius M|KM|FT|MI" + Options + With, "Older form of GEOSEARCH.", GeoSearchForm.Radius,
     CommandFlags.ReadOnly, KeySpec.One);
 
-internal sealed class GeoRadiusByMemberRo() : SearchOperation(
-    259, "GEORADIUSBYMEMBER_RO key member radius M|KM|FT|MI" + Options + With, "The old name of GEOSEARCH.", SearchForm.RadiusByMember,
+internal sealed class GeoRadiusByMemberRo() : GeoSearchOperation(
+    259, "GEORADIUSBYMEMBER_RO key member radius M|KM|FT|MI" + Options + With, "Older form of GEOSEARCH.", GeoSearchForm.RadiusByMember,
     CommandFlags.ReadOnly, KeySpec.One);
 
-/// <summary>Answers the members, or how many there are where they are stored.</summary>
-internal abstract class SearchOperation(int code, string syntax, string summary, SearchForm form, CommandFlags flags, KeySpec keys)
+/// <summary>Base class of the geo searches. Replies with the members, or with their number if they are stored.</summary>
+internal abstract class GeoSearchOperation(int code, string syntax, string summary, GeoSearchForm form, CommandFlags flags, KeySpec keys)
     : Operation(code, "geo", syntax, summary, flags, keys)
 {
     protected const CommandFlags Writes = CommandFlags.Write | CommandFlags.DenyOutOfMemory;
@@ -39,10 +39,10 @@ internal abstract class SearchOperation(int code, string syntax, string summary,
     protected const string With = " [WITHCOORD] [WITHDIST] [WITHHASH]";
     protected const string Store = " [STORE|STOREDIST key]";
 
-    /// <summary>Looks at an element that take as long as finding out how far away a member is.</summary>
+    /// <summary>The cost of computing one member's distance, in elements.</summary>
     private const int WorkOfDistance = 16;
 
-    private protected override string EventName => form == SearchForm.SearchStore ? Name : "georadiusstore";
+    private protected override string EventName => form == GeoSearchForm.SearchStore ? Name : "georadiusstore";
 
     public sealed override bool IsReadOnly(RequestArguments arguments) => Read(arguments).Target == 0;
 
@@ -51,7 +51,7 @@ internal abstract class SearchOperation(int code, string syntax, string summary,
     internal sealed override void Run(ref Execution x)
     {
         var options = Read(x.Arguments);
-        if (!x.TryFind<SortedSetValue>(x[form == SearchForm.SearchStore ? 2 : 1], out var set)) return;
+        if (!x.TryFind<SortedSetValue>(x[form == GeoSearchForm.SearchStore ? 2 : 1], out var set)) return;
         var center = 0.0;
         if (options.Member > 0 && !set.IsEmpty && !set.TryGetScore(x[options.Member], out center))
         {
@@ -60,74 +60,77 @@ internal abstract class SearchOperation(int code, string syntax, string summary,
         }
 
         var area = options.AreaAround(options.Member > 0 ? Coordinates.Of(center) : null);
-        var stretches = set.IsEmpty ? [] : area.Find(set);
-        if (options.Target > 0 && !x.TryChargeElements(WorkOfDistance * stretches.Sum(static stretch => stretch.Count))) return;
-        var found = Find(ref x, options, area, set, stretches);
-        if (options.Target > 0) Put(ref x, options, set, found);
-        else Answer(ref x, options, set, found);
+        var ranges = set.IsEmpty ? [] : area.Find(set);
+        if (options.Target > 0 && !x.TryChargeElements(WorkOfDistance * ranges.Sum(static range => range.Count))) return;
+        var matches = Find(ref x, options, area, set, ranges);
+        if (options.Target > 0) StoreMatches(ref x, options, set, matches);
+        else WriteMatches(ref x, options, set, matches);
     }
 
-    private SearchOptions Read(RequestArguments arguments) =>
-        SearchOptions.Read(arguments, form, Name, canStore: !Is(CommandFlags.ReadOnly));
+    private GeoSearchOptions Read(RequestArguments arguments) =>
+        GeoSearchOptions.Read(arguments, form, Name, canStore: !Is(CommandFlags.ReadOnly));
 
-    /// <summary>The members in an area, as they are wanted.</summary>
-    private static List<Found> Find(
-        ref Execution x, in SearchOptions options, in Area area, SortedSetValue set, List<Stretch> stretches)
+    /// <summary>Returns the members in an area, sorted and limited as the options require.</summary>
+    private static List<GeoMatch> Find(
+        ref Execution x, in GeoSearchOptions options, in Area area, SortedSetValue set, List<Stretch> ranges)
     {
-        var found = new List<Found>();
-        var enough = options.IsAny ? options.Count : long.MaxValue;
-        foreach (var stretch in stretches)
+        var matches = new List<GeoMatch>();
+        var matchesMax = options.IsAny ? options.Count : long.MaxValue;
+        foreach (var range in ranges)
         {
-            var place = set.Ranking.Order.At(stretch.Start);
-            for (var rank = stretch.Start; rank < stretch.End && found.Count < enough && !x.IsOverBudget; rank++, place.MoveNext())
+            var cursor = set.Ranking.Order.At(range.Start);
+            for (var rank = range.Start; rank < range.End && matches.Count < matchesMax && !x.IsOverBudget; rank++, cursor.MoveNext())
             {
                 if (options.Target == 0) x.ChargeElements(WorkOfDistance);
-                if (area.Has(Coordinates.Of(SortedSetValue.ScoreAt(place)), out var distance)) found.Add(new Found(distance, rank));
+                if (area.Contains(Coordinates.Of(SortedSetValue.ScoreAt(cursor)), out var distance))
+                {
+                    matches.Add(new GeoMatch(distance, rank));
+                }
             }
         }
 
         var order = options.Order;
-        if (order != 0) found.Sort((one, other) => one.CompareTo(other, order));
-        if (found.Count > options.Count) found.RemoveRange((int)options.Count, found.Count - (int)options.Count);
-        return found;
+        if (order != 0) matches.Sort((one, other) => one.CompareTo(other, order));
+        if (matches.Count > options.Count) matches.RemoveRange((int)options.Count, matches.Count - (int)options.Count);
+        return matches;
     }
 
-    private static void Answer(ref Execution x, in SearchOptions options, SortedSetValue set, List<Found> found)
+    private static void WriteMatches(ref Execution x, in GeoSearchOptions options, SortedSetValue set, List<GeoMatch> matches)
     {
         var details = (options.HasDistances ? 1 : 0) + (options.HasHashes ? 1 : 0) + (options.HasCoordinates ? 1 : 0);
-        x.Reply.Array(found.Count);
-        foreach (var (distance, rank) in found)
+        x.Reply.Array(matches.Count);
+        foreach (var (distance, rank) in matches)
         {
             if (x.IsOverBudget) return;
             x.ChargeElements(ElementReplies.WorkOfLookup);
-            var place = set.Ranking.Order.At(rank);
+            var cursor = set.Ranking.Order.At(rank);
             if (details > 0) x.Reply.Array(1 + details);
-            x.Reply.Bulk(Ranking.NameAt(place));
-            if (options.HasDistances) x.Reply.Distance(distance / options.Unit);
-            if (options.HasHashes) x.Reply.Integer((long)SortedSetValue.ScoreAt(place));
-            if (options.HasCoordinates) x.Coordinates(Coordinates.Of(SortedSetValue.ScoreAt(place)));
+            x.Reply.Bulk(Ranking.NameAt(cursor));
+            if (options.HasDistances) x.Reply.WriteDistance(distance / options.Unit);
+            if (options.HasHashes) x.Reply.Integer((long)SortedSetValue.ScoreAt(cursor));
+            if (options.HasCoordinates) x.WriteCoordinates(Coordinates.Of(SortedSetValue.ScoreAt(cursor)));
         }
     }
 
-    private static void Put(ref Execution x, in SearchOptions options, SortedSetValue set, List<Found> found)
+    private static void StoreMatches(ref Execution x, in GeoSearchOptions options, SortedSetValue set, List<GeoMatch> matches)
     {
-        if (!x.TryChargeElements(Stretch.WorkOfWrite * (long)found.Count)) return;
-        using var edit = new RankingEdit(default, found.Count);
-        foreach (var (distance, rank) in found)
+        if (!x.TryChargeElements(Stretch.WorkOfWrite * (long)matches.Count)) return;
+        using var edit = new RankingEdit(default, matches.Count);
+        foreach (var (distance, rank) in matches)
         {
-            var place = set.Ranking.Order.At(rank);
-            var score = options.StoresDistances ? distance / options.Unit : SortedSetValue.ScoreAt(place);
-            edit.Put(Ranking.NameAt(place), SortedSetValue.NumberOf(score));
+            var cursor = set.Ranking.Order.At(rank);
+            var score = options.StoresDistances ? distance / options.Unit : SortedSetValue.ScoreAt(cursor);
+            edit.Put(Ranking.NameAt(cursor), SortedSetValue.NumberOf(score));
         }
 
         x.Replace(x.LookupForWrite(x[options.Target]), new SortedSetValue(edit.Complete()));
-        x.Reply.Integer(found.Count);
+        x.Reply.Integer(matches.Count);
     }
 
-    /// <summary>A member in the area, by its place in the order of the set.</summary>
-    private readonly record struct Found(double Distance, long Rank)
+    /// <summary>A member in the area, identified by its rank in the sorted set.</summary>
+    private readonly record struct GeoMatch(double Distance, long Rank)
     {
-        public int CompareTo(Found other, int order) =>
+        public int CompareTo(GeoMatch other, int order) =>
             Distance != other.Distance ? order * Distance.CompareTo(other.Distance) : Rank.CompareTo(other.Rank);
     }
 }

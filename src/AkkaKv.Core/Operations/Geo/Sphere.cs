@@ -1,16 +1,16 @@
 namespace AkkaKv.Core.Operations.Geo;
 
 /// <summary>
-/// Distances on the earth, taken as a ball as Redis does. GEOSEARCHSTORE stores them, and stores whom they let in, so they must be the same
-/// on all replicas to the last bit; but the sines of processors and of systems' libraries are not. So everything here is made of the
-/// operations that IEEE 754 defines exactly: the four of arithmetic and the square root. Reads use it, too, and agree with what is stored.
+/// Distances on the earth, modeled as a sphere as in Redis. GEOSEARCHSTORE stores distances and the members that they select, so results
+/// must be bit-identical on all replicas. Trigonometric functions differ between CPUs and system libraries, so this class uses only what
+/// IEEE 754 defines exactly: the four basic operations and the square root. Reads use it too, and therefore agree with stored results.
 /// </summary>
 internal static class Sphere
 {
     private const double RadiusMeters = 6372797.560856;
     private const double Radian = Math.PI / 180;
 
-    /// <summary>Meters between two places.</summary>
+    /// <summary>Returns the distance between two points in meters.</summary>
     public static double Distance(Coordinates one, Coordinates other)
     {
         // The haversine formula.
@@ -22,13 +22,16 @@ internal static class Sphere
         return 2 * RadiusMeters * ArcSine(Math.Sqrt(Math.Min(1, square)));
     }
 
-    /// <summary>Meters between two circles of latitude.</summary>
+    /// <summary>Returns the distance between two latitudes in meters.</summary>
     public static double DistanceOfLatitudes(double one, double other) => RadiusMeters * Math.Abs((other - one) * Radian);
 
-    /// <summary>The difference in latitude of places so many meters apart on one meridian.</summary>
+    /// <summary>Converts a distance along a meridian to degrees of latitude.</summary>
     public static double LatitudesIn(double meters) => meters / RadiusMeters / Radian;
 
-    /// <summary>The difference in longitude of places so many meters apart at a latitude; 180 if no two are so far apart.</summary>
+    /// <summary>
+    /// Returns the difference in longitude of two points that are <paramref name="meters"/> apart at a latitude, or 180 if no two points
+    /// are that far apart.
+    /// </summary>
     public static double LongitudesIn(double meters, double latitude)
     {
         var half = meters / RadiusMeters / 2;
@@ -36,7 +39,7 @@ internal static class Sphere
         return sine >= 1 ? 180 : 2 * ArcSine(sine) / Radian;
     }
 
-    /// <param name="angle">From -pi to pi.</param>
+    /// <summary>Returns the sine of an angle from -pi to pi.</summary>
     internal static double Sine(double angle)
     {
         if (angle < 0) return -Sine(-angle);
@@ -44,13 +47,13 @@ internal static class Sphere
         return angle > Math.PI / 4 ? Series(1, (Math.PI / 2) - angle, 0) : Series(angle, angle, 1);
     }
 
-    /// <param name="angle">From -pi / 2 to pi / 2.</param>
+    /// <summary>Returns the cosine of an angle from -pi / 2 to pi / 2.</summary>
     internal static double Cosine(double angle) => Sine((Math.PI / 2) - Math.Abs(angle));
 
-    /// <param name="sine">From 0 to 1.</param>
+    /// <summary>Returns the arcsine of a value from 0 to 1.</summary>
     internal static double ArcSine(double sine)
     {
-        // The sine of half the angle, until the series needs few terms.
+        // Halve the angle until the series converges in a few terms.
         var angles = 1;
         for (; sine > 0.125; angles *= 2) sine /= Math.Sqrt(2 * (1 + Math.Sqrt((1 - sine) * (1 + sine))));
         var (square, sum) = (sine * sine, 1.0);
@@ -58,10 +61,10 @@ internal static class Sphere
         return angles * sine * sum;
     }
 
-    /// <summary>The series of Taylor, from the last term that counts to the first.</summary>
-    /// <param name="first">Its first term.</param>
-    /// <param name="angle">Up to pi / 4.</param>
-    /// <param name="power">Of the angle in the first term: 0 for the cosine, 1 for the sine.</param>
+    /// <summary>Evaluates the Taylor series from the last significant term to the first.</summary>
+    /// <param name="first">The first term.</param>
+    /// <param name="angle">The angle, at most pi / 4.</param>
+    /// <param name="power">The exponent of the first term: 0 for the cosine, 1 for the sine.</param>
     private static double Series(double first, double angle, int power)
     {
         var (square, sum) = (angle * angle, 1.0);

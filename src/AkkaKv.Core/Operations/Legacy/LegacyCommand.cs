@@ -28,7 +28,9 @@ internal abstract class LegacyCommand
         _ => null,
     };
 
-    /// <summary>False if the corrected command accepts every request that this one accepts: it need not check them again.</summary>
+    /// <summary>
+    /// False if the corrected command accepts every request that this one accepts, so that validating again is unnecessary.
+    /// </summary>
     public virtual bool MayAcceptMore => true;
 
     /// <summary>Replaces <see cref="Operation.Check"/> of the corrected command.</summary>

@@ -32,8 +32,8 @@ internal sealed class LegacyAggregate : LegacyCommand
 {
     public override string? Check(Operation corrected, RequestArguments arguments)
     {
-        var isStored = corrected is SeveralStore;
-        var options = SeveralOptions.Read(arguments, isStored ? 2 : 1, corrected.Name, Combination.Union, isStored);
+        var isStored = corrected is SortedSetAlgebraStoreOperation;
+        var options = SortedSetAlgebraOptions.Read(arguments, isStored ? 2 : 1, corrected.Name, SortedSetOperator.Union, isStored);
         return options.MentionsCount ? Errors.Syntax : options.Error;
     }
 }

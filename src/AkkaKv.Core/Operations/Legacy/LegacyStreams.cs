@@ -21,17 +21,17 @@ internal static class LegacyStreams
 
     /// <summary>CLAIM of XREADGROUP delivers in the order of ids, and removes deleted entries from the pending list.</summary>
     public static void Claim(
-        Delivery delivery, StreamValue stream, ref StreamGroup group, long idleMin, long countMax, long now, ref Allowance allowance)
+        Delivery delivery, StreamValue stream, ref StreamGroup group, long idleMin, long countMax, long now, ref DeliveryBudget budget)
     {
-        var place = default(Place);
+        var cursor = default(Place);
         using var edit = Delivery.EditOf(group, group.PendingCount);
         foreach (var (id, entry) in group.ListPending(StreamId.Zero))
         {
-            if (delivery.Count == countMax || !allowance.Look()) break;
+            if (delivery.Count == countMax || !budget.TryScan()) break;
             if (now - entry.Time < idleMin) continue;
-            stream.Find(id, ref place);
-            if (!allowance.Take(place)) break;
-            if (place.IsFound) delivery.Claim(edit, id, entry, now);
+            stream.Find(id, ref cursor);
+            if (!budget.TryTake(cursor)) break;
+            if (cursor.IsFound) delivery.Claim(edit, id, entry, now);
             else edit.Remove(id, entry);
         }
 
@@ -46,7 +46,7 @@ internal sealed class LegacyXReadGroup : LegacyCommand
 
     public override string? Check(Operation corrected, RequestArguments arguments) => corrected.Check(arguments) switch
     {
-        ReadOptions.InvalidIdleTime => "ERR min-idle-time is not an integer",
+        StreamReadOptions.InvalidIdleTime => "ERR min-idle-time is not an integer",
         var error => error,
     };
 }

@@ -36,14 +36,14 @@ internal sealed class LInsert() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
-        var search = new Search(list, x[3], isBackward: false, Limits.CommandElementsMax);
+        var search = new ListSearch(list, x[3], isBackward: false, Limits.CommandElementsMax);
         if (search.MoveNext(ref x))
         {
             var cursor = list.Elements.At(search.Index + (x.Arguments.Is(2, "AFTER"u8) ? 1 : 0));
             x.Write(target, new ListValue(cursor.Insert([], x[4])), 1);
             x.Reply.Integer(list.Count + 1);
         }
-        else if (search.IsGivenUp)
+        else if (search.IsOverBudget)
         {
             x.Reply.Error(Errors.TooMuchWork);
         }
@@ -68,10 +68,10 @@ internal sealed class LRem() : Operation(
     {
         if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
         var count = x.Integer(2);
-        var search = new Search(list, x[3], isBackward: count < 0, Limits.CommandElementsMax);
+        var search = new ListSearch(list, x[3], isBackward: count < 0, Limits.CommandElementsMax);
         var found = new List<long>();
         while ((count == 0 || found.Count < Math.Abs(count)) && search.MoveNext(ref x)) found.Add(search.Index);
-        if (search.IsGivenUp)
+        if (search.IsOverBudget)
         {
             x.Reply.Error(Errors.TooMuchWork);
             return;

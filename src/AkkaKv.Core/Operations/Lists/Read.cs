@@ -15,7 +15,7 @@ internal sealed class LLen() : Operation(
 }
 
 internal sealed class LIndex() : Operation(
-    280, "list", "LINDEX key index", "Returns the element at a place of a list; -1 is the last one.",
+    280, "list", "LINDEX key index", "Returns the element at an index; -1 is the last one.",
     CommandFlags.ReadOnly | CommandFlags.ConstantCost, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2);
@@ -27,7 +27,7 @@ internal sealed class LIndex() : Operation(
 }
 
 internal sealed class LRange() : Operation(
-    281, "list", "LRANGE key start stop", "Returns the elements of a list from one place to another.", CommandFlags.ReadOnly, KeySpec.One)
+    281, "list", "LRANGE key start stop", "Returns a range of elements from a list.", CommandFlags.ReadOnly, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2) ?? ListIndex.Check(arguments, 3);
 
@@ -49,20 +49,20 @@ internal sealed class LRange() : Operation(
     }
 }
 
-/// <summary>Places in lists, as clients count them: from 0 on, and from -1 on backwards.</summary>
+/// <summary>Helpers for list indexes. 0 is the head, and negative indexes count from the tail.</summary>
 internal static class ListIndex
 {
     public static string? Check(RequestArguments arguments, int at) =>
         RespNumber.TryParse(arguments[at], out _) ? null : Errors.NotAnInteger;
 
-    /// <summary>A place without an element when there are not so many.</summary>
+    /// <summary>Returns a cursor at <paramref name="index"/>. The cursor has no element if the index is out of range.</summary>
     public static Place At(this ListValue list, long index)
     {
         if (index < 0) index += list.Count;
         return index < 0 ? default : list.Elements.At(index);
     }
 
-    /// <summary>The range that two good arguments name, its end not included; an empty one begins at 0.</summary>
+    /// <summary>Resolves validated start and stop arguments to a half-open range. An empty range is (0, 0).</summary>
     public static (long Start, long End) Range(this RequestArguments arguments, ListValue list, int at)
     {
         var count = list.Count;

@@ -4,14 +4,14 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Lists;
 
-internal sealed class BLPop() : PopOrWait(
-    290, "BLPOP", "Removes the first element of the first list that has any, or waits for one.", isLeft: true);
+internal sealed class BLPop() : BlockingListPopOperation(
+    290, "BLPOP", "Pops the head of the first non-empty list; blocks if all are empty.", isLeft: true);
 
-internal sealed class BRPop() : PopOrWait(
-    291, "BRPOP", "Removes the last element of the first list that has any, or waits for one.", isLeft: false);
+internal sealed class BRPop() : BlockingListPopOperation(
+    291, "BRPOP", "Pops the tail of the first non-empty list; blocks if all are empty.", isLeft: false);
 
-/// <summary>Answers the name of the list and the element.</summary>
-internal abstract class PopOrWait(int code, string name, string summary, bool isLeft) : Operation(
+/// <summary>Base class of BLPOP and BRPOP. Replies with the key and the element.</summary>
+internal abstract class BlockingListPopOperation(int code, string name, string summary, bool isLeft) : Operation(
     code, "list", name + " key [key ...] timeout", summary, CommandFlags.Write | CommandFlags.Blocking,
     new KeySpec(1, -2, 1)), IBlockingCommand
 {
@@ -43,7 +43,7 @@ internal abstract class PopOrWait(int code, string name, string summary, bool is
 
 internal sealed class BLMove() : ListMoveOperation(
     292, "BLMOVE source destination LEFT|RIGHT LEFT|RIGHT timeout",
-    "Moves an element from an end of one list to an end of another, or waits for one.", CommandFlags.Blocking), IBlockingCommand
+    "Moves an element from one list to another; blocks if the source is empty.", CommandFlags.Blocking), IBlockingCommand
 {
     public ItemType ReadyType => ItemType.List;
 
@@ -58,7 +58,7 @@ internal sealed class BLMove() : ListMoveOperation(
 }
 
 internal sealed class BRPopLPush() : ListMoveOperation(
-    293, "BRPOPLPUSH source destination timeout", "Moves the last element of one list in front of another, or waits for one.",
+    293, "BRPOPLPUSH source destination timeout", "Blocking form of RPOPLPUSH.",
     CommandFlags.Blocking), IBlockingCommand
 {
     public ItemType ReadyType => ItemType.List;
@@ -74,7 +74,7 @@ internal sealed class BRPopLPush() : ListMoveOperation(
 
 internal sealed class BLMPop() : ListMultiPopOperation(
     294, "BLMPOP timeout numkeys key [key ...] LEFT|RIGHT [COUNT count]",
-    "Removes elements from the first of several lists that has any, or waits for some.", CommandFlags.Blocking,
+    "Pops elements from the first non-empty list; blocks if all are empty.", CommandFlags.Blocking,
     countAt: 2), IBlockingCommand
 {
     public ItemType ReadyType => ItemType.List;

@@ -2,7 +2,7 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Sets;
 
-/// <summary>Answers how many of the members are new.</summary>
+/// <summary>Replies with the number of members added.</summary>
 internal sealed class SAdd() : Operation(
     180, "set", "SADD key member [member ...]", "Adds members to a set.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
@@ -17,7 +17,7 @@ internal sealed class SAdd() : Operation(
     }
 }
 
-/// <summary>Answers how many of the members were there.</summary>
+/// <summary>Replies with the number of members removed.</summary>
 internal sealed class SRem() : Operation(
     181, "set", "SREM key member [member ...]", "Removes members from a set.", CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
@@ -40,7 +40,7 @@ internal sealed class SMove() : Operation(
         if (!x.TryLookupForWrite<SetValue>(x[1], out var source, out var from)) return;
         if (from.IsEmpty)
         {
-            x.Reply.Integer(0); // Whatever the other key holds.
+            x.Reply.Integer(0); // The destination's type is not checked in this case.
             return;
         }
 
@@ -59,7 +59,8 @@ internal sealed class SMove() : Operation(
 }
 
 internal sealed class SIsMember() : Operation(
-    183, "set", "SISMEMBER key member", "Says if a set has a member.", CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize,
+    183, "set", "SISMEMBER key member", "Checks whether a set has a member.",
+    CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize,
     KeySpec.One)
 {
     internal override void Run(ref Execution x)
@@ -69,7 +70,7 @@ internal sealed class SIsMember() : Operation(
 }
 
 internal sealed class SMIsMember() : Operation(
-    184, "set", "SMISMEMBER key member [member ...]", "Says which of several members a set has.",
+    184, "set", "SMISMEMBER key member [member ...]", "Checks which of the given members a set has.",
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost, KeySpec.One)
 {
     internal override void Run(ref Execution x)
@@ -95,20 +96,20 @@ internal sealed class SMembers() : Operation(
 {
     internal override void Run(ref Execution x)
     {
-        if (x.TryFind<SetValue>(x[1], out var set)) x.Members(set);
+        if (x.TryFind<SetValue>(x[1], out var set)) x.WriteMembers(set);
     }
 }
 
 internal sealed class SScan() : ElementScan<SetValue>(
-    187, "set", "SSCAN key cursor [MATCH pattern] [COUNT count]", "Walks over the members of a set in pieces.")
+    187, "set", "SSCAN key cursor [MATCH pattern] [COUNT count]", "Iterates over the members of a set with a cursor.")
 {
     protected override bool HasValues => false;
 }
 
-/// <summary>Sets in replies.</summary>
+/// <summary>Writes sets to replies.</summary>
 internal static class SetReplies
 {
-    public static void Members(this ref Execution x, SetValue set)
+    public static void WriteMembers(this ref Execution x, SetValue set)
     {
         x.ChargeElements(set.Count);
         x.Reply.Set((int)set.Count);

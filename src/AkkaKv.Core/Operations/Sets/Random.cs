@@ -3,9 +3,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Sets;
 
-/// <summary>With a negative count a member may come several times.</summary>
+/// <summary>With a negative count, a member may be returned more than once.</summary>
 internal sealed class SRandMember() : Operation(
-    188, "set", "SRANDMEMBER key [count]", "Returns some members of a set.",
+    188, "set", "SRANDMEMBER key [count]", "Returns random members of a set.",
     CommandFlags.ReadOnly | CommandFlags.Nondeterministic | CommandFlags.Slow, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) =>
@@ -19,12 +19,12 @@ internal sealed class SRandMember() : Operation(
     }
 }
 
-/// <summary>All replicas remove the same members: chance comes from the place of the command in the log.</summary>
+/// <summary>All replicas remove the same members, because the random seed is derived from the command's position in the log.</summary>
 internal sealed class SPop() : Operation(
-    189, "set", "SPOP key [count]", "Removes some members from a set and returns them.", CommandFlags.Write | CommandFlags.Fast,
+    189, "set", "SPOP key [count]", "Removes and returns random members of a set.", CommandFlags.Write | CommandFlags.Fast,
     KeySpec.One)
 {
-    /// <summary>Looks at an element that take as long as removing one.</summary>
+    /// <summary>The cost of removing one member, in elements.</summary>
     private const int WorkOfRemoval = 32;
 
     public override string? Check(RequestArguments arguments) =>
@@ -39,7 +39,7 @@ internal sealed class SPop() : Operation(
         var count = x.Count == 2 ? Math.Min(1, size) : Math.Min(x.Integer(2), size);
         if (x.Count == 3 && count == size)
         {
-            x.Members(set);
+            x.WriteMembers(set);
             x.Write(target, default(SetValue), Math.Min(1, size));
             return;
         }
@@ -50,11 +50,11 @@ internal sealed class SPop() : Operation(
         if (count == 0) return;
 
         var chosen = new DeterministicRandom(x.RandomSeed).NextDistinct(count, size);
-        var (member, place) = (set.Elements.At(chosen[0]), chosen[0]);
+        var (member, position) = (set.Elements.At(chosen[0]), chosen[0]);
         foreach (var number in chosen)
         {
-            if (number - place > ElementReplies.WorkOfLookup) (member, place) = (set.Elements.At(number), number);
-            for (; place < number; place++) member.MoveNext();
+            if (number - position > ElementReplies.WorkOfLookup) (member, position) = (set.Elements.At(number), number);
+            for (; position < number; position++) member.MoveNext();
             x.Reply.Bulk(Names.At(member));
         }
 

@@ -5,37 +5,38 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Sets;
 
-internal enum SetOperation
+internal enum SetOperator
 {
     Union,
     Intersection,
     Difference,
 }
 
-internal sealed class SUnion() : SetRead(190, "SUNION", "Returns what is in any of several sets.", SetOperation.Union);
+internal sealed class SUnion() : SetAlgebraOperation(190, "SUNION", "Returns the union of sets.", SetOperator.Union);
 
-internal sealed class SInter() : SetRead(191, "SINTER", "Returns what is in all of several sets.", SetOperation.Intersection);
+internal sealed class SInter() : SetAlgebraOperation(191, "SINTER", "Returns the intersection of sets.", SetOperator.Intersection);
 
-internal sealed class SDiff() : SetRead(192, "SDIFF", "Returns what is in the first of several sets alone.", SetOperation.Difference);
+internal sealed class SDiff() : SetAlgebraOperation(192, "SDIFF", "Returns the first set minus the others.", SetOperator.Difference);
 
-internal sealed class SUnionStore() : SetStore(193, "SUNIONSTORE", "Stores what is in any of several sets.", SetOperation.Union);
+internal sealed class SUnionStore() : SetAlgebraStoreOperation(193, "SUNIONSTORE", "Stores the union of sets.", SetOperator.Union);
 
-internal sealed class SInterStore() : SetStore(194, "SINTERSTORE", "Stores what is in all of several sets.", SetOperation.Intersection);
+internal sealed class SInterStore()
+    : SetAlgebraStoreOperation(194, "SINTERSTORE", "Stores the intersection of sets.", SetOperator.Intersection);
 
-internal sealed class SDiffStore() : SetStore(
-    195, "SDIFFSTORE", "Stores what is in the first of several sets alone.", SetOperation.Difference);
+internal sealed class SDiffStore() : SetAlgebraStoreOperation(
+    195, "SDIFFSTORE", "Stores the first set minus the others.", SetOperator.Difference);
 
-internal abstract class SetRead(int code, string name, string summary, SetOperation operation) : Operation(
+internal abstract class SetAlgebraOperation(int code, string name, string summary, SetOperator operation) : Operation(
     code, "set", name + " key [key ...]", summary, CommandFlags.ReadOnly, KeySpec.All)
 {
     internal sealed override void Run(ref Execution x)
     {
-        if (x.TryCombine(1, x.Count, operation, out var result)) x.Members(result);
+        if (x.TryCombine(1, x.Count, operation, out var result)) x.WriteMembers(result);
     }
 }
 
-/// <summary>Answers how many members the result has. What the destination held before is gone.</summary>
-internal abstract class SetStore(int code, string name, string summary, SetOperation operation) : Operation(
+/// <summary>Replaces the destination with the result, and replies with its cardinality.</summary>
+internal abstract class SetAlgebraStoreOperation(int code, string name, string summary, SetOperator operation) : Operation(
     code, "set", name + " destination key [key ...]", summary, CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory,
     KeySpec.All with { Roles = KeyRoles.IntoFirst })
 {
@@ -48,7 +49,7 @@ internal abstract class SetStore(int code, string name, string summary, SetOpera
 }
 
 internal sealed class SInterCard() : Operation(
-    196, "set", "SINTERCARD numkeys key [key ...] [LIMIT limit]", "Counts what is in all of several sets.",
+    196, "set", "SINTERCARD numkeys key [key ...] [LIMIT limit]", "Counts the members in the intersection of sets.",
     CommandFlags.ReadOnly | CommandFlags.MovableKeys, new KeySpec(2, 0, 1, CountAt: 1))
 {
     public override string? Check(RequestArguments arguments)
@@ -68,15 +69,18 @@ internal sealed class SInterCard() : Operation(
     {
         var end = 2 + (int)x.Integer(1);
         var limit = end == x.Count || x.Integer(x.Count - 1) == 0 ? long.MaxValue : x.Integer(x.Count - 1);
-        if (x.TryCombine(2, end, SetOperation.Intersection, out var result, limit)) x.Reply.Integer(result.Count);
+        if (x.TryCombine(2, end, SetOperator.Intersection, out var result, limit)) x.Reply.Integer(result.Count);
     }
 }
 
-file static class Combining
+file static class SetCombiner
 {
-    /// <summary>Combines the sets of the keys from one place up to another. On false that is answered.</summary>
+    /// <summary>
+    /// Combines the sets named by the arguments from <paramref name="start"/> up to <paramref name="end"/>. Returns false after writing an
+    /// error reply.
+    /// </summary>
     public static bool TryCombine(
-        this ref Execution x, int start, int end, SetOperation operation, out SetValue result, long limit = long.MaxValue)
+        this ref Execution x, int start, int end, SetOperator operation, out SetValue result, long limit = long.MaxValue)
     {
         result = default;
         var sets = new SetValue[end - start];
@@ -85,15 +89,15 @@ file static class Combining
             if (!x.TryFind(x[i], out sets[i - start])) return false;
         }
 
-        // What all have is in the smallest.
-        if (operation == SetOperation.Intersection) Array.Sort(sets, static (left, right) => left.Count.CompareTo(right.Count));
-        var work = operation == SetOperation.Union ? 0 : SetAlgebra.WorkOf(sets[0], sets.AsSpan(1));
-        for (var i = 0; i < sets.Length && operation == SetOperation.Union; i++) work += SetAlgebra.WorkOfMerge * sets[i].Count;
-        if (operation == SetOperation.Union) work *= BitOperations.Log2((uint)Math.Max(1, sets.Length - 1)) + 1; // Two by two.
+        // An intersection only needs to iterate over the smallest set.
+        if (operation == SetOperator.Intersection) Array.Sort(sets, static (left, right) => left.Count.CompareTo(right.Count));
+        var work = operation == SetOperator.Union ? 0 : SetAlgebra.WorkOf(sets[0], sets.AsSpan(1));
+        for (var i = 0; i < sets.Length && operation == SetOperator.Union; i++) work += SetAlgebra.WorkOfMerge * sets[i].Count;
+        if (operation == SetOperator.Union) work *= BitOperations.Log2((uint)Math.Max(1, sets.Length - 1)) + 1; // Sets merge in pairs.
         if (!x.TryChargeElements(work)) return false;
-        result = operation == SetOperation.Union
+        result = operation == SetOperator.Union
             ? SetAlgebra.Union(sets)
-            : SetAlgebra.Choose(sets[0], sets.AsSpan(1), areInOthers: operation == SetOperation.Intersection, limit);
+            : SetAlgebra.Choose(sets[0], sets.AsSpan(1), areInOthers: operation == SetOperator.Intersection, limit);
         return true;
     }
 }

@@ -4,11 +4,13 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.SortedSets;
 
-internal sealed class ZPopMin() : PopOperation(222, "ZPOPMIN", "Removes and returns the members with the lowest scores.", isMax: false);
+internal sealed class ZPopMin()
+    : SortedSetPopOperation(222, "ZPOPMIN", "Removes and returns the members with the lowest scores.", isMax: false);
 
-internal sealed class ZPopMax() : PopOperation(223, "ZPOPMAX", "Removes and returns the members with the highest scores.", isMax: true);
+internal sealed class ZPopMax()
+    : SortedSetPopOperation(223, "ZPOPMAX", "Removes and returns the members with the highest scores.", isMax: true);
 
-internal abstract class PopOperation(int code, string name, string summary, bool isMax) : Operation(
+internal abstract class SortedSetPopOperation(int code, string name, string summary, bool isMax) : Operation(
     code, "sorted-set", name + " key [count]", summary, CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) =>
@@ -19,30 +21,32 @@ internal abstract class PopOperation(int code, string name, string summary, bool
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set)) return;
-        var stretch = new Stretch(0, set.Count).Limit(0, x.Count == 2 ? 1 : x.Integer(2), isMax);
-        if (!x.TryRemove(target, set, stretch)) return;
-        if (x.Count == 2 && stretch.Count == 1)
+        var range = new Stretch(0, set.Count).Limit(0, x.Count == 2 ? 1 : x.Integer(2), isMax);
+        if (!x.TryRemove(target, set, range)) return;
+        if (x.Count == 2 && range.Count == 1)
         {
-            var place = set.Ranking.Order.At(stretch.Start);
+            var cursor = set.Ranking.Order.At(range.Start);
             x.Reply.Array(2);
-            x.Reply.Bulk(Ranking.NameAt(place));
-            x.Score(SortedSetValue.ScoreAt(place));
+            x.Reply.Bulk(Ranking.NameAt(cursor));
+            x.Score(SortedSetValue.ScoreAt(cursor));
         }
         else
         {
-            x.Members(set, stretch, isMax, hasScores: x.Count == 3);
+            x.WriteMembers(set, range, isMax, hasScores: x.Count == 3);
         }
     }
 }
 
-internal sealed class ZMPop() : PopFromFirst(
+internal sealed class ZMPop() : SortedSetMultiPopOperation(
     224, "ZMPOP numkeys key [key ...] MIN|MAX [COUNT count]",
-    "Removes the members with the lowest or highest scores from the first of several sorted sets that has any, and returns them.",
+    "Pops the members with the lowest or highest scores from the first non-empty sorted set.",
     CommandFlags.None, countAt: 1);
 
-/// <summary>From the first sorted set that is not empty. Answers no array when all are.</summary>
-/// <param name="countAt">Where the client says how many sorted sets there are.</param>
-internal abstract class PopFromFirst(int code, string syntax, string summary, CommandFlags flags, int countAt) : Operation(
+/// <summary>
+/// Base class of ZMPOP and BZMPOP. Pops from the first non-empty sorted set, and replies with a null array if all are empty.
+/// </summary>
+/// <param name="countAt">The argument index of numkeys.</param>
+internal abstract class SortedSetMultiPopOperation(int code, string syntax, string summary, CommandFlags flags, int countAt) : Operation(
     code, "sorted-set", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeySpec(countAt + 1, 0, 1, countAt))
 {
     public override string? Check(RequestArguments arguments)
@@ -64,12 +68,12 @@ internal abstract class PopFromFirst(int code, string syntax, string summary, Co
         {
             if (!x.TryLookupForWrite<SortedSetValue>(x[i], out var target, out var set)) return;
             if (set.IsEmpty) continue;
-            var stretch = new Stretch(0, set.Count).Limit(0, x.Count == end + 1 ? 1 : x.Integer(end + 2), isMax);
+            var range = new Stretch(0, set.Count).Limit(0, x.Count == end + 1 ? 1 : x.Integer(end + 2), isMax);
             x.Event = isMax ? "zpopmax" : "zpopmin";
-            if (!x.TryRemove(target, set, stretch)) return;
+            if (!x.TryRemove(target, set, range)) return;
             x.Reply.Array(2);
             x.Reply.Bulk(x[i]);
-            x.Members(set, stretch, isMax, hasScores: true, isNested: true);
+            x.WriteMembers(set, range, isMax, hasScores: true, isNested: true);
             return;
         }
 
@@ -77,13 +81,15 @@ internal abstract class PopFromFirst(int code, string syntax, string summary, Co
     }
 }
 
-internal static class Removing
+internal static class RankRangeRemoval
 {
-    /// <summary>Takes a stretch out of the set of a key; on false that is too much, and is answered.</summary>
-    public static bool TryRemove(this ref Execution x, scoped in Target target, SortedSetValue set, Stretch stretch)
+    /// <summary>
+    /// Removes a rank range from a sorted set. Returns false after writing an error reply if that exceeds the command's budget.
+    /// </summary>
+    public static bool TryRemove(this ref Execution x, scoped in Target target, SortedSetValue set, Stretch range)
     {
-        if (!x.TryChargeElements(stretch.WorkOfParting(set.Count))) return false;
-        if (stretch.Count > 0) x.Write(target, set.Without(stretch), 1);
+        if (!x.TryChargeElements(range.WorkOfParting(set.Count))) return false;
+        if (range.Count > 0) x.Write(target, set.Without(range), 1);
         return true;
     }
 }

@@ -5,27 +5,30 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.SortedSets;
 
-internal sealed class ZRange() : RangeOperation(
-    210, "ZRANGE key start stop [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]", "Returns a range of members in their order.");
+internal sealed class ZRange() : SortedSetRangeOperation(
+    210, "ZRANGE key start stop [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]",
+    "Returns a range of members by rank, score or name.");
 
-internal sealed class ZRevRange() : RangeOperation(
-    211, "ZREVRANGE key start stop [WITHSCORES]", "The old name of ZRANGE with REV.", RangeKind.Rank, isReversed: true);
+internal sealed class ZRevRange() : SortedSetRangeOperation(
+    211, "ZREVRANGE key start stop [WITHSCORES]", "Older form of ZRANGE with REV.", RangeKind.Rank, isReversed: true);
 
-internal sealed class ZRangeByScore() : RangeOperation(
-    212, "ZRANGEBYSCORE key min max [WITHSCORES] [LIMIT offset count]", "The old name of ZRANGE with BYSCORE.", RangeKind.Score,
+internal sealed class ZRangeByScore() : SortedSetRangeOperation(
+    212, "ZRANGEBYSCORE key min max [WITHSCORES] [LIMIT offset count]", "Older form of ZRANGE with BYSCORE.", RangeKind.Score,
     isReversed: false);
 
-internal sealed class ZRevRangeByScore() : RangeOperation(
-    213, "ZREVRANGEBYSCORE key max min [WITHSCORES] [LIMIT offset count]", "The old name of ZRANGE with BYSCORE and REV.", RangeKind.Score,
+internal sealed class ZRevRangeByScore() : SortedSetRangeOperation(
+    213, "ZREVRANGEBYSCORE key max min [WITHSCORES] [LIMIT offset count]", "Older form of ZRANGE with BYSCORE and REV.",
+    RangeKind.Score,
     isReversed: true);
 
-internal sealed class ZRangeByLex() : RangeOperation(
-    214, "ZRANGEBYLEX key min max [LIMIT offset count]", "The old name of ZRANGE with BYLEX.", RangeKind.Name, isReversed: false);
+internal sealed class ZRangeByLex() : SortedSetRangeOperation(
+    214, "ZRANGEBYLEX key min max [LIMIT offset count]", "Older form of ZRANGE with BYLEX.", RangeKind.Lex, isReversed: false);
 
-internal sealed class ZRevRangeByLex() : RangeOperation(
-    215, "ZREVRANGEBYLEX key max min [LIMIT offset count]", "The old name of ZRANGE with BYLEX and REV.", RangeKind.Name, isReversed: true);
+internal sealed class ZRevRangeByLex() : SortedSetRangeOperation(
+    215, "ZREVRANGEBYLEX key max min [LIMIT offset count]", "Older form of ZRANGE with BYLEX and REV.",
+    RangeKind.Lex, isReversed: true);
 
-internal abstract class RangeOperation(int code, string syntax, string summary, RangeKind? kind = null, bool? isReversed = null)
+internal abstract class SortedSetRangeOperation(int code, string syntax, string summary, RangeKind? kind = null, bool? isReversed = null)
     : Operation(
     code, "sorted-set", syntax, summary, CommandFlags.ReadOnly, KeySpec.One)
 {
@@ -42,11 +45,11 @@ internal abstract class RangeOperation(int code, string syntax, string summary, 
     {
         if (!x.TryFind<SortedSetValue>(x[1], out var set)) return;
         var options = RangeOptions.Read(x.Arguments, 2, kind, isReversed);
-        x.Members(set, options.Find(set, x.Arguments), options.IsReversed, options.HasScores);
+        x.WriteMembers(set, options.Find(set, x.Arguments), options.IsReversed, options.HasScores);
     }
 }
 
-/// <summary>Answers how many members there are. What the destination held before is gone.</summary>
+/// <summary>Replaces the destination with the range, and replies with its cardinality.</summary>
 internal sealed class ZRangeStore() : Operation(
     216, "sorted-set", "ZRANGESTORE destination source min max [BYSCORE|BYLEX] [REV] [LIMIT offset count]", "Stores a range of members.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.Two with { Roles = KeyRoles.IntoFirst })
@@ -56,21 +59,21 @@ internal sealed class ZRangeStore() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<SortedSetValue>(x[2], out var set)) return;
-        var stretch = Read(x.Arguments).Find(set, x.Arguments);
-        if (!x.TryChargeElements(stretch.WorkOfParting(set.Count))) return;
-        x.Replace(x.LookupForWrite(x[1]), set.Part(stretch));
-        x.Reply.Integer(stretch.Count);
+        var range = Read(x.Arguments).Find(set, x.Arguments);
+        if (!x.TryChargeElements(range.WorkOfParting(set.Count))) return;
+        x.Replace(x.LookupForWrite(x[1]), set.Part(range));
+        x.Reply.Integer(range.Count);
     }
 
     private static RangeOptions Read(RequestArguments arguments) => RangeOptions.Read(arguments, 3, null, null, isStored: true);
 }
 
-internal sealed class ZCount() : RangeCount(217, "ZCOUNT", "Counts the members whose scores are between two others.", RangeKind.Score);
+internal sealed class ZCount() : RangeCountOperation(217, "ZCOUNT", "Counts the members in a score range.", RangeKind.Score);
 
-internal sealed class ZLexCount() : RangeCount(
-    218, "ZLEXCOUNT", "Counts the members between two names, where all have one score.", RangeKind.Name);
+internal sealed class ZLexCount() : RangeCountOperation(
+    218, "ZLEXCOUNT", "Counts the members in a lexicographic range.", RangeKind.Lex);
 
-internal abstract class RangeCount(int code, string name, string summary, RangeKind kind) : Operation(
+internal abstract class RangeCountOperation(int code, string name, string summary, RangeKind kind) : Operation(
     code, "sorted-set", name + " key min max", summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) => RangeBounds.Check(kind, arguments[2], arguments[3]);
@@ -81,17 +84,17 @@ internal abstract class RangeCount(int code, string name, string summary, RangeK
     }
 }
 
-internal sealed class ZRemRangeByRank() : RangeRemoval(
-    219, "ZREMRANGEBYRANK key start stop", "Removes the members between two places.", RangeKind.Rank);
+internal sealed class ZRemRangeByRank() : RangeRemoveOperation(
+    219, "ZREMRANGEBYRANK key start stop", "Removes the members in a rank range.", RangeKind.Rank);
 
-internal sealed class ZRemRangeByScore() : RangeRemoval(
-    220, "ZREMRANGEBYSCORE key min max", "Removes the members whose scores are between two others.", RangeKind.Score);
+internal sealed class ZRemRangeByScore() : RangeRemoveOperation(
+    220, "ZREMRANGEBYSCORE key min max", "Removes the members in a score range.", RangeKind.Score);
 
-internal sealed class ZRemRangeByLex() : RangeRemoval(
-    221, "ZREMRANGEBYLEX key min max", "Removes the members between two names, where all have one score.", RangeKind.Name);
+internal sealed class ZRemRangeByLex() : RangeRemoveOperation(
+    221, "ZREMRANGEBYLEX key min max", "Removes the members in a lexicographic range.", RangeKind.Lex);
 
-/// <summary>Answers how many members were removed.</summary>
-internal abstract class RangeRemoval(int code, string syntax, string summary, RangeKind kind) : Operation(
+/// <summary>Replies with the number of members removed.</summary>
+internal abstract class RangeRemoveOperation(int code, string syntax, string summary, RangeKind kind) : Operation(
     code, "sorted-set", syntax, summary, CommandFlags.WriteOnly, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments) => RangeBounds.Check(kind, arguments[2], arguments[3]);
@@ -99,8 +102,8 @@ internal abstract class RangeRemoval(int code, string syntax, string summary, Ra
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set)) return;
-        var stretch = set.Find(kind, x[2], x[3]);
-        if (!x.TryRemove(target, set, stretch)) return;
-        x.Reply.Integer(stretch.Count);
+        var range = set.Find(kind, x[2], x[3]);
+        if (!x.TryRemove(target, set, range)) return;
+        x.Reply.Integer(range.Count);
     }
 }

@@ -3,38 +3,41 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.SortedSets;
 
-/// <summary>What the two bounds of a range are.</summary>
+/// <summary>How the bounds of a range are interpreted.</summary>
 internal enum RangeKind
 {
-    /// <summary>Places in the order; negative ones count from the end.</summary>
+    /// <summary>Ranks. Negative ranks count from the end.</summary>
     Rank,
 
-    /// <summary>Scores, included unless <c>(</c> stands in front.</summary>
+    /// <summary>Scores, inclusive unless prefixed with <c>(</c>.</summary>
     Score,
 
-    /// <summary>Names behind <c>[</c> or, where they are excluded, <c>(</c>; <c>-</c> and <c>+</c> for all.</summary>
-    Name,
+    /// <summary>
+    /// Member names (BYLEX), prefixed with <c>[</c> if inclusive or <c>(</c> if exclusive. <c>-</c> and <c>+</c> are unbounded.
+    /// </summary>
+    Lex,
 }
 
 internal static class RangeBounds
 {
-    /// <summary>What is wrong with two bounds; null when nothing is.</summary>
+    /// <summary>Validates two bounds. Returns the error reply, or null if they are valid.</summary>
     public static string? Check(RangeKind kind, ReadOnlySpan<byte> min, ReadOnlySpan<byte> max) => kind switch
     {
         RangeKind.Score when !TryReadScore(min, out _, out _) || !TryReadScore(max, out _, out _) => "ERR min or max is not a float",
-        RangeKind.Name when !IsName(min) || !IsName(max) => "ERR min or max not valid string range item",
+        RangeKind.Lex when !IsLexBound(min) || !IsLexBound(max) => "ERR min or max not valid string range item",
         RangeKind.Rank when !RespNumber.TryParse(min, out _) || !RespNumber.TryParse(max, out _) => Errors.NotAnInteger,
         _ => null,
     };
 
-    /// <summary>The members between two bounds; none if these are not good.</summary>
-    /// <param name="isReversed">Places are counted from the end.</param>
+    /// <summary>Returns the rank range between two bounds, which is empty if they are invalid.</summary>
+    /// <param name="isReversed">Whether rank bounds count from the highest score.</param>
     public static Stretch Find(
         this SortedSetValue set, RangeKind kind, ReadOnlySpan<byte> min, ReadOnlySpan<byte> max, bool isReversed = false) => kind switch
         {
-            RangeKind.Name => new Stretch(CountBefore(set, min, isEnd: false), CountBefore(set, max, isEnd: true)),
-            RangeKind.Score when TryReadScore(min, out var from, out var isBehind) && TryReadScore(max, out var to, out var isBefore) =>
-                new Stretch(set.CountBelow(from, orEqual: isBehind), set.CountBelow(to, orEqual: !isBefore)),
+            RangeKind.Lex => new Stretch(CountBefore(set, min, isEnd: false), CountBefore(set, max, isEnd: true)),
+            RangeKind.Score when TryReadScore(min, out var from, out var excludesMin)
+                && TryReadScore(max, out var to, out var excludesMax) =>
+                new Stretch(set.CountBelow(from, orEqual: excludesMin), set.CountBelow(to, orEqual: !excludesMax)),
             RangeKind.Rank when RespNumber.TryParse(min, out var first) && RespNumber.TryParse(max, out var last) =>
                 Between(first, last, set.Count, isReversed),
             _ => default,
@@ -55,7 +58,7 @@ internal static class RangeBounds
         var kind => set.CountBefore(bound[1..], orEqual: (kind == '[') == isEnd),
     };
 
-    private static bool IsName(ReadOnlySpan<byte> bound) =>
+    private static bool IsLexBound(ReadOnlySpan<byte> bound) =>
         !bound.IsEmpty && (bound[0] is (byte)'[' or (byte)'(' || (bound.Length == 1 && bound[0] is (byte)'-' or (byte)'+'));
 
     private static bool TryReadScore(ReadOnlySpan<byte> bound, out double score, out bool isExcluded)

@@ -3,7 +3,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.SortedSets;
 
-/// <summary>The bounds and the options of ZRANGE and its kin.</summary>
+/// <summary>The bounds and options of the ZRANGE family.</summary>
 internal struct RangeOptions
 {
     private int _min;
@@ -13,18 +13,19 @@ internal struct RangeOptions
 
     public RangeKind Kind { get; private set; }
 
-    /// <summary>From the highest to the lowest.</summary>
+    /// <summary>True if the order is from highest to lowest.</summary>
     public bool IsReversed { get; private set; }
 
     public bool HasScores { get; private set; }
 
-    /// <summary>What is wrong; null when nothing is.</summary>
+    /// <summary>The error reply, or null if the options are valid.</summary>
     public string? Error { get; private set; }
 
-    /// <param name="at">Place of the first bound.</param>
-    /// <param name="kind">Null where the client says it.</param>
-    /// <param name="isReversed">Null where the client says it.</param>
-    /// <param name="isStored">There is no reply that could have scores.</param>
+    /// <summary>Parses the bounds and options.</summary>
+    /// <param name="at">The argument index of the first bound.</param>
+    /// <param name="kind">The kind that the command implies; null if an option selects it.</param>
+    /// <param name="isReversed">The direction that the command implies; null if REV selects it.</param>
+    /// <param name="isStored">Whether the result is stored, which rules out WITHSCORES.</param>
     public static RangeOptions Read(RequestArguments arguments, int at, RangeKind? kind, bool? isReversed, bool isStored = false)
     {
         var options = new RangeOptions { _count = -1 };
@@ -32,7 +33,7 @@ internal struct RangeOptions
         {
             if (!isStored && arguments.Is(i, "WITHSCORES"u8)) options.HasScores = true;
             else if (isReversed is null && arguments.Is(i, "REV"u8)) isReversed = true;
-            else if (kind is null && arguments.Is(i, "BYLEX"u8)) kind = RangeKind.Name;
+            else if (kind is null && arguments.Is(i, "BYLEX"u8)) kind = RangeKind.Lex;
             else if (kind is null && arguments.Is(i, "BYSCORE"u8)) kind = RangeKind.Score;
             else if (!arguments.Is(i, "LIMIT"u8) || i + 2 >= arguments.Count) options.Error = Errors.Syntax;
             else if (!options.TryLimit(arguments[++i], arguments[++i])) options.Error = Errors.NotAnInteger;
@@ -44,7 +45,7 @@ internal struct RangeOptions
         options.Error ??=
             options._count != -1 && options.Kind == RangeKind.Rank
                 ? "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX"
-            : options.HasScores && options.Kind == RangeKind.Name
+            : options.HasScores && options.Kind == RangeKind.Lex
                 ? "ERR syntax error, WITHSCORES not supported in combination with BYLEX"
             : RangeBounds.Check(options.Kind, arguments[options._min], arguments[options._max]);
         return options;
@@ -52,8 +53,8 @@ internal struct RangeOptions
 
     public readonly Stretch Find(SortedSetValue set, RequestArguments arguments)
     {
-        var stretch = set.Find(Kind, arguments[_min], arguments[_max], IsReversed);
-        return Kind == RangeKind.Rank ? stretch : stretch.Limit(_offset, _count, IsReversed);
+        var range = set.Find(Kind, arguments[_min], arguments[_max], IsReversed);
+        return Kind == RangeKind.Rank ? range : range.Limit(_offset, _count, IsReversed);
     }
 
     private bool TryLimit(ReadOnlySpan<byte> offset, ReadOnlySpan<byte> count) =>

@@ -19,7 +19,7 @@ internal sealed class ZScore() : Operation(
 {
     internal override void Run(ref Execution x)
     {
-        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.ScoreOf(set, x[2]);
+        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.WriteScoreOf(set, x[2]);
     }
 }
 
@@ -31,13 +31,13 @@ internal sealed class ZMScore() : Operation(
     {
         if (!x.TryFind<SortedSetValue>(x[1], out var set)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count; i++) x.ScoreOf(set, x[i]);
+        for (var i = 2; i < x.Count; i++) x.WriteScoreOf(set, x[i]);
     }
 }
 
-internal sealed class ZRank() : RankOperation(206, "ZRANK", "Returns how many members have less than a member.", isReversed: false);
+internal sealed class ZRank() : RankOperation(206, "ZRANK", "Returns a member's rank, lowest score first.", isReversed: false);
 
-internal sealed class ZRevRank() : RankOperation(207, "ZREVRANK", "Returns how many members have more than a member.", isReversed: true);
+internal sealed class ZRevRank() : RankOperation(207, "ZREVRANK", "Returns a member's rank, highest score first.", isReversed: true);
 
 internal abstract class RankOperation(int code, string name, string summary, bool isReversed) : Operation(
     code, "sorted-set", name + " key member [WITHSCORE]", summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost,
@@ -61,28 +61,28 @@ internal abstract class RankOperation(int code, string name, string summary, boo
 
         if (x.Count == 4) x.Reply.Array(2);
         x.Reply.Integer(isReversed ? set.Count - 1 - rank : rank);
-        if (x.Count == 4) x.ScoreOf(set, x[2]);
+        if (x.Count == 4) x.WriteScoreOf(set, x[2]);
     }
 }
 
-/// <summary>With a negative count a member may come several times.</summary>
+/// <summary>With a negative count, a member may be returned more than once.</summary>
 internal sealed class ZRandMember() : Operation(
-    208, "sorted-set", "ZRANDMEMBER key [count [WITHSCORES]]", "Returns some members of a sorted set.",
+    208, "sorted-set", "ZRANDMEMBER key [count [WITHSCORES]]", "Returns random members of a sorted set.",
     CommandFlags.ReadOnly | CommandFlags.Nondeterministic | CommandFlags.Slow, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments) => DeterministicRandom.CheckCountWith(arguments, "WITHSCORES"u8);
 
     internal override void Run(ref Execution x)
     {
-        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.RandomElements(set.Elements, liveIndexes: null, SortedSetReplies.ScoreAt);
+        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.RandomElements(set.Elements, liveIndexes: null, SortedSetReplies.WriteScoreAt);
     }
 }
 
 internal sealed class ZScan() : ElementScan<SortedSetValue>(
-    209, "sorted-set", "ZSCAN key cursor [MATCH pattern] [COUNT count] [NOSCORES]", "Walks over the members of a sorted set in pieces.",
+    209, "sorted-set", "ZSCAN key cursor [MATCH pattern] [COUNT count] [NOSCORES]", "Iterates over a sorted set with a cursor.",
     "NOSCORES")
 {
-    /// <summary>A text in both versions of the protocol.</summary>
+    /// <summary>Writes the score as a bulk string, in RESP3 as well as RESP2.</summary>
     protected override void WriteValue(ref Execution x, in Place position)
     {
         Span<byte> text = stackalloc byte[RespDouble.CharsMax];
@@ -90,42 +90,42 @@ internal sealed class ZScan() : ElementScan<SortedSetValue>(
     }
 }
 
-/// <summary>Sorted sets in replies.</summary>
+/// <summary>Writes members and scores to replies.</summary>
 internal static class SortedSetReplies
 {
-    /// <summary>The score of a member, or nil when it is not there.</summary>
-    public static void ScoreOf(this ref Execution x, SortedSetValue set, scoped ReadOnlySpan<byte> member)
+    /// <summary>Writes the score of a member, or nil if the member is missing.</summary>
+    public static void WriteScoreOf(this ref Execution x, SortedSetValue set, scoped ReadOnlySpan<byte> member)
     {
         if (set.TryGetScore(member, out var score)) x.Score(score);
         else x.Reply.Null();
     }
 
-    /// <summary>The score of the member that stands at a place among the elements.</summary>
-    public static void ScoreAt(ref Execution x, in Place place) => x.Score(SortedSetValue.ScoreOfElement(place));
+    /// <summary>Writes the score of the member at a cursor into the set's elements.</summary>
+    public static void WriteScoreAt(ref Execution x, in Place cursor) => x.Score(SortedSetValue.ScoreOfElement(cursor));
 
-    /// <summary>Answers the members of a stretch in their order, or in the opposite one.</summary>
-    /// <param name="isNested">Each stands with its score in an array of its own also in RESP2.</param>
-    public static void Members(
-        this ref Execution x, SortedSetValue set, Stretch stretch, bool isReversed, bool hasScores, bool isNested = false)
+    /// <summary>Writes the members of a rank range in ascending or descending order.</summary>
+    /// <param name="isNested">Whether each member and its score form their own array, even in RESP2.</param>
+    public static void WriteMembers(
+        this ref Execution x, SortedSetValue set, Stretch range, bool isReversed, bool hasScores, bool isNested = false)
     {
-        x.ChargeElements(stretch.Count);
-        if (hasScores && !isNested) x.Reply.Pairs((int)stretch.Count);
-        else x.Reply.Array((int)stretch.Count);
-        var place = set.Ranking.Order.At(isReversed ? stretch.End - 1 : stretch.Start);
+        x.ChargeElements(range.Count);
+        if (hasScores && !isNested) x.Reply.Pairs((int)range.Count);
+        else x.Reply.Array((int)range.Count);
+        var cursor = set.Ranking.Order.At(isReversed ? range.End - 1 : range.Start);
         if (!isReversed && !hasScores && !isNested)
         {
-            x.Bulks(place, stretch.Count, Ranking.NumberBytes);
+            x.Bulks(cursor, range.Count, Ranking.NumberBytes);
             return;
         }
 
-        for (var left = stretch.Count; left > 0 && !x.IsOverBudget; left--)
+        for (var left = range.Count; left > 0 && !x.IsOverBudget; left--)
         {
             if (isNested) x.Reply.Array(2);
             else if (hasScores) x.Reply.Pair();
-            x.Reply.Bulk(Ranking.NameAt(place));
-            if (hasScores) x.Score(SortedSetValue.ScoreAt(place));
-            if (isReversed) place.MovePrevious();
-            else place.MoveNext();
+            x.Reply.Bulk(Ranking.NameAt(cursor));
+            if (hasScores) x.Score(SortedSetValue.ScoreAt(cursor));
+            if (isReversed) cursor.MovePrevious();
+            else cursor.MoveNext();
         }
     }
 }

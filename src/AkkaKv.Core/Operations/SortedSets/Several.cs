@@ -5,30 +5,31 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.SortedSets;
 
-internal sealed class ZUnion() : SeveralRead(
-    225, "ZUNION", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Returns what is in any of several sorted sets.",
-    Combination.Union);
+internal sealed class ZUnion() : SortedSetAlgebraOperation(
+    225, "ZUNION", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Returns the union of sorted sets.",
+    SortedSetOperator.Union);
 
-internal sealed class ZInter() : SeveralRead(
-    226, "ZINTER", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Returns what is in all of several sorted sets.",
-    Combination.Intersection);
+internal sealed class ZInter() : SortedSetAlgebraOperation(
+    226, "ZINTER", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Returns the intersection of sorted sets.",
+    SortedSetOperator.Intersection);
 
-internal sealed class ZDiff() : SeveralRead(
-    227, "ZDIFF", "", "Returns what is in the first of several sorted sets alone.", Combination.Difference);
+internal sealed class ZDiff() : SortedSetAlgebraOperation(
+    227, "ZDIFF", "", "Returns the first sorted set minus the others.", SortedSetOperator.Difference);
 
-internal sealed class ZUnionStore() : SeveralStore(
-    228, "ZUNIONSTORE", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Stores what is in any of several sorted sets.",
-    Combination.Union);
+internal sealed class ZUnionStore() : SortedSetAlgebraStoreOperation(
+    228, "ZUNIONSTORE", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Stores the union of sorted sets.",
+    SortedSetOperator.Union);
 
-internal sealed class ZInterStore() : SeveralStore(
-    229, "ZINTERSTORE", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Stores what is in all of several sorted sets.",
-    Combination.Intersection);
+internal sealed class ZInterStore() : SortedSetAlgebraStoreOperation(
+    229, "ZINTERSTORE", " [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]", "Stores the intersection of sorted sets.",
+    SortedSetOperator.Intersection);
 
-internal sealed class ZDiffStore() : SeveralStore(
-    230, "ZDIFFSTORE", "", "Stores what is in the first of several sorted sets alone.", Combination.Difference);
+internal sealed class ZDiffStore() : SortedSetAlgebraStoreOperation(
+    230, "ZDIFFSTORE", "", "Stores the first sorted set minus the others.", SortedSetOperator.Difference);
 
-/// <summary>Any of them may be plain sets, whose members all have the score 1.</summary>
-internal abstract class SeveralRead(int code, string name, string options, string summary, Combination combination) : Operation(
+/// <summary>Base class of ZUNION, ZINTER and ZDIFF. An input may be a plain set, whose members have the score 1.</summary>
+internal abstract class SortedSetAlgebraOperation(int code, string name, string options, string summary, SortedSetOperator combination)
+    : Operation(
     code, "sorted-set", $"{name} numkeys key [key ...]{options} [WITHSCORES]", summary, CommandFlags.ReadOnly | CommandFlags.MovableKeys,
     new KeySpec(2, 0, 1, CountAt: 1))
 {
@@ -39,14 +40,16 @@ internal abstract class SeveralRead(int code, string name, string options, strin
         var options = Read(x.Arguments);
         if (!x.TryCombine(options, combination, out var members)) return;
         var result = new SortedSetValue(Ranking.Of(members));
-        x.Members(result, new Stretch(0, result.Count), isReversed: false, options.HasScores);
+        x.WriteMembers(result, new Stretch(0, result.Count), isReversed: false, options.HasScores);
     }
 
-    private SeveralOptions Read(RequestArguments arguments) => SeveralOptions.Read(arguments, 1, Name, combination, isStored: false);
+    private SortedSetAlgebraOptions Read(RequestArguments arguments) =>
+        SortedSetAlgebraOptions.Read(arguments, 1, Name, combination, isStored: false);
 }
 
-/// <summary>Answers how many members the result has. What the destination held before is gone.</summary>
-internal abstract class SeveralStore(int code, string name, string options, string summary, Combination combination) : Operation(
+/// <summary>Replaces the destination with the result, and replies with its cardinality.</summary>
+internal abstract class SortedSetAlgebraStoreOperation(int code, string name, string options, string summary, SortedSetOperator combination)
+    : Operation(
     code, "sorted-set", $"{name} destination numkeys key [key ...]{options}", summary,
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.MovableKeys, new KeySpec(3, 0, 1, CountAt: 2) { Destination = 1 })
 {
@@ -59,34 +62,35 @@ internal abstract class SeveralStore(int code, string name, string options, stri
         x.Reply.Integer(members.Count);
     }
 
-    private SeveralOptions Read(RequestArguments arguments) => SeveralOptions.Read(arguments, 2, Name, combination, isStored: true);
+    private SortedSetAlgebraOptions Read(RequestArguments arguments) =>
+        SortedSetAlgebraOptions.Read(arguments, 2, Name, combination, isStored: true);
 }
 
 internal sealed class ZInterCard() : Operation(
-    231, "sorted-set", "ZINTERCARD numkeys key [key ...] [LIMIT limit]", "Counts what is in all of several sorted sets.",
+    231, "sorted-set", "ZINTERCARD numkeys key [key ...] [LIMIT limit]", "Counts the members in the intersection of sorted sets.",
     CommandFlags.ReadOnly | CommandFlags.MovableKeys, new KeySpec(2, 0, 1, CountAt: 1))
 {
     public override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {
-        if (x.TryCombine(Read(x.Arguments), Combination.Count, out var members)) x.Reply.Integer(members.Count);
+        if (x.TryCombine(Read(x.Arguments), SortedSetOperator.Count, out var members)) x.Reply.Integer(members.Count);
     }
 
-    private SeveralOptions Read(RequestArguments arguments) =>
-        SeveralOptions.Read(arguments, 1, Name, Combination.Count, isStored: false);
+    private SortedSetAlgebraOptions Read(RequestArguments arguments) =>
+        SortedSetAlgebraOptions.Read(arguments, 1, Name, SortedSetOperator.Count, isStored: false);
 }
 
-file static class Combining
+file static class SortedSetCombiner
 {
-    /// <summary>Looks at an element that it takes to bring one into the order of scores.</summary>
+    /// <summary>The cost of inserting one member into the score index, in elements.</summary>
     private const int WorkOfOrder = 16;
 
-    /// <summary>Looks at an element that it takes to open one more set.</summary>
+    /// <summary>The fixed cost of each input set, in elements.</summary>
     private const int WorkOfSet = 64;
 
-    /// <summary>Combines the sets that a good request names. On false that is answered.</summary>
-    public static bool TryCombine(this ref Execution x, in SeveralOptions options, Combination combination, out Tree result)
+    /// <summary>Combines the sets of a validated request. Returns false after writing an error reply.</summary>
+    public static bool TryCombine(this ref Execution x, in SortedSetAlgebraOptions options, SortedSetOperator combination, out Tree result)
     {
         result = default;
         if (!x.TryChargeElements(WorkOfSet * (long)options.Count)) return false;
@@ -106,24 +110,24 @@ file static class Combining
             };
         }
 
-        // What all have is in the smallest, and Redis adds scores in this order.
-        if (combination != Combination.Difference) sets = [.. sets.OrderBy(static set => set.Elements.Count)];
+        // An intersection only needs to iterate over the smallest set, and Redis also sums scores in this order.
+        if (combination != SortedSetOperator.Difference) sets = [.. sets.OrderBy(static set => set.Elements.Count)];
         var (first, others) = (new SetValue(sets[0].Elements), sets.Skip(1).Select(static set => new SetValue(set.Elements)).ToArray());
         if (!x.TryChargeElements(WorkOf(sets, first, others, combination))) return false;
         result = combination switch
         {
-            Combination.Union => ScoreAlgebra.Union(sets, options.Aggregate),
-            Combination.Intersection => ScoreAlgebra.Intersection(sets, options.Aggregate),
-            Combination.Count => SetAlgebra.Choose(first, others, areInOthers: true, options.Limit).Elements,
+            SortedSetOperator.Union => ScoreAlgebra.Union(sets, options.Aggregate),
+            SortedSetOperator.Intersection => ScoreAlgebra.Intersection(sets, options.Aggregate),
+            SortedSetOperator.Count => SetAlgebra.Choose(first, others, areInOthers: true, options.Limit).Elements,
             _ => ScoreAlgebra.Union([new WeightedSet(SetAlgebra.Choose(first, others, areInOthers: false).Elements, 1)], Aggregate.Sum),
         };
         return true;
     }
 
-    private static long WorkOf(WeightedSet[] sets, SetValue first, SetValue[] others, Combination combination)
+    private static long WorkOf(WeightedSet[] sets, SetValue first, SetValue[] others, SortedSetOperator combination)
     {
-        if (combination == Combination.Count) return SetAlgebra.WorkOf(first, others);
-        if (combination != Combination.Union) return SetAlgebra.WorkOf(first, others) + (WorkOfOrder * first.Count);
+        if (combination == SortedSetOperator.Count) return SetAlgebra.WorkOf(first, others);
+        if (combination != SortedSetOperator.Union) return SetAlgebra.WorkOf(first, others) + (WorkOfOrder * first.Count);
         var rounds = BitOperations.Log2((uint)sets.Length) + 1;
         return sets.Sum(static set => set.Elements.Count) * ((SetAlgebra.WorkOfMerge * rounds) + WorkOfOrder);
     }

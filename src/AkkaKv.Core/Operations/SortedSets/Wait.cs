@@ -4,14 +4,14 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.SortedSets;
 
-internal sealed class BZPopMin() : PopOrWait(
-    240, "BZPOPMIN", "Removes the member with the lowest score from the first sorted set that has any, or waits for one.", isMax: false);
+internal sealed class BZPopMin() : BlockingSortedSetPopOperation(
+    240, "BZPOPMIN", "Pops the lowest-scored member of the first non-empty sorted set; blocks if all are empty.", isMax: false);
 
-internal sealed class BZPopMax() : PopOrWait(
-    241, "BZPOPMAX", "Removes the member with the highest score from the first sorted set that has any, or waits for one.", isMax: true);
+internal sealed class BZPopMax() : BlockingSortedSetPopOperation(
+    241, "BZPOPMAX", "Pops the highest-scored member of the first non-empty sorted set; blocks if all are empty.", isMax: true);
 
-/// <summary>Answers the name of the sorted set, the member and its score.</summary>
-internal abstract class PopOrWait(int code, string name, string summary, bool isMax) : Operation(
+/// <summary>Base class of BZPOPMIN and BZPOPMAX. Replies with the key, the member and its score.</summary>
+internal abstract class BlockingSortedSetPopOperation(int code, string name, string summary, bool isMax) : Operation(
     code, "sorted-set", name + " key [key ...] timeout", summary, CommandFlags.Write | CommandFlags.Fast | CommandFlags.Blocking,
     new KeySpec(1, -2, 1)), IBlockingCommand
 {
@@ -29,14 +29,14 @@ internal abstract class PopOrWait(int code, string name, string summary, bool is
         {
             if (!x.TryLookupForWrite<SortedSetValue>(x[i], out var target, out var set)) return;
             if (set.IsEmpty) continue;
-            var stretch = new Stretch(0, set.Count).Limit(0, 1, isMax);
-            var place = set.Ranking.Order.At(stretch.Start);
+            var range = new Stretch(0, set.Count).Limit(0, 1, isMax);
+            var cursor = set.Ranking.Order.At(range.Start);
             x.Event = isMax ? "zpopmax" : "zpopmin";
-            if (!x.TryRemove(target, set, stretch)) return;
+            if (!x.TryRemove(target, set, range)) return;
             x.Reply.Array(3);
             x.Reply.Bulk(x[i]);
-            x.Reply.Bulk(Ranking.NameAt(place));
-            x.Score(SortedSetValue.ScoreAt(place));
+            x.Reply.Bulk(Ranking.NameAt(cursor));
+            x.Score(SortedSetValue.ScoreAt(cursor));
             return;
         }
 
@@ -44,9 +44,9 @@ internal abstract class PopOrWait(int code, string name, string summary, bool is
     }
 }
 
-internal sealed class BZMPop() : PopFromFirst(
+internal sealed class BZMPop() : SortedSetMultiPopOperation(
     242, "BZMPOP timeout numkeys key [key ...] MIN|MAX [COUNT count]",
-    "Removes the members with the lowest or highest scores from the first of several sorted sets that has any, or waits for some.",
+    "Pops members by score from the first non-empty sorted set; blocks if all are empty.",
     CommandFlags.Blocking, countAt: 2), IBlockingCommand
 {
     public ItemType ReadyType => ItemType.SortedSet;

@@ -11,70 +11,72 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Streams;
 
 /// <summary>
-/// The log as a stream that clients read under the name <see cref="Name"/>: each command that has changed something is an entry. Its id is
-/// the index of the log's entry and the command's number there, so it means the same on every server. docs/changes.md says what is in it.
+/// Exposes the log as a stream that clients read under the key <see cref="Name"/>. Each command that changed data is one stream entry. Its
+/// id is the log index and the command's number within that log entry, so ids are the same on every server. docs/changes.md describes the
+/// fields.
 /// </summary>
-/// <remarks>Callable from any thread that may read files.</remarks>
-/// <param name="state">The state of this server.</param>
-/// <param name="log">Its log.</param>
+/// <remarks>May be used on any thread that is allowed to read files.</remarks>
+/// <param name="state">This server's state.</param>
+/// <param name="log">This server's log.</param>
 public sealed class ChangeLog(KeyValueState state, ILogView log)
 {
-    public const string NotHere =
+    public const string UnsupportedRead =
         "ERR akkakv:changes is the log of all changes; read it with XREAD or XRANGE, alone and outside of transactions";
-    public const string NotWritten = "ERR akkakv:changes is the log of all changes; nobody else writes to it";
+    public const string ReadOnlyError = "ERR akkakv:changes is the log of all changes; nobody else writes to it";
 
-    /// <summary>Of the log at a time.</summary>
-    private const int PieceBytes = 256 * 1024;
+    /// <summary>The number of bytes read from the log at a time.</summary>
+    private const int ChunkBytes = 256 * 1024;
 
-    /// <summary>A reply has as many changes as fit in here, and one at least.</summary>
+    /// <summary>The size at which a reply stops growing. A reply can always hold one change.</summary>
     private const int ReplyBytesTarget = 1024 * 1024;
 
-    /// <summary>How much is looked through in one go, where nothing is found.</summary>
-    private const int LookBytesMax = 16 * 1024 * 1024;
+    /// <summary>The number of log bytes scanned before a search yields to other clients.</summary>
+    private const int ScanBytesMax = 16 * 1024 * 1024;
 
     private readonly OperationReader _reader = new();
     private readonly OperationReader _queuedReader = new();
-    private readonly List<Found> _found = [];
+    private readonly List<ChangeRecord> _found = [];
     private long _bytes;
 
     public static ReadOnlySpan<byte> Name => "akkakv:changes"u8;
 
-    /// <summary>True for a read of the log: it belongs to a thread that may read files.</summary>
+    /// <summary>Returns true if the request reads the change log. It must then run on a thread that may read files.</summary>
     public static bool IsReadBy(CommandSpec command, RequestArguments arguments) =>
-        command is ILogReading && command.Keys.FirstIn(arguments) is var key && key < arguments.Count && arguments[key].SequenceEqual(Name);
+        command is IChangeLogCommand && command.Keys.FirstIn(arguments) is var key && key < arguments.Count
+            && arguments[key].SequenceEqual(Name);
 
-    /// <summary>The id behind all that there is.</summary>
+    /// <summary>Returns an id that follows all changes applied so far.</summary>
     internal static byte[] EndOf(KeyValueState state) =>
         new StreamId((ulong)state.AppliedIndex.Value, ulong.MaxValue).Format(stackalloc byte[StreamId.TextMax]).ToArray();
 
-    /// <summary>Finds changes behind an id.</summary>
-    /// <param name="after">The id.</param>
-    /// <param name="last">The last one that is wanted.</param>
-    /// <param name="countMax">How many.</param>
-    /// <param name="seen">Up to where there are none beside those that were found.</param>
-    /// <returns>What is wrong; null when nothing is.</returns>
+    /// <summary>Collects the changes after an id.</summary>
+    /// <param name="after">The exclusive lower bound.</param>
+    /// <param name="last">The inclusive upper bound.</param>
+    /// <param name="countMax">The maximum number of changes.</param>
+    /// <param name="seen">The id up to which all changes have been collected.</param>
+    /// <returns>The error reply, or null on success.</returns>
     internal string? Find(StreamId after, StreamId last, long countMax, out StreamId seen)
     {
         (seen, IsAtEnd) = (after, true);
         var end = LogIndex.Min(state.AppliedIndex, new LogIndex((long)Math.Min(last.Time, long.MaxValue)));
-        if (FirstToRead(after) is not { } next) return Gone();
-        for (var looked = 0L; next <= end && !IsEnough(countMax);)
+        if (FirstToRead(after) is not { } next) return CompactedError();
+        for (var scannedBytes = 0L; next <= end && !IsEnough(countMax);)
         {
-            if (looked >= LookBytesMax)
+            if (scannedBytes >= ScanBytesMax)
             {
                 IsAtEnd = _found.Count > 0;
                 return null;
             }
 
-            var entries = log.Read(next, PieceBytes);
-            if (entries.Count == 0) return IsOnItsWay(next) ? Wait() : _found.Count > 0 ? null : Gone();
+            var entries = log.Read(next, ChunkBytes);
+            if (entries.Count == 0) return IsRetained(next) ? RetryLater() : _found.Count > 0 ? null : CompactedError();
             foreach (var entry in entries)
             {
                 if (entry.Index > end || IsEnough(countMax)) break;
-                if (!state.Outcomes.TryFind(entry.Position, out var idle)) return Wait(); // It is undone, and soon another one is there.
-                Look(entry, idle, after, last, countMax);
+                if (!state.Outcomes.TryFind(entry.Position, out var idle)) return RetryLater(); // The entry is being replaced.
+                Collect(entry, idle, after, last, countMax);
                 if (!IsEnough(countMax)) seen = new StreamId((ulong)entry.Index.Value, ulong.MaxValue);
-                looked += entry.EncodedLength;
+                scannedBytes += entry.EncodedLength;
                 next = entry.Index.Next;
             }
         }
@@ -82,25 +84,27 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
         return null;
     }
 
-    /// <summary>How many were found.</summary>
+    /// <summary>The number of changes collected.</summary>
     internal int Count => _found.Count;
 
-    /// <summary>False when nothing was found so far, and others should have their turn before the search goes on.</summary>
+    /// <summary>
+    /// False if the search reached its scan limit without a result. It then continues after other clients have been served.
+    /// </summary>
     public bool IsAtEnd { get; private set; } = true;
 
-    /// <summary>There is more, and a moment later it will be on this server's disk.</summary>
-    public bool IsEarly { get; private set; }
+    /// <summary>True if the next change has been applied but is not yet readable from this server's disk.</summary>
+    public bool IsAwaitingDisk { get; private set; }
 
-    /// <summary>That of the last change.</summary>
+    /// <summary>The id of the most recent change.</summary>
     internal StreamId LastId => IdOf(state.Outcomes.Last);
 
-    /// <summary>Where the log begins.</summary>
+    /// <summary>The id at which the retained log begins.</summary>
     internal StreamId FirstId =>
         new((ulong)LogIndex.Max(log.First ?? state.AppliedIndex.Next, state.Outcomes.First).Value, 0);
 
-    /// <summary>Writes what was found.</summary>
-    /// <param name="reply">Where to.</param>
-    /// <param name="replyBytesMax">A change that is longer comes without its request.</param>
+    /// <summary>Writes the collected changes.</summary>
+    /// <param name="reply">The reply to write to.</param>
+    /// <param name="replyBytesMax">The reply size limit. A change that would exceed it is written without its request.</param>
     internal void WriteTo(ReplyWriter reply, int replyBytesMax)
     {
         reply.Array(_found.Count);
@@ -109,16 +113,16 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
 
     private bool IsEnough(long countMax) => _found.Count >= countMax || _bytes >= ReplyBytesTarget;
 
-    /// <summary>What was applied may be on the disk a moment later.</summary>
-    private bool IsOnItsWay(LogIndex index) => log.First is not { } first || index >= first;
+    /// <summary>Returns true if the entry has not been compacted. An entry can be applied shortly before it reaches the disk.</summary>
+    private bool IsRetained(LogIndex index) => log.First is not { } first || index >= first;
 
-    private string? Wait()
+    private string? RetryLater()
     {
-        IsEarly = _found.Count == 0;
+        IsAwaitingDisk = _found.Count == 0;
         return null;
     }
 
-    /// <summary>The entry that has the next change; null when it is not there any more.</summary>
+    /// <summary>Returns the index of the log entry to read next, or null if it is no longer retained.</summary>
     private LogIndex? FirstToRead(StreamId after)
     {
         var outcomes = state.Outcomes;
@@ -131,40 +135,40 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
         return IdOf(start.Last) <= after && first <= start.After.Next ? start.After.Next : null;
     }
 
-    private string Gone() => string.Create(
+    private string CompactedError() => string.Create(
         CultureInfo.InvariantCulture,
         $"GONE not all changes behind this id are in this server's log any more: it begins at {FirstId.Time}-0; read the data anew");
 
     private static StreamId IdOf(Change change) => new((ulong)change.Index.Value, (ulong)change.Number);
 
-    private void Look(Entry entry, ReadOnlySpan<Run> idle, StreamId after, StreamId last, long countMax)
+    private void Collect(Entry entry, ReadOnlySpan<Run> idle, StreamId after, StreamId last, long countMax)
     {
         if (entry.Kind == EntryKind.Barrier) return;
         var payload = KeyValueState.RequestsOf(entry);
-        var rest = payload.Span;
+        var remaining = payload.Span;
         var number = 0;
-        while (!rest.IsEmpty)
+        while (!remaining.IsEmpty)
         {
-            Invariant.Holds(RequestCodec.TryRead(ref rest, out var request));
+            Invariant.Holds(RequestCodec.TryRead(ref remaining, out var request));
             var commands = request.Commands;
             while (!commands.IsEmpty)
             {
                 var begin = commands;
                 Invariant.Holds(_reader.TryRead(ref commands, out var command));
-                Look(entry, payload, begin[..^commands.Length], ref number, ref idle, after, last, countMax);
+                Collect(entry, payload, begin[..^commands.Length], ref number, ref idle, after, last, countMax);
                 if (command.Operation is not Transaction) continue;
                 var queued = Transaction.CommandsOf(command.Arguments);
                 while (!queued.IsEmpty)
                 {
                     begin = queued;
                     Invariant.Holds(_queuedReader.TryRead(ref queued, out _));
-                    Look(entry, payload, begin[..^queued.Length], ref number, ref idle, after, last, countMax);
+                    Collect(entry, payload, begin[..^queued.Length], ref number, ref idle, after, last, countMax);
                 }
             }
         }
     }
 
-    private void Look(
+    private void Collect(
         Entry entry, ReadOnlyMemory<byte> payload, ReadOnlySpan<byte> command, ref int number, ref ReadOnlySpan<Run> idle, StreamId after,
         StreamId last, long countMax)
     {
@@ -173,27 +177,27 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
         var isIdle = !idle.IsEmpty && idle[0].Begin < number;
         if (isIdle || id <= after || id > last || IsEnough(countMax)) return;
         var offset = (int)Unsafe.ByteOffset(ref MemoryMarshal.GetReference(payload.Span), ref MemoryMarshal.GetReference(command));
-        _found.Add(new Found(id, entry.Stamp, payload.Slice(offset, command.Length)));
+        _found.Add(new ChangeRecord(id, entry.Stamp, payload.Slice(offset, command.Length)));
         _bytes += command.Length;
     }
 
-    private void Write(ReplyWriter reply, Found found, int replyBytesMax)
+    private void Write(ReplyWriter reply, ChangeRecord found, int replyBytesMax)
     {
         var bytes = found.Command.Span;
         Invariant.Holds(_reader.TryRead(ref bytes, out var command));
         var operation = command.Operation;
         var arguments = command.Arguments;
-        var places = operation.Keys;
-        var (first, last, target) = (places.FirstIn(arguments), places.LastIn(arguments), places.DestinationIn(arguments));
-        var keys = (first == 0 || last < first ? 0 : ((last - first) / places.Step) + 1) + (target > 0 ? 1 : 0);
+        var keySpec = operation.Keys;
+        var (first, last, target) = (keySpec.FirstIn(arguments), keySpec.LastIn(arguments), keySpec.DestinationIn(arguments));
+        var keys = (first == 0 || last < first ? 0 : ((last - first) / keySpec.Step) + 1) + (target > 0 ? 1 : 0);
         var hasRequest = !operation.Is(CommandFlags.Internal | CommandFlags.Composed) && 2L * found.Command.Length < replyBytesMax;
         reply.Array(2);
-        reply.Id(found.Id);
+        reply.WriteId(found.Id);
         reply.Array(2 * (3 + keys + (hasRequest ? 1 : 0)));
-        Field(reply, "command"u8, NameOf(operation));
-        Field(reply, "database"u8, command.Database);
-        Field(reply, "time"u8, found.Stamp);
-        for (var (i, key) = (first, 1); key <= keys; i += places.Step, key++)
+        WriteField(reply, "command"u8, NameOf(operation));
+        WriteField(reply, "database"u8, command.Database);
+        WriteField(reply, "time"u8, found.Stamp);
+        for (var (i, key) = (first, 1); key <= keys; i += keySpec.Step, key++)
         {
             if (key == 1) reply.Bulk("key"u8);
             else reply.Bulk(string.Create(CultureInfo.InvariantCulture, $"key{key}"));
@@ -213,7 +217,7 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
         _ => operation.Name,
     };
 
-    /// <summary>The command as a client sends it.</summary>
+    /// <summary>Encodes the command as a RESP request.</summary>
     private static ReadOnlySpan<byte> RequestOf(Operation operation, RequestArguments arguments)
     {
         var request = new ArrayBufferWriter<byte>();
@@ -223,26 +227,26 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
         return request.WrittenSpan;
     }
 
-    private static void Field(ReplyWriter reply, ReadOnlySpan<byte> name, string value)
+    private static void WriteField(ReplyWriter reply, ReadOnlySpan<byte> name, string value)
     {
         reply.Bulk(name);
         reply.Bulk(value);
     }
 
-    private static void Field(ReplyWriter reply, ReadOnlySpan<byte> name, long value) =>
-        Field(reply, name, value.ToString(CultureInfo.InvariantCulture));
+    private static void WriteField(ReplyWriter reply, ReadOnlySpan<byte> name, long value) =>
+        WriteField(reply, name, value.ToString(CultureInfo.InvariantCulture));
 
-    private readonly record struct Found(StreamId Id, long Stamp, ReadOnlyMemory<byte> Command);
+    private readonly record struct ChangeRecord(StreamId Id, long Stamp, ReadOnlyMemory<byte> Command);
 }
 
-/// <summary>A command with which clients read the log, where they name <see cref="ChangeLog.Name"/> first.</summary>
-public interface ILogReading
+/// <summary>A command that reads the change log when its first key is <see cref="ChangeLog.Name"/>.</summary>
+public interface IChangeLogCommand
 {
-    /// <summary>Answers a request that was checked.</summary>
+    /// <summary>Executes a validated request against the change log.</summary>
     /// <param name="arguments">The request.</param>
-    /// <param name="log">The log.</param>
-    /// <param name="reply">Takes the reply.</param>
-    /// <param name="replyBytesMax">A longer one would be refused.</param>
-    /// <returns>Where nothing was found so far, the request with which to go on; otherwise null.</returns>
+    /// <param name="log">The change log.</param>
+    /// <param name="reply">The reply to write to.</param>
+    /// <param name="replyBytesMax">The reply size limit.</param>
+    /// <returns>The request to continue with if nothing has been found yet, otherwise null.</returns>
     OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax);
 }

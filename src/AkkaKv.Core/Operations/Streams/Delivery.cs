@@ -3,23 +3,25 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Streams;
 
-/// <summary>Entries of one stream on their way to a consumer. There are bounds for all streams of a command together.</summary>
+/// <summary>
+/// The entries of one stream that are being delivered to a consumer. All streams of a command share one <see cref="DeliveryBudget"/>.
+/// </summary>
 internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool isWithTimes = false)
 {
     private readonly List<(StreamId Id, long Idle, long Deliveries)> _entries = [];
 
     public int Count => _entries.Count;
 
-    /// <summary>Delivers entries that are new to the group.</summary>
-    public void DeliverNew(ref StreamGroup group, long countMax, bool isAcknowledged, long now, ref Allowance allowance)
+    /// <summary>Delivers entries that the group has not read yet.</summary>
+    public void DeliverNew(ref StreamGroup group, long countMax, bool isAcknowledged, long now, ref DeliveryBudget budget)
     {
-        var news = stream.CountAfter(group.Last);
-        var place = stream.Elements.At(stream.Count - news);
+        var unread = stream.CountAfter(group.Last);
+        var cursor = stream.Elements.At(stream.Count - unread);
         var last = group.Last;
-        using var edit = EditOf(group, Math.Min(news, countMax));
-        for (; place.IsFound && Count < countMax && allowance.Take(place); place.MoveNext())
+        using var edit = EditOf(group, Math.Min(unread, countMax));
+        for (; cursor.IsFound && Count < countMax && budget.TryTake(cursor); cursor.MoveNext())
         {
-            last = StreamValue.IdAt(place);
+            last = StreamValue.IdAt(cursor);
             _entries.Add((last, 0, 0));
             if (!isAcknowledged) edit.Put(last, new PendingEntry(consumer.Number, now, 1));
         }
@@ -27,30 +29,32 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
         if (last != group.Last) group = edit.Apply() with { Last = last, Read = stream.AddedUpTo(last) };
     }
 
-    /// <summary>Delivers once more what is pending for the consumer.</summary>
-    public void DeliverAgain(ref StreamGroup group, StreamId after, long countMax, long now, ref Allowance allowance)
+    /// <summary>Redelivers the consumer's pending entries.</summary>
+    public void Redeliver(ref StreamGroup group, StreamId after, long countMax, long now, ref DeliveryBudget budget)
     {
         if (after == StreamId.Max) return;
         using var edit = EditOf(group, Math.Min(group.CountOf(consumer.Number), countMax));
-        var place = default(Place);
+        var cursor = default(Place);
         foreach (var (id, entry) in group.ListPending(after.Next, consumer.Number))
         {
-            stream.Find(id, ref place);
-            if (Count == countMax || !allowance.Take(place)) break;
+            stream.Find(id, ref cursor);
+            if (Count == countMax || !budget.TryTake(cursor)) break;
             _entries.Add((id, now - entry.Time, entry.Deliveries));
-            if (place.IsFound) edit.Put(id, entry with { Time = now, Deliveries = entry.Deliveries + 1 });
+            if (cursor.IsFound) edit.Put(id, entry with { Time = now, Deliveries = entry.Deliveries + 1 });
         }
 
         group = edit.Apply();
     }
 
-    /// <summary>Finds the entries that have been pending for at least so long, the longest idle first.</summary>
-    private static List<(StreamId Id, PendingEntry Entry)> FindIdle(in StreamGroup group, long idleMin, long now, ref Allowance allowance)
+    /// <summary>
+    /// Finds the pending entries that have been idle for at least <paramref name="idleMin"/> milliseconds, longest idle first.
+    /// </summary>
+    private static List<(StreamId Id, PendingEntry Entry)> FindIdle(in StreamGroup group, long idleMin, long now, ref DeliveryBudget budget)
     {
         var idle = new List<(StreamId Id, PendingEntry Entry)>();
         foreach (var (id, entry) in group.ListPending(StreamId.Zero))
         {
-            if (!allowance.Look()) break;
+            if (!budget.TryScan()) break;
             if (now - entry.Time >= idleMin) idle.Add((id, entry));
         }
 
@@ -58,17 +62,17 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
         return idle;
     }
 
-    /// <summary>Delivers what has been pending for any consumer for at least so many milliseconds.</summary>
-    public void Claim(ref StreamGroup group, long idleMin, long countMax, long now, ref Allowance allowance)
+    /// <summary>Delivers the group's pending entries that have been idle for at least <paramref name="idleMin"/> milliseconds.</summary>
+    public void Claim(ref StreamGroup group, long idleMin, long countMax, long now, ref DeliveryBudget budget)
     {
-        var idle = FindIdle(group, idleMin, now, ref allowance);
-        var place = default(Place);
+        var idle = FindIdle(group, idleMin, now, ref budget);
+        var cursor = default(Place);
         using var edit = EditOf(group, Math.Min(idle.Count, countMax));
         foreach (var (id, entry) in idle)
         {
-            stream.Find(id, ref place);
-            if (!place.IsFound) continue; // It stays pending until it is acknowledged, as in Redis.
-            if (Count == countMax || !allowance.Take(place)) break;
+            stream.Find(id, ref cursor);
+            if (!cursor.IsFound) continue; // It stays pending until it is acknowledged, as in Redis.
+            if (Count == countMax || !budget.TryTake(cursor)) break;
             Claim(edit, id, entry, now);
         }
 
@@ -87,13 +91,13 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
     public void WriteTo(ReplyWriter reply)
     {
         reply.Array(Count);
-        var place = default(Place);
+        var cursor = default(Place);
         foreach (var (id, idle, deliveries) in _entries)
         {
-            stream.Find(id, ref place);
+            stream.Find(id, ref cursor);
             reply.Array(isWithTimes ? 4 : 2);
-            reply.Id(id);
-            reply.FieldsOf(place);
+            reply.WriteId(id);
+            reply.WriteFields(cursor);
             if (!isWithTimes) continue;
             reply.Integer(idle);
             reply.Integer(deliveries);
@@ -101,34 +105,36 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
     }
 }
 
-/// <summary>What one command may still deliver or claim.</summary>
-internal struct Allowance
+/// <summary>Limits how much one command may deliver, claim and scan.</summary>
+internal struct DeliveryBudget
 {
-    /// <summary>Pending entries, idle for long enough or not, before the search for such ends: some 10 ms.</summary>
-    private const int LooksMax = 100_000;
+    /// <summary>The maximum number of pending entries examined in the search for idle ones, which takes about 10 ms.</summary>
+    private const int ScansMax = 100_000;
 
     private int _entries;
     private long _bytes;
 
-    /// <summary>How many were looked at.</summary>
-    public int Looks { get; private set; }
+    /// <summary>The number of pending entries examined so far.</summary>
+    public int Scans { get; private set; }
 
-    public static Allowance Full => new() { _entries = Limits.DeliveriesMax, _bytes = Limits.EntryWorkBytesMax };
+    public static DeliveryBudget Full => new() { _entries = Limits.DeliveriesMax, _bytes = Limits.EntryWorkBytesMax };
 
-    /// <summary>Counts a look at a pending entry. False when there were enough.</summary>
-    public bool Look()
+    /// <summary>Charges for examining one pending entry. Returns false if the limit has been reached.</summary>
+    public bool TryScan()
     {
-        if (Looks == LooksMax) return false;
-        Looks++;
+        if (Scans == ScansMax) return false;
+        Scans++;
         return true;
     }
 
-    /// <summary>Counts one more entry, which may go a little beyond. False when there were enough.</summary>
-    public bool Take(in Place place)
+    /// <summary>
+    /// Charges for delivering one entry, which may overdraw the byte limit. Returns false if the budget is already exhausted.
+    /// </summary>
+    public bool TryTake(in Place cursor)
     {
         if (_entries <= 0 || _bytes <= 0) return false;
         _entries--;
-        _bytes -= place.IsFound ? place.Value.Length : 0;
+        _bytes -= cursor.IsFound ? cursor.Value.Length : 0;
         return true;
     }
 }

@@ -5,80 +5,80 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Streams;
 
-/// <summary>What is special about an entry in a dump.</summary>
+/// <summary>The flags of a stream entry in the RDB encoding.</summary>
 [Flags]
-internal enum EntryFlags
+internal enum DumpedEntryFlags
 {
     None = 0,
 
-    /// <summary>It counts as not there.</summary>
+    /// <summary>The entry is a tombstone.</summary>
     IsDeleted = 1,
 
-    /// <summary>Its fields have the names that stand at the front of its node.</summary>
-    HasNamesOfFirst = 2,
+    /// <summary>The entry omits its field names, which are those at the start of its node.</summary>
+    HasSameFields = 2,
 }
 
 /// <summary>
-/// A stream that Redis or Valkey dumped, or <see cref="StreamDump"/>. A client chose the bytes: none of them make it throw, and a few of
-/// them do not unpack to more than a value may have.
+/// Decodes a stream written by Redis, Valkey or <see cref="StreamDump"/>. The input is untrusted: malformed bytes never throw, and the
+/// decompressed size is limited by <see cref="DumpRules"/>.
 /// </summary>
-/// <param name="type">How it is written.</param>
-/// <param name="content">What stands behind that.</param>
+/// <param name="type">The RDB type.</param>
+/// <param name="content">The value, without type byte and footer.</param>
 internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, DumpRules rules)
 {
-    /// <summary>What it takes to restore a consumer or a group, in elements of a list.</summary>
+    /// <summary>The cost of restoring a consumer or group, in list elements.</summary>
     private const int WorkOfName = 64;
 
-    /// <summary>The same for an entry that is pending.</summary>
+    /// <summary>The cost of restoring a pending entry, in list elements.</summary>
     private const int WorkOfPending = 32;
 
     private const uint NoConsumer = uint.MaxValue;
 
     private readonly TreeBuilder _entries = new();
 
-    /// <summary>The names at the front of a node, and the fields of an entry, as streams keep them.</summary>
+    /// <summary>The field names at the start of the current node, each preceded by its length.</summary>
     private readonly ArrayBufferWriter<byte> _names = new();
     private readonly ArrayBufferWriter<byte> _fields = new();
-    private ReadOnlySpan<byte> _rest = content;
-    private PackedElements _piece;
+    private ReadOnlySpan<byte> _remaining = content;
+    private PackedElements _packed;
     private long _nameCount;
     private StreamId _last;
     private long _unpackedLeft = rules.UnpackedBytesMax;
     private string? _error;
 
-    /// <summary>What it took to restore it, in elements of a list.</summary>
+    /// <summary>The cost of restoring the stream, in list elements.</summary>
     public long Work { get; private set; }
 
     /// <summary>True if the stream had records of idempotent producers, which are skipped.</summary>
     public bool HasProducers { get; private set; }
 
-    /// <summary>Makes the stream. Returns what is wrong, in the words for the client; null when nothing is.</summary>
+    /// <summary>Decodes the stream. Returns the error reply, or null on success.</summary>
     public string? Read(out StreamValue stream)
     {
         stream = default;
         if (type >= DumpType.StreamWithProducers && rules.Level < FeatureLevel.V3) return DumpedElements.BadFormat;
-        var isGood = TryReadCount(out var nodes);
-        for (; isGood && nodes > 0; nodes--) isGood = TryReadNode();
-        isGood = isGood && TryReadRecord(out stream) && TryReadCount(out var groups) && TryReadGroups(groups, ref stream);
-        isGood = isGood && (type < DumpType.StreamWithProducers || TrySkipProducers()) && _rest.IsEmpty;
-        return isGood ? null : _error ?? DumpedElements.BadFormat;
+        var isValid = TryReadCount(out var nodes);
+        for (; isValid && nodes > 0; nodes--) isValid = TryReadNode();
+        isValid = isValid && TryReadRecord(out stream) && TryReadCount(out var groups) && TryReadGroups(groups, ref stream);
+        isValid = isValid && (type < DumpType.StreamWithProducers || TrySkipProducers()) && _remaining.IsEmpty;
+        return isValid ? null : _error ?? DumpedElements.BadFormat;
     }
 
     private bool TryReadNode()
     {
         if (!TryReadText(out var key) || key.Length != StreamId.Bytes) return false;
         var first = StreamId.Read(key);
-        if (!TryReadText(out var pack) || !PackedElements.TryOpen(Packing.ListPack, pack, rules.Level, out _piece)) return false;
-        if (!_piece.TryTake(out long count) || !_piece.TryTake(out long deleted) || !_piece.TryTake(out _nameCount)) return false;
+        if (!TryReadText(out var pack) || !PackedElements.TryOpen(Packing.ListPack, pack, rules.Level, out _packed)) return false;
+        if (!_packed.TryTake(out long count) || !_packed.TryTake(out long deleted) || !_packed.TryTake(out _nameCount)) return false;
         _names.ResetWrittenCount();
         for (var i = 0L; i < _nameCount; i++)
         {
-            if (!_piece.TryTake(out ReadOnlySpan<byte> name)) return false;
+            if (!_packed.TryTake(out ReadOnlySpan<byte> name)) return false;
             Add(_names, name);
         }
 
-        if (!_piece.TryTake(out long end) || end != 0) return false;
-        while (_piece.HasMore)
+        if (!_packed.TryTake(out long end) || end != 0) return false;
+        while (_packed.HasMore)
         {
             if (!TryReadEntry(first)) return false;
             count--;
@@ -89,10 +89,10 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
 
     private bool TryReadEntry(StreamId first)
     {
-        if (!_piece.TryTake(out long flags) || !_piece.TryTake(out long time) || !_piece.TryTake(out long number)) return false;
-        var isAlike = ((EntryFlags)flags & EntryFlags.HasNamesOfFirst) != 0;
+        if (!_packed.TryTake(out long flags) || !_packed.TryTake(out long time) || !_packed.TryTake(out long number)) return false;
+        var hasSameFields = ((DumpedEntryFlags)flags & DumpedEntryFlags.HasSameFields) != 0;
         var count = _nameCount;
-        if (!isAlike && !_piece.TryTake(out count)) return false;
+        if (!hasSameFields && !_packed.TryTake(out count)) return false;
         if (count is <= 0 or > int.MaxValue) return false;
 
         var names = _names.WrittenSpan;
@@ -101,15 +101,15 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         for (; count > 0; count--)
         {
             ReadOnlySpan<byte> name;
-            if (!(isAlike ? Varint.TryReadBytes(ref names, out name) : _piece.TryTake(out name))) return false;
+            if (!(hasSameFields ? Varint.TryReadBytes(ref names, out name) : _packed.TryTake(out name))) return false;
             Add(_fields, name);
-            if (!_piece.TryTake(out ReadOnlySpan<byte> value)) return false;
+            if (!_packed.TryTake(out ReadOnlySpan<byte> value)) return false;
             Add(_fields, value);
             Work++;
         }
 
-        if (!_piece.TryTake(out long _)) return false; // For who reads backwards.
-        if (((EntryFlags)flags & EntryFlags.IsDeleted) != 0) return true;
+        if (!_packed.TryTake(out long _)) return false; // The element count, for reading backwards.
+        if (((DumpedEntryFlags)flags & DumpedEntryFlags.IsDeleted) != 0) return true;
         Work++;
         _unpackedLeft -= _fields.WrittenCount;
         if (_fields.WrittenCount > rules.ValueBytesMax) _error = Errors.TooLarge;
@@ -140,7 +140,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
             if (!TryReadText(out var name) || !TryReadId(out var last)) return false;
             var read = type == DumpType.UncountedStream ? stream.AddedUpTo(last) : -1;
             if (type != DumpType.UncountedStream && !TryReadNumber(out read)) return false;
-            if (read < -1 || StreamGroup.TryFind(groups, name, out _) || !TryCount(WorkOfName)) return false;
+            if (read < -1 || StreamGroup.TryFind(groups, name, out _) || !TryCharge(WorkOfName)) return false;
             groups = StreamGroup.Create(groups, name, last, Math.Min(read, stream.Record.Added));
             StreamGroup.TryFind(groups, name, out var group);
             if (!TryReadPending(out var ids, out var pending) || !TryReadConsumers(ref group, ids, pending)) return false;
@@ -151,7 +151,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         return true;
     }
 
-    /// <summary>Reads what is pending in a group, in the order of ids; of whom each entry is comes later.</summary>
+    /// <summary>Reads a group's pending entries in id order. Their owners are read later, with the consumers.</summary>
     private bool TryReadPending(out List<UInt128> ids, out List<PendingEntry> entries)
     {
         (ids, entries) = ([], []);
@@ -159,7 +159,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         for (; count > 0; count--)
         {
             if (!TryReadId(out var id, isRaw: true) || !TryReadTime(out var time) || !TryReadCount(out var deliveries)) return false;
-            if ((ids.Count > 0 && id.Value <= ids[^1]) || !TryCount(WorkOfPending)) return false;
+            if ((ids.Count > 0 && id.Value <= ids[^1]) || !TryCharge(WorkOfPending)) return false;
             ids.Add(id.Value);
             entries.Add(new PendingEntry(NoConsumer, time, deliveries));
         }
@@ -170,30 +170,30 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     private bool TryReadConsumers(ref StreamGroup group, List<UInt128> ids, List<PendingEntry> pending)
     {
         if (!TryReadCount(out var count)) return false;
-        long free = pending.Count;
+        long unassigned = pending.Count;
         for (; count > 0; count--)
         {
             if (!TryReadText(out var name) || !TryReadTime(out var seen)) return false;
             var active = seen;
             if (type >= DumpType.StreamWithActivity && !TryReadInt64(out active)) return false;
-            if (active < StreamConsumer.Never || group.TryFindConsumer(name, out _) || !TryCount(WorkOfName)) return false;
+            if (active < StreamConsumer.Never || group.TryFindConsumer(name, out _) || !TryCharge(WorkOfName)) return false;
             group = group.AddConsumer(name, seen, out var consumer).Put(consumer with { Active = active });
             if (!TryReadCount(out var owned)) return false;
             if (!TryAssign(owned, consumer.Number, ids, pending)) return false;
-            free -= owned;
+            unassigned -= owned;
         }
 
         var released = 0L;
         if (type == DumpType.StreamWithReleased && !TryReadCount(out released)) return false;
         if (released > 0)
         {
-            // Every pending entry has an owner here. Redis reports a released entry with an empty consumer name, so that one gets it.
-            if (!group.TryFindConsumer([], out var nobody)) group = group.AddConsumer([], 0, out nobody);
-            if (!TryAssign(released, nobody.Number, ids, pending)) return false;
-            free -= released;
+            // Every pending entry needs an owner. Redis reports a released entry with an empty consumer name, so that name is used.
+            if (!group.TryFindConsumer([], out var unnamed)) group = group.AddConsumer([], 0, out unnamed);
+            if (!TryAssign(released, unnamed.Number, ids, pending)) return false;
+            unassigned -= released;
         }
 
-        if (free > 0) return false;
+        if (unassigned > 0) return false;
         using var edit = new PendingEdit(group, pending.Count);
         for (var i = 0; i < pending.Count; i++) edit.Put(new StreamId(ids[i]), pending[i]);
         group = edit.Apply();
@@ -220,18 +220,18 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         HasProducers = producers > 0;
         for (; producers > 0; producers--)
         {
-            if (!DumpedString.TryRead(ref _rest, out _) || !TryReadCount(out var records) || !TryCount(1)) return false;
+            if (!DumpedString.TryRead(ref _remaining, out _) || !TryReadCount(out var records) || !TryCharge(1)) return false;
             for (; records > 0; records--)
             {
-                if (!DumpedString.TryRead(ref _rest, out _) || !TryReadId(out _) || !TryCount(1)) return false;
+                if (!DumpedString.TryRead(ref _remaining, out _) || !TryReadId(out _) || !TryCharge(1)) return false;
             }
         }
 
         return TryReadNumber(out _) && TryReadNumber(out _);
     }
 
-    /// <summary>Counts what is about to be made; false when it is too much.</summary>
-    private bool TryCount(int work)
+    /// <summary>Charges work to the budget. Returns false if the budget is exceeded.</summary>
+    private bool TryCharge(int work)
     {
         Work += work;
         if (Work > rules.WorkMax) _error = Errors.TooMuchWork;
@@ -241,7 +241,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     private bool TryReadText(out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (!DumpedString.TryRead(ref _rest, out var dumped)) return false;
+        if (!DumpedString.TryRead(ref _remaining, out var dumped)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) _error = Errors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text);
@@ -252,23 +252,23 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         id = default;
         if (!isRaw)
         {
-            if (!DumpedLength.TryRead(ref _rest, out var time) || !DumpedLength.TryRead(ref _rest, out var number)) return false;
+            if (!DumpedLength.TryRead(ref _remaining, out var time) || !DumpedLength.TryRead(ref _remaining, out var number)) return false;
             id = new StreamId(time, number);
             return true;
         }
 
-        if (_rest.Length < StreamId.Bytes) return false;
-        id = StreamId.Read(_rest);
-        _rest = _rest[StreamId.Bytes..];
+        if (_remaining.Length < StreamId.Bytes) return false;
+        id = StreamId.Read(_remaining);
+        _remaining = _remaining[StreamId.Bytes..];
         return true;
     }
 
-    /// <summary>A number of things: 0 or more.</summary>
+    /// <summary>Reads a non-negative count.</summary>
     private bool TryReadCount(out long count) => TryReadNumber(out count) && count >= 0;
 
     private bool TryReadNumber(out long number)
     {
-        var isRead = DumpedLength.TryRead(ref _rest, out var bits);
+        var isRead = DumpedLength.TryRead(ref _remaining, out var bits);
         number = (long)bits;
         return isRead;
     }
@@ -277,8 +277,8 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
 
     private bool TryReadInt64(out long value)
     {
-        if (!BinaryPrimitives.TryReadInt64LittleEndian(_rest, out value)) return false;
-        _rest = _rest[sizeof(long)..];
+        if (!BinaryPrimitives.TryReadInt64LittleEndian(_remaining, out value)) return false;
+        _remaining = _remaining[sizeof(long)..];
         return true;
     }
 

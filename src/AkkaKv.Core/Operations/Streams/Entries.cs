@@ -4,15 +4,15 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Streams;
 
-/// <summary>Answers the id of the entry, or nil if there is no stream and none shall be made.</summary>
+/// <summary>Replies with the id of the new entry, or with nil if NOMKSTREAM is given and the stream does not exist.</summary>
 internal sealed class XAdd() : Operation(
     310, "stream",
-    "XADD key [NOMKSTREAM] [" + ReferenceOption.Syntax + "] [" + Trimming.Syntax + "] *|id field value [field value ...]",
+    "XADD key [NOMKSTREAM] [" + ReferenceOption.Syntax + "] [" + TrimOptions.Syntax + "] *|id field value [field value ...]",
     "Adds an entry to a stream.", CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
     public override string? Check(RequestArguments arguments)
     {
-        var options = Trimming.Read(arguments, isAdd: true);
+        var options = TrimOptions.Read(arguments, isAdd: true);
         if (options.Error is not null) return options.Error;
         if (options.End < arguments.Count && CheckId(arguments[options.End]) is { } error) return error;
         var fields = arguments.Count - options.End - 1;
@@ -21,7 +21,7 @@ internal sealed class XAdd() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var options = Trimming.Read(x.Arguments, isAdd: true);
+        var options = TrimOptions.Read(x.Arguments, isAdd: true);
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream, out var writer)) return;
         if (options.NeedsStream && !stream.IsThere)
         {
@@ -41,61 +41,61 @@ internal sealed class XAdd() : Operation(
             return;
         }
 
-        stream = stream.Add(id, Fields.Encode(x.Arguments, options.End + 1), options.MayRefuse ? null : writer);
+        stream = stream.Add(id, EntryFields.Encode(x.Arguments, options.End + 1), options.MayFail ? null : writer);
         if (!options.TryTrim(ref x, ref stream, out var removed)) return;
         x.Write(target, stream, 1);
         x.Event = "xtrim";
         if (removed > 0) x.AlsoNotify(x[1], ItemType.Stream);
-        x.Reply.Id(id);
+        x.Reply.WriteId(id);
     }
 
     private static string? CheckId(ReadOnlySpan<byte> text)
     {
-        if (text.SequenceEqual("*"u8) || HasFreeNumber(text, out _)) return null;
-        return !StreamId.TryParse(text, 0, out var id) ? Ids.Invalid
+        if (text.SequenceEqual("*"u8) || HasAutoSequence(text, out _)) return null;
+        return !StreamId.TryParse(text, 0, out var id) ? StreamIdArguments.Invalid
             : id == StreamId.Zero ? "ERR The ID specified in XADD must be greater than 0-0"
             : null;
     }
 
-    /// <summary>True for <c>time-*</c>.</summary>
-    private static bool HasFreeNumber(ReadOnlySpan<byte> text, out ulong time)
+    /// <summary>Returns true for an id of the form <c>time-*</c>.</summary>
+    private static bool HasAutoSequence(ReadOnlySpan<byte> text, out ulong time)
     {
-        var isFree = text.EndsWith("-*"u8) && StreamId.TryParse(text[..^2], 0, out _) && !text[..^2].Contains((byte)'-');
-        time = isFree && StreamId.TryParse(text[..^2], 0, out var first) ? first.Time : 0;
-        return isFree;
+        var isAuto = text.EndsWith("-*"u8) && StreamId.TryParse(text[..^2], 0, out _) && !text[..^2].Contains((byte)'-');
+        time = isAuto && StreamId.TryParse(text[..^2], 0, out var first) ? first.Time : 0;
+        return isAuto;
     }
 
-    /// <summary>The id for the next entry; false if it would not be the greatest.</summary>
+    /// <summary>Computes the id of the new entry. Returns false if it is not greater than the last id.</summary>
     private static bool TryChooseId(ReadOnlySpan<byte> text, StreamId last, ulong now, out StreamId id)
     {
         if (text.SequenceEqual("*"u8)) id = now > last.Time ? new StreamId(now, 0) : last.Next;
-        else if (!HasFreeNumber(text, out var time)) StreamId.TryParse(text, 0, out id);
+        else if (!HasAutoSequence(text, out var time)) StreamId.TryParse(text, 0, out id);
         else id = time == last.Time && last.Number < ulong.MaxValue ? last.Next : new StreamId(time, 0);
         return id > last;
     }
 }
 
-/// <summary>Answers how many entries went.</summary>
+/// <summary>Replies with the number of entries removed.</summary>
 internal sealed class XTrim() : Operation(
-    311, "stream", "XTRIM key " + Trimming.Syntax + " [" + ReferenceOption.Syntax + "]",
+    311, "stream", "XTRIM key " + TrimOptions.Syntax + " [" + ReferenceOption.Syntax + "]",
     "Removes the oldest entries of a stream.", CommandFlags.WriteOnly, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => Trimming.Read(arguments, isAdd: false).Error;
+    public override string? Check(RequestArguments arguments) => TrimOptions.Read(arguments, isAdd: false).Error;
 
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
-        if (!Trimming.Read(x.Arguments, isAdd: false).TryTrim(ref x, ref stream, out var removed)) return;
+        if (!TrimOptions.Read(x.Arguments, isAdd: false).TryTrim(ref x, ref stream, out var removed)) return;
         x.Write(target, stream, Math.Min(1, removed));
         x.Reply.Integer(removed);
     }
 }
 
-/// <summary>Answers how many of the entries were there.</summary>
+/// <summary>Replies with the number of entries deleted.</summary>
 internal sealed class XDel() : Operation(
-    312, "stream", "XDEL key id [id ...]", "Removes entries of a stream.", CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
+    312, "stream", "XDEL key id [id ...]", "Deletes entries from a stream.", CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => Ids.Check(arguments, 2, arguments.Count);
+    public override string? Check(RequestArguments arguments) => StreamIdArguments.Check(arguments, 2, arguments.Count);
 
     internal override void Run(ref Execution x)
     {
@@ -104,15 +104,15 @@ internal sealed class XDel() : Operation(
         using var edit = new TreeEdit(x.Count - 2);
         for (var i = 2; i < x.Count; i++)
         {
-            var place = stream.Find(x.Id(i));
-            if (!place.IsFound) continue;
-            edit.Remove(place.Key);
+            var cursor = stream.Find(x.Id(i));
+            if (!cursor.IsFound) continue;
+            edit.Remove(cursor.Key);
             if (x.Id(i) > last) last = x.Id(i);
         }
 
-        var rest = new StreamValue(edit.ApplyTo(stream.Elements), stream.Record with { Deleted = last });
-        var deleted = stream.Count - rest.Count;
-        x.Write(target, rest, deleted);
+        var remaining = new StreamValue(edit.ApplyTo(stream.Elements), stream.Record with { Deleted = last });
+        var deleted = stream.Count - remaining.Count;
+        x.Write(target, remaining, deleted);
         x.Reply.Integer(deleted);
     }
 }
@@ -127,17 +127,17 @@ internal sealed class XLen() : Operation(
     }
 }
 
-/// <summary>For who moves streams: what the next ids and the counts follow from.</summary>
+/// <summary>Sets the metadata from which later ids and counts are derived. Tools that migrate streams use it.</summary>
 internal sealed class XSetId() : Operation(
     314, "stream", "XSETID key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
-    "Sets the id behind which the next entry comes.",
+    "Sets the last generated id of a stream.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => Options.Read(arguments, out _);
+    public override string? Check(RequestArguments arguments) => XSetIdOptions.Read(arguments, out _);
 
     internal override void Run(ref Execution x)
     {
-        Options.Read(x.Arguments, out var options);
+        XSetIdOptions.Read(x.Arguments, out var options);
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         var error = !stream.IsThere ? Errors.NoSuchKey
             : options.Last < stream.Record.Deleted ? "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id"
@@ -160,12 +160,12 @@ internal sealed class XSetId() : Operation(
         x.Reply.Ok();
     }
 
-    private readonly record struct Options(StreamId Last, long? Added, StreamId Deleted)
+    private readonly record struct XSetIdOptions(StreamId Last, long? Added, StreamId Deleted)
     {
-        public static string? Read(RequestArguments arguments, out Options options)
+        public static string? Read(RequestArguments arguments, out XSetIdOptions options)
         {
             options = default;
-            if (!StreamId.TryParse(arguments[2], 0, out var last)) return Ids.Invalid;
+            if (!StreamId.TryParse(arguments[2], 0, out var last)) return StreamIdArguments.Invalid;
             options = options with { Last = last };
             for (var i = 3; i < arguments.Count; i += 2)
             {
@@ -178,7 +178,7 @@ internal sealed class XSetId() : Operation(
                 }
                 else if (arguments.Is(i, "MAXDELETEDID"u8))
                 {
-                    if (!StreamId.TryParse(arguments[i + 1], 0, out var deleted)) return Ids.Invalid;
+                    if (!StreamId.TryParse(arguments[i + 1], 0, out var deleted)) return StreamIdArguments.Invalid;
                     if (last < deleted) return "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id";
                     options = options with { Deleted = deleted };
                 }

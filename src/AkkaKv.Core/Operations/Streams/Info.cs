@@ -3,32 +3,37 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Streams;
 
-/// <summary>With FULL it lists entries, groups, consumers and what is pending: ten of each, or as many as COUNT says; 0 for all.</summary>
+/// <summary>
+/// With FULL, lists entries, groups, consumers and pending entries. COUNT limits the entries and pending entries; the default is 10, and 0
+/// means all.
+/// </summary>
 internal sealed class XInfoStream() : Operation(
     328, "stream", "XINFO|STREAM key [FULL [COUNT count]]", "Returns details of a stream.", CommandFlags.ReadOnly,
-    KeySpec.OneOfSubcommand), ILogReading
+    KeySpec.OneOfSubcommand), IChangeLogCommand
 {
     private const int CountDefault = 10;
 
-    /// <summary>Redis keeps entries in nodes of so many; there are none here.</summary>
+    /// <summary>
+    /// The number of entries per node in Redis. The radix tree statistics are estimated from it, because streams here have no such nodes.
+    /// </summary>
     private const int EntriesOfNode = 100;
 
     public override string? Check(RequestArguments arguments)
     {
-        var isGood = arguments.Count == 3 || (arguments.Count is 4 or 6 && arguments.Is(3, "FULL"u8)
+        var isValid = arguments.Count == 3 || (arguments.Count is 4 or 6 && arguments.Is(3, "FULL"u8)
             && (arguments.Count == 4 || arguments.Is(4, "COUNT"u8)));
-        return !isGood ? Errors.SubcommandSyntax(arguments, "XINFO")
+        return !isValid ? Errors.SubcommandSyntax(arguments, "XINFO")
             : arguments.Count == 6 && !RespNumber.TryParse(arguments[5], out _) ? Errors.NotAnInteger
             : null;
     }
 
-    /// <summary>How many changes there are in the log nobody has counted.</summary>
+    /// <summary>Describes the change log. The reply has no length, because changes are not counted.</summary>
     public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
     {
         reply.Map(3);
-        reply.Figure("last-generated-id"u8, log.LastId);
-        reply.Figure("recorded-first-entry-id"u8, log.FirstId);
-        reply.Figure("groups"u8, 0);
+        reply.WriteField("last-generated-id"u8, log.LastId);
+        reply.WriteField("recorded-first-entry-id"u8, log.FirstId);
+        reply.WriteField("groups"u8, 0);
         return null;
     }
 
@@ -37,24 +42,24 @@ internal sealed class XInfoStream() : Operation(
         if (!x.TryFindStream(out var stream)) return;
         var isFull = x.Count > 3;
         x.Reply.Map(isFull ? 9 : 10);
-        x.Reply.Figure("length"u8, stream.Count);
+        x.Reply.WriteField("length"u8, stream.Count);
         var nodes = (stream.Count + EntriesOfNode - 1) / EntriesOfNode;
-        x.Reply.Figure("radix-tree-keys"u8, nodes);
-        x.Reply.Figure("radix-tree-nodes"u8, nodes + 1);
-        x.Reply.Figure("last-generated-id"u8, stream.Record.Last);
-        x.Reply.Figure("max-deleted-entry-id"u8, stream.Record.Deleted);
-        x.Reply.Figure("entries-added"u8, stream.Record.Added);
-        x.Reply.Figure("recorded-first-entry-id"u8, stream.FirstId);
+        x.Reply.WriteField("radix-tree-keys"u8, nodes);
+        x.Reply.WriteField("radix-tree-nodes"u8, nodes + 1);
+        x.Reply.WriteField("last-generated-id"u8, stream.Record.Last);
+        x.Reply.WriteField("max-deleted-entry-id"u8, stream.Record.Deleted);
+        x.Reply.WriteField("entries-added"u8, stream.Record.Added);
+        x.Reply.WriteField("recorded-first-entry-id"u8, stream.FirstId);
         if (isFull)
         {
             var count = x.Count == 4 || x.Integer(5) < 0 ? CountDefault : x.Integer(5) == 0 ? long.MaxValue : x.Integer(5);
             x.Reply.Bulk("entries"u8);
-            x.Entries(stream.Elements.First, Math.Min(count, stream.Count));
+            x.WriteEntries(stream.Elements.First, Math.Min(count, stream.Count));
             WriteGroups(ref x, stream, count);
             return;
         }
 
-        x.Reply.Figure("groups"u8, StreamGroup.CountIn(stream.Record.Groups));
+        x.Reply.WriteField("groups"u8, StreamGroup.CountIn(stream.Record.Groups));
         x.Reply.Bulk("first-entry"u8);
         WriteEntry(x.Reply, stream, 0);
         x.Reply.Bulk("last-entry"u8);
@@ -64,7 +69,7 @@ internal sealed class XInfoStream() : Operation(
     private static void WriteEntry(ReplyWriter reply, StreamValue stream, long index)
     {
         if (stream.Elements.IsEmpty) reply.Null();
-        else reply.Entry(stream.Elements.At(index));
+        else reply.WriteEntry(stream.Elements.At(index));
     }
 
     private static void WriteGroups(ref Execution x, StreamValue stream, long countMax)
@@ -78,8 +83,8 @@ internal sealed class XInfoStream() : Operation(
             x.Reply.Map(7);
             x.Reply.Bulk("name"u8);
             x.Reply.Bulk(group.Name());
-            x.Reply.Progress(stream, group);
-            x.Reply.Figure("pel-count"u8, group.PendingCount);
+            x.Reply.WriteProgress(stream, group);
+            x.Reply.WriteField("pel-count"u8, group.PendingCount);
             WritePending(ref x, group, null, Math.Min(countMax, group.PendingCount));
             x.Reply.Bulk("consumers"u8);
             x.Reply.Array((int)group.ConsumerCount);
@@ -91,15 +96,15 @@ internal sealed class XInfoStream() : Operation(
                 x.Reply.Map(5);
                 x.Reply.Bulk("name"u8);
                 x.Reply.Bulk(group.NameOf(consumer.Number));
-                x.Reply.Figure("seen-time"u8, consumer.Seen);
-                x.Reply.Figure("active-time"u8, consumer.Active);
-                x.Reply.Figure("pel-count"u8, pending);
+                x.Reply.WriteField("seen-time"u8, consumer.Seen);
+                x.Reply.WriteField("active-time"u8, consumer.Active);
+                x.Reply.WriteField("pel-count"u8, pending);
                 WritePending(ref x, group, consumer.Number, Math.Min(countMax, pending));
             }
         }
     }
 
-    /// <summary>For all consumers, with their names, or for one.</summary>
+    /// <summary>Writes the pending entries of one consumer, or of the whole group together with their consumers' names.</summary>
     private static void WritePending(ref Execution x, in StreamGroup group, uint? consumer, long count)
     {
         x.Reply.Bulk("pending"u8);
@@ -109,7 +114,7 @@ internal sealed class XInfoStream() : Operation(
         {
             if (consumer is not null) x.ChargeElements(ElementReplies.WorkOfLookup);
             x.Reply.Array(consumer is null ? 4 : 3);
-            x.Reply.Id(id);
+            x.Reply.WriteId(id);
             if (consumer is null) x.Reply.Bulk(group.NameOf(entry.Consumer));
             x.Reply.Integer(entry.Time);
             x.Reply.Integer(entry.Deliveries);
@@ -119,7 +124,7 @@ internal sealed class XInfoStream() : Operation(
 }
 
 internal sealed class XInfoGroups() : Operation(
-    329, "stream", "XINFO|GROUPS key", "Returns the groups of a stream.", CommandFlags.ReadOnly, KeySpec.OneOfSubcommand)
+    329, "stream", "XINFO|GROUPS key", "Lists the consumer groups of a stream.", CommandFlags.ReadOnly, KeySpec.OneOfSubcommand)
 {
     internal override void Run(ref Execution x)
     {
@@ -132,9 +137,9 @@ internal sealed class XInfoGroups() : Operation(
             x.Reply.Map(6);
             x.Reply.Bulk("name"u8);
             x.Reply.Bulk(group.Name());
-            x.Reply.Figure("consumers"u8, group.ConsumerCount);
-            x.Reply.Figure("pending"u8, group.PendingCount);
-            x.Reply.Progress(stream, group);
+            x.Reply.WriteField("consumers"u8, group.ConsumerCount);
+            x.Reply.WriteField("pending"u8, group.PendingCount);
+            x.Reply.WriteProgress(stream, group);
         }
     }
 }
@@ -160,16 +165,16 @@ internal sealed class XInfoConsumers() : Operation(
             x.Reply.Map(4);
             x.Reply.Bulk("name"u8);
             x.Reply.Bulk(group.NameOf(consumer.Number));
-            x.Reply.Figure("pending"u8, group.CountOf(consumer.Number));
-            x.Reply.Figure("idle"u8, Math.Max(0, x.Now - consumer.Seen));
-            x.Reply.Figure("inactive"u8, consumer.Active == StreamConsumer.Never ? -1 : Math.Max(0, x.Now - consumer.Active));
+            x.Reply.WriteField("pending"u8, group.CountOf(consumer.Number));
+            x.Reply.WriteField("idle"u8, Math.Max(0, x.Now - consumer.Seen));
+            x.Reply.WriteField("inactive"u8, consumer.Active == StreamConsumer.Never ? -1 : Math.Max(0, x.Now - consumer.Active));
         }
     }
 }
 
-file static class Figures
+file static class StreamInfoReplies
 {
-    /// <summary>The stream of an XINFO subcommand; on false the error is answered.</summary>
+    /// <summary>Looks up the stream of an XINFO subcommand. Returns false after writing an error reply.</summary>
     public static bool TryFindStream(this ref Execution x, out StreamValue stream)
     {
         if (!x.TryFind(x[2], out stream)) return false;
@@ -177,25 +182,25 @@ file static class Figures
         return stream.IsThere;
     }
 
-    public static void Figure(this ReplyWriter reply, ReadOnlySpan<byte> name, long value)
+    public static void WriteField(this ReplyWriter reply, ReadOnlySpan<byte> name, long value)
     {
         reply.Bulk(name);
         reply.Integer(value);
     }
 
-    public static void Figure(this ReplyWriter reply, ReadOnlySpan<byte> name, StreamId id)
+    public static void WriteField(this ReplyWriter reply, ReadOnlySpan<byte> name, StreamId id)
     {
         reply.Bulk(name);
-        reply.Id(id);
+        reply.WriteId(id);
     }
 
-    /// <summary>How far a group has come. How much it has still to read is always known here, since the entries are counted.</summary>
-    public static void Progress(this ReplyWriter reply, StreamValue stream, in StreamGroup group)
+    /// <summary>Writes a group's position. The lag is always known, because the tree counts its entries.</summary>
+    public static void WriteProgress(this ReplyWriter reply, StreamValue stream, in StreamGroup group)
     {
-        reply.Figure("last-delivered-id"u8, group.Last);
+        reply.WriteField("last-delivered-id"u8, group.Last);
         reply.Bulk("entries-read"u8);
         if (group.Read < 0) reply.Null();
         else reply.Integer(group.Read);
-        reply.Figure("lag"u8, stream.CountAfter(group.Last));
+        reply.WriteField("lag"u8, stream.CountAfter(group.Last));
     }
 }

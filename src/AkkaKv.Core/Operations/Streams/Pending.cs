@@ -3,18 +3,20 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Streams;
 
-/// <summary>Answers how many of the entries were pending.</summary>
+/// <summary>Replies with the number of entries acknowledged.</summary>
 internal sealed class XAck() : Operation(
-    324, "stream", "XACK key group id [id ...]", "Says that entries are done with: they are pending no more.",
+    324, "stream", "XACK key group id [id ...]", "Acknowledges pending entries.",
     CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
-    /// <summary>As many ids as can be delivered at once, and the rest of the command: each is pending in two orders.</summary>
+    /// <summary>
+    /// Allows as many ids as one command can deliver. The limit is low because each pending entry is stored in two indexes.
+    /// </summary>
     private protected override int ArgumentsMax => Limits.DeliveriesMax + 3;
 
-    /// <summary>Redis notifies nobody of it.</summary>
+    /// <summary>Redis sends no keyspace notification for XACK.</summary>
     private protected override KeyEvents EventKind => KeyEvents.None;
 
-    public override string? Check(RequestArguments arguments) => Ids.Check(arguments, 3, arguments.Count);
+    public override string? Check(RequestArguments arguments) => StreamIdArguments.Check(arguments, 3, arguments.Count);
 
     internal override void Run(ref Execution x)
     {
@@ -30,7 +32,7 @@ internal sealed class XAck() : Operation(
 
             acknowledged = group.PendingCount;
             group = edit.Apply();
-            acknowledged -= group.PendingCount; // An id may have come twice.
+            acknowledged -= group.PendingCount; // An id may be repeated.
         }
 
         x.Write(target, stream.WithGroups(group.All), acknowledged);
@@ -38,12 +40,12 @@ internal sealed class XAck() : Operation(
     }
 }
 
-/// <summary>With a range it lists single entries, without one it says how many there are, and for whom.</summary>
+/// <summary>With a range, lists the pending entries. Without one, replies with a summary that counts them per consumer.</summary>
 internal sealed class XPending() : Operation(
     325, "stream", "XPENDING key group [[IDLE min-idle-time] start end count [consumer]]",
-    "Returns what was delivered and not acknowledged.", CommandFlags.ReadOnly | CommandFlags.Nondeterministic, KeySpec.One)
+    "Returns entries that were delivered but not acknowledged.", CommandFlags.ReadOnly | CommandFlags.Nondeterministic, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => arguments.Count == 3 ? null : Options.Read(arguments, out _);
+    public override string? Check(RequestArguments arguments) => arguments.Count == 3 ? null : XPendingOptions.Read(arguments, out _);
 
     internal override void Run(ref Execution x)
     {
@@ -65,8 +67,8 @@ internal sealed class XPending() : Operation(
             return;
         }
 
-        x.Reply.Id(group.FirstPending);
-        x.Reply.Id(group.LastPending);
+        x.Reply.WriteId(group.FirstPending);
+        x.Reply.WriteId(group.LastPending);
         x.ChargeElements(ElementReplies.WorkOfLookup * group.ConsumerCount);
         var busy = new List<(uint Consumer, long Count)>();
         foreach (var consumer in group.ListConsumers())
@@ -77,19 +79,19 @@ internal sealed class XPending() : Operation(
         }
 
         x.Reply.Array(busy.Count);
-        Span<byte> room = stackalloc byte[RespNumber.DigitsMax];
+        Span<byte> buffer = stackalloc byte[RespNumber.DigitsMax];
         foreach (var (consumer, pending) in busy)
         {
             if (x.IsOverBudget) return;
             x.Reply.Array(2);
             x.Reply.Bulk(group.NameOf(consumer));
-            x.Reply.Bulk(IntegerText.Format(pending, room));
+            x.Reply.Bulk(IntegerText.Format(pending, buffer));
         }
     }
 
     private static void List(ref Execution x, in StreamGroup group)
     {
-        Options.Read(x.Arguments, out var options);
+        XPendingOptions.Read(x.Arguments, out var options);
         var found = new List<(StreamId Id, PendingEntry Entry)>();
         var consumer = default(StreamConsumer);
         if (options.Consumer == 0 || group.TryFindConsumer(x[options.Consumer], out consumer))
@@ -107,17 +109,17 @@ internal sealed class XPending() : Operation(
         {
             if (x.IsOverBudget) return;
             x.Reply.Array(4);
-            x.Reply.Id(id);
+            x.Reply.WriteId(id);
             x.Reply.Bulk(group.NameOf(entry.Consumer));
             x.Reply.Integer(Math.Max(0, x.Now - entry.Time));
             x.Reply.Integer(entry.Deliveries);
         }
     }
 
-    /// <param name="Consumer">Place of a consumer's name; 0 when all are wanted.</param>
-    private readonly record struct Options(long IdleMin, IdRange Range, long Count, int Consumer)
+    /// <param name="Consumer">The argument index of the consumer name, or 0 for all consumers.</param>
+    private readonly record struct XPendingOptions(long IdleMin, IdRange Range, long Count, int Consumer)
     {
-        public static string? Read(RequestArguments arguments, out Options options)
+        public static string? Read(RequestArguments arguments, out XPendingOptions options)
         {
             options = default;
             if (arguments.Count is < 6 or > 9) return Errors.Syntax;
@@ -128,7 +130,7 @@ internal sealed class XPending() : Operation(
             if (arguments.Count < first + 3 || arguments.Count > first + 4) return Errors.Syntax;
             if (!RespNumber.TryParse(arguments[first + 2], out var count)) return Errors.NotAnInteger;
             if (IdRange.Read(arguments[first], arguments[first + 1], out var range) is { } error) return error;
-            options = new Options(idle, range, count, arguments.Count == first + 4 ? first + 3 : 0);
+            options = new XPendingOptions(idle, range, count, arguments.Count == first + 4 ? first + 3 : 0);
             return null;
         }
     }

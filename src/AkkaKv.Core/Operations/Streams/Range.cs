@@ -4,8 +4,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Streams;
 
-internal sealed class XRange() : RangeOperation(315, "XRANGE key start end", "Returns the entries between two ids.", isReverse: false),
-    ILogReading
+internal sealed class XRange()
+    : StreamRangeOperation(315, "XRANGE key start end", "Returns the entries between two ids.", isReverse: false),
+    IChangeLogCommand
 {
     public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
     {
@@ -19,10 +20,10 @@ internal sealed class XRange() : RangeOperation(315, "XRANGE key start end", "Re
     }
 }
 
-internal sealed class XRevRange() : RangeOperation(
-    316, "XREVRANGE key end start", "Returns the entries between two ids, the last one first.", isReverse: true);
+internal sealed class XRevRange() : StreamRangeOperation(
+    316, "XREVRANGE key end start", "Returns the entries between two ids, newest first.", isReverse: true);
 
-internal abstract class RangeOperation(int code, string syntax, string summary, bool isReverse) : Operation(
+internal abstract class StreamRangeOperation(int code, string syntax, string summary, bool isReverse) : Operation(
     code, "stream", syntax + " [COUNT count]", summary, CommandFlags.ReadOnly, KeySpec.One)
 {
     public sealed override string? Check(RequestArguments arguments)
@@ -45,10 +46,12 @@ internal abstract class RangeOperation(int code, string syntax, string summary, 
         if (!x.TryFind<StreamValue>(x[1], out var stream)) return;
         var (first, count) = Find(x.Arguments, stream);
         if (stream.IsThere && count < 0) x.Reply.NullArray();
-        else x.Entries(stream.Elements.At(first), Math.Max(0, count), isReverse);
+        else x.WriteEntries(stream.Elements.At(first), Math.Max(0, count), isReverse);
     }
 
-    /// <summary>Where the first entry to answer stands, and how many there are; -1 when none is wanted.</summary>
+    /// <summary>
+    /// Returns the index of the first entry to reply with and the number of entries, which is -1 if COUNT is not positive.
+    /// </summary>
     private (long First, long Count) Find(RequestArguments arguments, StreamValue stream)
     {
         Read(arguments, out var range);

@@ -5,13 +5,13 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Streams;
 
 /// <summary>
-/// Answers what came behind the ids, and no array when nothing did in any of the streams. <c>$</c> stands for the last id that there is
-/// when the command comes, and <c>+</c> for the last entry.
+/// Replies with the entries after the given ids, or a null array if no stream has any. <c>$</c> stands for the last id when the command
+/// arrives, and <c>+</c> selects the last entry.
 /// </summary>
 internal sealed class XRead() : Operation(
-    317, "stream", "XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]", "Returns the entries behind given ids.",
+    317, "stream", "XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]", "Returns the entries after given ids.",
     CommandFlags.ReadOnly | CommandFlags.MovableKeys | CommandFlags.Blocking,
-    KeySpec.AfterKeyword("STREAMS", 1)), IBlockingCommand, ILogReading
+    KeySpec.AfterKeyword("STREAMS", 1)), IBlockingCommand, IChangeLogCommand
 {
     public ItemType ReadyType => ItemType.Stream;
 
@@ -20,23 +20,24 @@ internal sealed class XRead() : Operation(
     public bool WakesAllClients => true;
 
     public override string? Check(RequestArguments arguments) =>
-        ReadOptions.Check(arguments, isOfGroup: false, out var options) is { } error ? error
-        : options.Wait is not null && arguments.Count > Limits.CollectionArgumentsMax ? TooManyArguments(Limits.CollectionArgumentsMax)
+        StreamReadOptions.Check(arguments, isGroupRead: false, out var options) is { } error ? error
+        : options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
+            ? TooManyArguments(Limits.CollectionArgumentsMax)
         : null;
 
-    public long? TimeoutIn(RequestArguments arguments) => ReadOptions.Of(arguments, isOfGroup: false).Wait;
+    public long? TimeoutIn(RequestArguments arguments) => StreamReadOptions.Of(arguments, isGroupRead: false).BlockTimeout;
 
     public long CountAvailable(RequestArguments arguments, int key, Item? item, LogIndex applied)
     {
         var id = arguments[FirstIdIn(arguments) + key];
-        if (IsOfLog(arguments)) return StreamId.TryParse(id, 0, out var seen) && seen.Time >= (ulong)applied.Value ? 0 : 1;
-        if (ReadOptions.StreamIn(item) is not { } stream) return 0;
+        if (ReadsChangeLog(arguments)) return StreamId.TryParse(id, 0, out var seen) && seen.Time >= (ulong)applied.Value ? 0 : 1;
+        if (StreamReadOptions.StreamIn(item) is not { } stream) return 0;
         return IsLast(id) || !StreamId.TryParse(id, 0, out var after) ? stream.Count : stream.CountAfter(after);
     }
 
-    /// <summary>Those before the id are not looked at: who follows a long stream reads as quickly as anybody.</summary>
+    /// <summary>Counts only the entries after the id, so that following a long stream is as cheap as following a short one.</summary>
     internal override long ElementsIn(RequestArguments arguments, CollectionItem collection) =>
-        Math.Min(ReadOptions.Of(arguments, isOfGroup: false).Count, CountAvailable(arguments, 0, collection, LogIndex.Zero));
+        Math.Min(StreamReadOptions.Of(arguments, isGroupRead: false).Count, CountAvailable(arguments, 0, collection, LogIndex.Zero));
 
     public bool HasRelativeIds(RequestArguments arguments)
     {
@@ -48,28 +49,28 @@ internal sealed class XRead() : Operation(
         return false;
     }
 
-    /// <summary>Says the last ids that there are in place of <c>$</c>, and of <c>+</c> where there is no last entry.</summary>
+    /// <summary>Replaces <c>$</c> with the stream's current last id. Also replaces <c>+</c> if the stream has no entries.</summary>
     public OwnedArguments ResolveRelativeIds(RequestArguments arguments, KeyValueState state, int database)
     {
-        if (IsOfLog(arguments)) return With(arguments, IsNow(arguments[^1]) ? ChangeLog.EndOf(state) : arguments[^1]);
-        var (ids, kept) = (FirstIdIn(arguments), new OwnedArguments());
+        if (ReadsChangeLog(arguments)) return With(arguments, IsNow(arguments[^1]) ? ChangeLog.EndOf(state) : arguments[^1]);
+        var (ids, resolved) = (FirstIdIn(arguments), new OwnedArguments());
         Span<byte> text = stackalloc byte[StreamId.TextMax];
         for (var i = 0; i < arguments.Count; i++)
         {
-            var isMeant = i >= ids && (IsNow(arguments[i]) || IsLast(arguments[i]));
-            var stream = isMeant ? ReadOptions.StreamIn(state.Find(arguments[i - (arguments.Count - ids)], database)) : null;
-            var stays = !isMeant || (IsLast(arguments[i]) && stream?.Count > 0);
-            kept.Add(stays ? arguments[i] : (stream?.Record ?? StreamRecord.None).Last.Format(text));
+            var isSymbolic = i >= ids && (IsNow(arguments[i]) || IsLast(arguments[i]));
+            var stream = isSymbolic ? StreamReadOptions.StreamIn(state.Find(arguments[i - (arguments.Count - ids)], database)) : null;
+            var stays = !isSymbolic || (IsLast(arguments[i]) && stream?.Count > 0);
+            resolved.Add(stays ? arguments[i] : (stream?.Record ?? StreamRecord.None).Last.Format(text));
         }
 
-        return kept;
+        return resolved;
     }
 
     public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
     {
-        var options = ReadOptions.Of(arguments, isOfGroup: false);
+        var options = StreamReadOptions.Of(arguments, isGroupRead: false);
         if (!StreamId.TryParse(arguments[^1], 0, out var after)) after = log.LastId == StreamId.Zero ? after : log.LastId.Previous;
-        if ((options.Streams > 1 ? ChangeLog.NotHere : log.Find(after, StreamId.Max, options.Count, out after)) is { } error)
+        if ((options.Streams > 1 ? ChangeLog.UnsupportedRead : log.Find(after, StreamId.Max, options.Count, out after)) is { } error)
         {
             reply.Error(error);
             return null;
@@ -90,13 +91,13 @@ internal sealed class XRead() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var options = ReadOptions.Of(x.Arguments, isOfGroup: false);
-        var news = new List<(int Key, StreamValue Stream, long Count)>();
+        var options = StreamReadOptions.Of(x.Arguments, isGroupRead: false);
+        var unread = new List<(int Key, StreamValue Stream, long Count)>();
         for (var i = options.First; i < options.First + options.Streams; i++)
         {
             if (x[i].SequenceEqual(ChangeLog.Name))
             {
-                x.Reply.Error(ChangeLog.NotHere);
+                x.Reply.Error(ChangeLog.UnsupportedRead);
                 return;
             }
 
@@ -105,31 +106,31 @@ internal sealed class XRead() : Operation(
             var count = IsNow(id) ? 0
                 : IsLast(id) ? Math.Min(1, stream.Count)
                 : Math.Min(options.Count, stream.CountAfter(x.Id(i + options.Streams)));
-            if (count > 0) news.Add((i, stream, count));
+            if (count > 0) unread.Add((i, stream, count));
         }
 
-        if (news.Count == 0)
+        if (unread.Count == 0)
         {
             x.Reply.NullArray();
             return;
         }
 
-        x.Reply.Table(news.Count);
-        foreach (var (key, stream, count) in news)
+        x.Reply.Table(unread.Count);
+        foreach (var (key, stream, count) in unread)
         {
             if (x.IsOverBudget) return;
             var id = x[key + options.Streams];
             x.Reply.Row();
             x.Reply.Bulk(x[key]);
             var first = IsLast(id) ? stream.Count - 1 : stream.Count - stream.CountAfter(x.Id(key + options.Streams));
-            x.Entries(stream.Elements.At(first), count);
+            x.WriteEntries(stream.Elements.At(first), count);
         }
     }
 
     private static OwnedArguments With(RequestArguments arguments, ReadOnlySpan<byte> id) =>
         OwnedArguments.CopyReplacing(arguments, arguments.Count - 1, id);
 
-    private bool IsOfLog(RequestArguments arguments) => ChangeLog.IsReadBy(this, arguments);
+    private bool ReadsChangeLog(RequestArguments arguments) => ChangeLog.IsReadBy(this, arguments);
 
     private int FirstIdIn(RequestArguments arguments) => Keys.LastIn(arguments) + 1;
 

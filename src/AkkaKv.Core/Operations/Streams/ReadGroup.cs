@@ -6,17 +6,17 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Streams;
 
 /// <summary>
-/// Delivers new entries to a consumer (<c>&gt;</c>), or once more those that are pending for him. At most
-/// <see cref="Limits.DeliveriesMax"/> come at once, whatever COUNT says: the others are there for the next call.
+/// Delivers new entries to a consumer (<c>&gt;</c>), or redelivers its pending entries. One call delivers at most
+/// <see cref="Limits.DeliveriesMax"/> regardless of COUNT; the rest remain for the next call.
 /// </summary>
 internal sealed class XReadGroup() : Operation(
     318, "stream",
     "XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...]",
-    "Returns new entries to one consumer of a group, or those that he has not acknowledged.",
-    CommandFlags.Write | CommandFlags.MovableKeys | CommandFlags.Blocking, Places), IBlockingCommand
+    "Returns new or pending entries to a consumer of a group.",
+    CommandFlags.Write | CommandFlags.MovableKeys | CommandFlags.Blocking, StreamKeys), IBlockingCommand
 {
-    /// <summary>Behind the names of the group and of the consumer, which may be any word.</summary>
-    public static readonly KeySpec Places = KeySpec.AfterKeyword("STREAMS", 4);
+    /// <summary>The search for STREAMS starts after the group and consumer names, which could themselves be "STREAMS".</summary>
+    public static readonly KeySpec StreamKeys = KeySpec.AfterKeyword("STREAMS", 4);
 
     public ItemType ReadyType => ItemType.Stream;
 
@@ -24,12 +24,12 @@ internal sealed class XReadGroup() : Operation(
 
     public bool FailsIfKeyIsRemoved => true;
 
-    /// <summary>Redis notifies nobody of it.</summary>
+    /// <summary>Redis sends no keyspace notification for XREADGROUP.</summary>
     private protected override KeyEvents EventKind => KeyEvents.None;
 
-    public override string? Check(RequestArguments arguments) => ReadOptions.Check(arguments, isOfGroup: true, out _);
+    public override string? Check(RequestArguments arguments) => StreamReadOptions.Check(arguments, isGroupRead: true, out _);
 
-    /// <summary>What was delivered already is there at once, however little it is.</summary>
+    /// <summary>A request for pending entries never blocks, even if there are none.</summary>
     public long? TimeoutIn(RequestArguments arguments)
     {
         for (var i = Keys.LastIn(arguments) + 1; i < arguments.Count; i++)
@@ -37,16 +37,20 @@ internal sealed class XReadGroup() : Operation(
             if (!IsNew(arguments[i])) return null;
         }
 
-        return ReadOptions.Of(arguments, isOfGroup: true).Wait;
+        return StreamReadOptions.Of(arguments, isGroupRead: true).BlockTimeout;
     }
 
-    public ReadOnlySpan<byte> QueueNameIn(RequestArguments arguments) => arguments[ReadOptions.Of(arguments, isOfGroup: true).Group];
+    public ReadOnlySpan<byte> QueueNameIn(RequestArguments arguments) =>
+        arguments[StreamReadOptions.Of(arguments, isGroupRead: true).Group];
 
-    /// <summary>New entries. That the group is gone is said to all who wait, and who comes for the first time becomes a consumer.</summary>
+    /// <summary>
+    /// Returns the number of entries available. If the key, group or consumer is missing, every blocked client retries, to get its error or
+    /// to create its consumer.
+    /// </summary>
     public long CountAvailable(RequestArguments arguments, int key, Item? item, LogIndex applied)
     {
-        if (ReadOptions.StreamIn(item) is not { } stream) return long.MaxValue;
-        var options = ReadOptions.Of(arguments, isOfGroup: true);
+        if (StreamReadOptions.StreamIn(item) is not { } stream) return long.MaxValue;
+        var options = StreamReadOptions.Of(arguments, isGroupRead: true);
         if (!StreamGroup.TryFind(stream.Record.Groups, arguments[options.Group], out var group)) return long.MaxValue;
         if (!group.TryFindConsumer(arguments[options.Group + 1], out _)) return long.MaxValue;
         return stream.CountAfter(group.Last) + (options.Claim is null ? 0 : group.PendingCount);
@@ -54,36 +58,36 @@ internal sealed class XReadGroup() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var options = ReadOptions.Of(x.Arguments, isOfGroup: true);
+        var options = StreamReadOptions.Of(x.Arguments, isGroupRead: true);
         for (var i = options.First; i < options.First + options.Streams; i++)
         {
-            if (!x.TryAimGroup(i, options.Group, out _, out _, out _, " in XREADGROUP with GROUP option")) return;
+            if (!x.TryLookupGroupForWrite(i, options.Group, out _, out _, out _, " in XREADGROUP with GROUP option")) return;
         }
 
-        var (deliveries, allowance) = (new List<(int Key, Delivery Delivery)>(), Allowance.Full);
+        var (deliveries, budget) = (new List<(int Key, Delivery Delivery)>(), DeliveryBudget.Full);
         for (var i = options.First; i < options.First + options.Streams; i++)
         {
-            if (!x.TryAimGroup(i, options.Group, out var target, out var stream, out var group)) return;
+            if (!x.TryLookupGroupForWrite(i, options.Group, out var target, out var stream, out var group)) return;
             var isNew = IsNew(x[i + options.Streams]);
-            var consumer = x.Consumer(ref group, options.Group + 1, out var isFirst);
+            var consumer = x.GetOrAddConsumer(ref group, options.Group + 1, out var isFirst);
             var delivery = new Delivery(stream, consumer, isNew && options.Claim is not null);
-            if (!isNew) delivery.DeliverAgain(ref group, x.Id(i + options.Streams), options.Count, x.Now, ref allowance);
+            if (!isNew) delivery.Redeliver(ref group, x.Id(i + options.Streams), options.Count, x.Now, ref budget);
             if (isNew && options.Claim is { } idle)
             {
-                if (x.IsLegacy) LegacyStreams.Claim(delivery, stream, ref group, idle, options.Count, x.Now, ref allowance);
-                else delivery.Claim(ref group, idle, options.Count, x.Now, ref allowance);
+                if (x.IsLegacy) LegacyStreams.Claim(delivery, stream, ref group, idle, options.Count, x.Now, ref budget);
+                else delivery.Claim(ref group, idle, options.Count, x.Now, ref budget);
             }
 
-            if (isNew) delivery.DeliverNew(ref group, options.Count, options.IsAcknowledged, x.Now, ref allowance);
+            if (isNew) delivery.DeliverNew(ref group, options.Count, options.IsAcknowledged, x.Now, ref budget);
 
-            // Who waits tries often: when he finds nothing, he must not wake the others by a change of the key.
-            if (options.Wait is not null && isNew && delivery.Count == 0 && !isFirst) continue;
+            // Blocked clients retry often. An empty retry must not modify the key, which would wake the others.
+            if (options.BlockTimeout is not null && isNew && delivery.Count == 0 && !isFirst) continue;
             if (isNew && delivery.Count > 0 && !options.IsAcknowledged) consumer = consumer with { Active = x.Now };
             x.WriteGroup(target, stream, group.Put(consumer), 1 + (2 * delivery.Count), isFirst);
             if (delivery.Count > 0 || !isNew) deliveries.Add((i, delivery));
         }
 
-        x.ChargeElements(allowance.Looks);
+        x.ChargeElements(budget.Scans);
         if (deliveries.Count == 0)
         {
             x.Reply.NullArray();

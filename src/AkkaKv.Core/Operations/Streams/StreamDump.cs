@@ -4,23 +4,23 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Operations.Streams;
 
 /// <summary>
-/// Writes a stream as Redis 7.0 does, so that all later versions read it, too. Only when a consumer last got something is not in it.
-/// Entries come in nodes: one packed string each, which begins with the names of the first entry's fields; entries with the same names do
-/// not repeat them.
+/// Serializes a stream in the format of Redis 7.0, which later versions also read. Only the consumers' active times are lost. Entries are
+/// grouped into nodes. Each node is a listpack that starts with the field names of its first entry, and entries with the same names omit
+/// them.
 /// </summary>
 internal static class StreamDump
 {
-    /// <summary>Redis looks through a node for an entry: these are its own bounds.</summary>
+    /// <summary>The node limits are Redis's defaults, because Redis searches a node linearly.</summary>
     private const int NodeEntriesMax = 100;
     private const int NodeBytesMax = 4096;
 
     public static DumpWriter Write(ref Execution x, StreamValue stream)
     {
         var (nodes, pack, count) = (new DumpWriter(), new ListPackWriter(), 0);
-        for (var place = stream.Elements.First; place.IsFound && !x.WouldExceedBudget(nodes.Length); count++)
+        for (var cursor = stream.Elements.First; cursor.IsFound && !x.WouldExceedBudget(nodes.Length); count++)
         {
-            nodes.WriteString(place.Key);
-            AddNode(pack, ref place);
+            nodes.WriteString(cursor.Key);
+            AddNode(pack, ref cursor);
             nodes.WriteString(pack.Complete());
         }
 
@@ -29,9 +29,9 @@ internal static class StreamDump
         writer.WriteNumber(count);
         writer.WriteBytes(nodes.Written);
         writer.WriteNumber(stream.Count);
-        writer.Id(stream.Record.Last);
-        writer.Id(stream.FirstId);
-        writer.Id(stream.Record.Deleted);
+        writer.WriteId(stream.Record.Last);
+        writer.WriteId(stream.FirstId);
+        writer.WriteId(stream.Record.Deleted);
         writer.WriteNumber(stream.Record.Added);
         writer.WriteNumber(StreamGroup.CountIn(stream.Record.Groups));
         foreach (var group in StreamGroup.In(stream.Record.Groups))
@@ -43,32 +43,32 @@ internal static class StreamDump
         return writer;
     }
 
-    /// <summary>Packs the entries from a place on that make a node, and goes on to the next one.</summary>
-    private static void AddNode(ListPackWriter pack, ref Place place)
+    /// <summary>Packs one node starting at the cursor, and advances the cursor past it.</summary>
+    private static void AddNode(ListPackWriter pack, ref Place cursor)
     {
-        var first = StreamValue.IdAt(place);
-        var names = place.Value;
-        var (next, count) = (place, 0);
+        var first = StreamValue.IdAt(cursor);
+        var names = cursor.Value;
+        var (next, count) = (cursor, 0);
         for (var bytes = 0; next.IsFound && count < NodeEntriesMax && bytes < NodeBytesMax; count++, next.MoveNext())
             bytes += next.Value.Length;
 
         pack.WriteNumber(count);
-        pack.WriteNumber(0); // None of them is deleted.
+        pack.WriteNumber(0); // The number of deleted entries.
         AddFields(pack, names, hasNames: true, hasValues: false);
         pack.WriteNumber(0);
-        for (; count > 0; count--, place.MoveNext())
+        for (; count > 0; count--, cursor.MoveNext())
         {
-            var (id, isAlike) = (StreamValue.IdAt(place), HasNamesOf(place.Value, names));
+            var (id, hasSameFields) = (StreamValue.IdAt(cursor), HasNamesOf(cursor.Value, names));
             var before = pack.Count;
-            pack.WriteNumber((long)(isAlike ? EntryFlags.HasNamesOfFirst : EntryFlags.None));
+            pack.WriteNumber((long)(hasSameFields ? DumpedEntryFlags.HasSameFields : DumpedEntryFlags.None));
             pack.WriteNumber(unchecked((long)(id.Time - first.Time)));
             pack.WriteNumber(unchecked((long)(id.Number - first.Number)));
-            AddFields(pack, place.Value, hasNames: !isAlike, hasValues: true);
-            pack.WriteNumber(pack.Count - before); // For who reads backwards.
+            AddFields(pack, cursor.Value, hasNames: !hasSameFields, hasValues: true);
+            pack.WriteNumber(pack.Count - before); // The element count, for reading backwards.
         }
     }
 
-    /// <summary>Packs names, values or both; in front of names stands how many there are.</summary>
+    /// <summary>Packs names, values or both. Names are preceded by their count.</summary>
     private static void AddFields(ListPackWriter pack, ReadOnlySpan<byte> fields, bool hasNames, bool hasValues)
     {
         Invariant.Holds(Varint.TryRead(ref fields, out var texts));
@@ -95,13 +95,13 @@ internal static class StreamDump
     private static void WriteGroup(ref Execution x, DumpWriter writer, in StreamGroup group)
     {
         writer.WriteString(group.Name());
-        writer.Id(group.Last);
+        writer.WriteId(group.Last);
         writer.WriteNumber(group.Read);
         writer.WriteNumber(group.PendingCount);
         foreach (var (id, entry) in group.ListPending(StreamId.Zero))
         {
             if (x.WouldExceedBudget(writer.Length)) return;
-            writer.RawId(id);
+            writer.WriteRawId(id);
             writer.WriteInt64(entry.Time);
             writer.WriteNumber(entry.Deliveries);
         }
@@ -115,18 +115,18 @@ internal static class StreamDump
             foreach (var (id, _) in group.ListPending(StreamId.Zero, consumer.Number))
             {
                 if (x.WouldExceedBudget(writer.Length)) return;
-                writer.RawId(id);
+                writer.WriteRawId(id);
             }
         }
     }
 
-    public static void Id(this DumpWriter writer, StreamId id)
+    public static void WriteId(this DumpWriter writer, StreamId id)
     {
         writer.WriteNumber((long)id.Time);
         writer.WriteNumber((long)id.Number);
     }
 
-    public static void RawId(this DumpWriter writer, StreamId id)
+    public static void WriteRawId(this DumpWriter writer, StreamId id)
     {
         Span<byte> bytes = stackalloc byte[StreamId.Bytes];
         id.Write(bytes);

@@ -4,7 +4,7 @@ namespace AkkaKv.Core.State.Collections;
 /// Entries in the order of their ids, and the groups of consumers who read them. A stream stays when its last entry goes: what was read
 /// must not be read again.
 /// </summary>
-/// <param name="Elements">The entries: their fields and values by id, as <see cref="Operations.Streams.Fields"/> has them.</param>
+/// <param name="Elements">The entries: their fields and values by id, as <see cref="Operations.Streams.EntryFields"/> has them.</param>
 /// <param name="Record">What else there is.</param>
 internal readonly record struct StreamValue(Tree Elements, StreamRecord Record) : ICollectionValue<StreamValue>
 {

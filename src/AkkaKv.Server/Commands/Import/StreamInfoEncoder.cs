@@ -14,9 +14,9 @@ internal sealed class StreamInfoEncoder(DumpWriter dump)
         dump.WriteType(DumpType.StreamWithReleased);
         WriteAll(entries, WriteNode);
         dump.WriteNumber(entries.Count);
-        dump.Id(IdOf(Field(stream, "last-generated-id")));
-        dump.Id(StreamId.Zero); // The decoder derives the first id.
-        dump.Id(IdOf(Field(stream, "max-deleted-entry-id")));
+        dump.WriteId(IdOf(Field(stream, "last-generated-id")));
+        dump.WriteId(StreamId.Zero); // The decoder derives the first id.
+        dump.WriteId(IdOf(Field(stream, "max-deleted-entry-id")));
         dump.WriteNumber(Field(stream, "entries-added")?.Integer ?? entries.Count);
         WriteAll(ListOf(stream, "groups"), WriteGroup);
         dump.WriteBytes([0, 0, 0, 0, 0]); // No idempotent producers.
@@ -45,7 +45,7 @@ internal sealed class StreamInfoEncoder(DumpWriter dump)
             pack.WriteString(field.Bytes.Span);
         pack.WriteNumber(fields.Count + 4);
         dump.WriteNumber(StreamId.Bytes);
-        dump.RawId(IdOf(At(entry, 0)));
+        dump.WriteRawId(IdOf(At(entry, 0)));
         dump.WriteString(pack.Complete());
     }
 
@@ -53,7 +53,7 @@ internal sealed class StreamInfoEncoder(DumpWriter dump)
     {
         var pending = ListOf(group, "pending");
         dump.WriteString(At(group, 1).Bytes.Span);
-        dump.Id(IdOf(Field(group, "last-delivered-id")));
+        dump.WriteId(IdOf(Field(group, "last-delivered-id")));
         dump.WriteNumber(Field(group, "entries-read")?.Integer ?? -1);
         WriteAll(pending, entry =>
         {
@@ -76,7 +76,7 @@ internal sealed class StreamInfoEncoder(DumpWriter dump)
         WriteAll(ListOf(consumer, "pending"), WriteId);
     }
 
-    private void WriteId(RespValue pendingEntry) => dump.RawId(IdOf(At(pendingEntry, 0)));
+    private void WriteId(RespValue pendingEntry) => dump.WriteRawId(IdOf(At(pendingEntry, 0)));
 
     private void WriteAll(IReadOnlyList<RespValue> items, Action<RespValue> write)
     {

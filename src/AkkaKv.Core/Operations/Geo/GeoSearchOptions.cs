@@ -2,24 +2,24 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Geo;
 
-/// <summary>Where a command says what it looks for, and what it may say.</summary>
-internal enum SearchForm
+/// <summary>The argument layout of a geo search command.</summary>
+internal enum GeoSearchForm
 {
-    /// <summary>GEOSEARCH: all in words, behind the key.</summary>
+    /// <summary>GEOSEARCH: one key, then keyword options.</summary>
     Search,
 
-    /// <summary>GEOSEARCHSTORE: the same behind two keys.</summary>
+    /// <summary>GEOSEARCHSTORE: two keys, then keyword options.</summary>
     SearchStore,
 
-    /// <summary>GEORADIUS: longitude, latitude, radius and unit come first.</summary>
+    /// <summary>GEORADIUS: the key, longitude, latitude, radius and unit, then options.</summary>
     Radius,
 
-    /// <summary>GEORADIUSBYMEMBER: the same with a member in the middle.</summary>
+    /// <summary>GEORADIUSBYMEMBER: the key, member, radius and unit, then options.</summary>
     RadiusByMember,
 }
 
-/// <summary>What commands that search places are told.</summary>
-internal struct SearchOptions
+/// <summary>The arguments of the geo search commands.</summary>
+internal struct GeoSearchOptions
 {
     private const string NoRadius = "ERR need numeric radius";
     private const string IncompatibleWithDetails = " is not compatible with WITHDIST, WITHHASH and WITHCOORD options";
@@ -29,10 +29,10 @@ internal struct SearchOptions
     private bool _hasArea;
     private bool _isAny;
 
-    /// <summary>Place of the member in the middle of the area; 0 when there is none.</summary>
+    /// <summary>The argument index of the member at the center, or 0 if the center is given as coordinates.</summary>
     public int Member { get; private set; }
 
-    /// <summary>Meters of a unit of distances.</summary>
+    /// <summary>The length of the distance unit in meters.</summary>
     public double Unit { get; private set; }
 
     public bool HasDistances { get; private set; }
@@ -41,60 +41,63 @@ internal struct SearchOptions
 
     public bool HasCoordinates { get; private set; }
 
-    /// <summary>So many members at most.</summary>
+    /// <summary>The maximum number of members to return.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Any members in the area will do, not the nearest.</summary>
+    /// <summary>True for ANY: the first matches are returned instead of the nearest.</summary>
     public readonly bool IsAny => _isAny;
 
-    /// <summary>1 for the nearest first, -1 for the farthest, 0 where the order does not matter.</summary>
+    /// <summary>The sort order: 1 for nearest first, -1 for farthest first, 0 for unsorted.</summary>
     public int Order { get; private set; }
 
-    /// <summary>Place of the key that gets the result; 0 when it is the reply.</summary>
+    /// <summary>The argument index of the destination key, or 0 if the result is not stored.</summary>
     public int Target { get; private set; }
 
-    /// <summary>The scores that are stored are distances.</summary>
+    /// <summary>True for STOREDIST: the stored scores are distances.</summary>
     public bool StoresDistances { get; private set; }
 
-    /// <summary>What is wrong; null when nothing is.</summary>
+    /// <summary>The error reply, or null if the options are valid.</summary>
     public string? Error { get; private set; }
 
-    /// <param name="canStore">False where it is no write.</param>
-    public static SearchOptions Read(RequestArguments arguments, SearchForm form, string command, bool canStore)
+    /// <summary>Parses the arguments.</summary>
+    /// <param name="canStore">False for read-only commands.</param>
+    public static GeoSearchOptions Read(RequestArguments arguments, GeoSearchForm form, string command, bool canStore)
     {
-        var options = new SearchOptions { Count = long.MaxValue, Unit = 1 };
+        var options = new GeoSearchOptions { Count = long.MaxValue, Unit = 1 };
         var next = options.ReadFirst(arguments, form);
         while (next < arguments.Count && options.Error is null)
         {
             var taken = options.ReadResult(arguments, next);
-            if (taken == 0 && form is SearchForm.Search or SearchForm.SearchStore) taken = options.ReadArea(arguments, next);
+            if (taken == 0 && form is GeoSearchForm.Search or GeoSearchForm.SearchStore) taken = options.ReadArea(arguments, next);
             if (taken == 0 && canStore) taken = options.ReadStore(arguments, next, form);
             if (taken == 0) options.Error = Errors.Syntax;
             next += taken;
         }
 
-        options.Error ??= options.Contradiction(form, command.ToUpperInvariant());
+        options.Error ??= options.CheckCombination(form, command.ToUpperInvariant());
         if (options.Order == 0 && options.Count < long.MaxValue && !options.IsAny) options.Order = 1;
         return options;
     }
 
-    /// <summary>The area, around the middle that it has or around a member.</summary>
+    /// <summary>Returns the search area, centered on <paramref name="member"/> if one is given.</summary>
     public readonly Area AreaAround(Coordinates? member) => member is null ? _area : _area with { Center = member.Value };
 
-    /// <summary>Reads what stands in front of the options, and returns the place of the first of these.</summary>
-    private int ReadFirst(RequestArguments arguments, SearchForm form)
+    /// <summary>Parses the positional arguments and returns the index of the first option.</summary>
+    private int ReadFirst(RequestArguments arguments, GeoSearchForm form)
     {
-        if (form == SearchForm.SearchStore) Target = 1;
-        if (form is SearchForm.Search or SearchForm.SearchStore) return form == SearchForm.Search ? 2 : 3;
-        if (form == SearchForm.RadiusByMember) Member = 2;
+        if (form == GeoSearchForm.SearchStore) Target = 1;
+        if (form is GeoSearchForm.Search or GeoSearchForm.SearchStore) return form == GeoSearchForm.Search ? 2 : 3;
+        if (form == GeoSearchForm.RadiusByMember) Member = 2;
         else SetCenter(arguments, 2);
-        var end = form == SearchForm.Radius ? 6 : 5;
+        var end = form == GeoSearchForm.Radius ? 6 : 5;
         if (Error is null) SetRadius(arguments, end - 2);
         (_hasCenter, _hasArea) = (true, true);
         return end;
     }
 
-    /// <summary>An option about the result; returns how many arguments it takes, 0 when there is none.</summary>
+    /// <summary>
+    /// Parses an option that shapes the result. Returns the number of arguments consumed, or 0 if it is not such an option.
+    /// </summary>
     private int ReadResult(RequestArguments arguments, int at)
     {
         if (arguments.Is(at, "WITHDIST"u8)) HasDistances = true;
@@ -118,37 +121,37 @@ internal struct SearchOptions
 
     private int ReadArea(RequestArguments arguments, int at)
     {
-        var rest = arguments.Count - at - 1;
-        if (rest >= 1 && !(_hasCenter && Member == 0) && arguments.Is(at, "FROMMEMBER"u8))
+        var remaining = arguments.Count - at - 1;
+        if (remaining >= 1 && !(_hasCenter && Member == 0) && arguments.Is(at, "FROMMEMBER"u8))
         {
             (Member, _hasCenter) = (at + 1, true);
             return 2;
         }
 
-        if (rest >= 2 && Member == 0 && arguments.Is(at, "FROMLONLAT"u8))
+        if (remaining >= 2 && Member == 0 && arguments.Is(at, "FROMLONLAT"u8))
         {
             SetCenter(arguments, at + 1);
             _hasCenter = true;
             return 3;
         }
 
-        if (rest >= 2 && !(_hasArea && _area.IsBox) && arguments.Is(at, "BYRADIUS"u8))
+        if (remaining >= 2 && !(_hasArea && _area.IsBox) && arguments.Is(at, "BYRADIUS"u8))
         {
             SetRadius(arguments, at + 1);
             _hasArea = true;
             return 3;
         }
 
-        if (rest < 3 || (_hasArea && !_area.IsBox) || !arguments.Is(at, "BYBOX"u8)) return 0;
+        if (remaining < 3 || (_hasArea && !_area.IsBox) || !arguments.Is(at, "BYBOX"u8)) return 0;
         SetBox(arguments, at + 1);
         _hasArea = true;
         return 4;
     }
 
-    private int ReadStore(RequestArguments arguments, int at, SearchForm form)
+    private int ReadStore(RequestArguments arguments, int at, GeoSearchForm form)
     {
         var isDistance = arguments.Is(at, "STOREDIST"u8);
-        if (form == SearchForm.SearchStore)
+        if (form == GeoSearchForm.SearchStore)
         {
             StoresDistances |= isDistance;
             return isDistance ? 1 : 0;
@@ -183,15 +186,15 @@ internal struct SearchOptions
         _area = _area with { Width = width * Unit / 2, Height = height * Unit / 2, IsBox = true };
     }
 
-    private void SetUnit(ReadOnlySpan<byte> word)
+    private void SetUnit(ReadOnlySpan<byte> token)
     {
-        if (Geo.Unit.TryRead(word, out var meters)) Unit = meters;
+        if (Geo.Unit.TryRead(token, out var meters)) Unit = meters;
         else Error = Geo.Unit.Error;
     }
 
-    private readonly string? Contradiction(SearchForm form, string command) =>
+    private readonly string? CheckCombination(GeoSearchForm form, string command) =>
         Target > 0 && (HasDistances || HasHashes || HasCoordinates)
-            ? $"ERR {(form == SearchForm.SearchStore ? command : "STORE option in GEORADIUS")}" + IncompatibleWithDetails
+            ? $"ERR {(form == GeoSearchForm.SearchStore ? command : "STORE option in GEORADIUS")}" + IncompatibleWithDetails
         : !_hasCenter ? $"ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for {command}"
         : !_hasArea ? $"ERR exactly one of BYRADIUS and BYBOX can be specified for {command}"
         : _isAny && Count == long.MaxValue ? "ERR the ANY argument requires COUNT argument"

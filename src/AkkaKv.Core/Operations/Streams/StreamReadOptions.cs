@@ -4,54 +4,54 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Streams;
 
-/// <summary>
-/// The arguments of XREAD and XREADGROUP. Whoever lets a client wait (BLOCK) tries the command again when one of its keys was written.
-/// </summary>
-internal struct ReadOptions
+/// <summary>The arguments of XREAD and XREADGROUP. With BLOCK, the caller retries the command when one of its keys is written.</summary>
+internal struct StreamReadOptions
 {
     public const string InvalidIdleTime = "ERR min-idle-time is not an integer or out of range";
 
     private const string OnlyNewOfGroup =
         "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
 
-    /// <summary>Place of the group's name; that of the consumer follows. 0 for XREAD.</summary>
+    /// <summary>The argument index of the group name, which the consumer name follows; 0 for XREAD.</summary>
     public int Group { get; private set; }
 
-    /// <summary>Entries of each stream, at most.</summary>
+    /// <summary>The maximum number of entries per stream.</summary>
     public long Count { get; private set; }
 
-    /// <summary>For how many milliseconds to wait when there is nothing, 0 for ever; null to answer at once.</summary>
-    public long? Wait { get; private set; }
+    /// <summary>The BLOCK timeout in milliseconds: 0 to block indefinitely, null not to block.</summary>
+    public long? BlockTimeout { get; private set; }
 
-    /// <summary>Nothing becomes pending.</summary>
+    /// <summary>True for NOACK: delivered entries do not become pending.</summary>
     public bool IsAcknowledged { get; private set; }
 
-    /// <summary>What is pending comes first, if it was delivered so many milliseconds ago; null if only new entries are wanted.</summary>
+    /// <summary>
+    /// CLAIM: pending entries that have been idle for this many milliseconds are delivered first. Null without the option.
+    /// </summary>
     public long? Claim { get; private set; }
 
-    /// <summary>Place of the first key.</summary>
+    /// <summary>The argument index of the first key.</summary>
     public int First { get; private set; }
 
-    /// <summary>How many keys there are; as many ids follow.</summary>
+    /// <summary>The number of keys, which are followed by as many ids.</summary>
     public int Streams { get; private set; }
 
-    /// <summary>Those of a request that was checked.</summary>
-    public static ReadOptions Of(RequestArguments arguments, bool isOfGroup)
+    /// <summary>Returns the options of a validated request.</summary>
+    public static StreamReadOptions Of(RequestArguments arguments, bool isGroupRead)
     {
-        Parse(arguments, isOfGroup, out var options);
+        Parse(arguments, isGroupRead, out var options);
         return options;
     }
 
-    /// <summary>The stream that a key holds; null when it holds none.</summary>
+    /// <summary>Returns the stream in an item, or null if the item is missing or has another type.</summary>
     public static StreamValue? StreamIn(Item? item) =>
         item is CollectionItem { Type: ItemType.Stream } stream ? StreamValue.Of(stream.Elements, stream.Index, stamp: 0) : null;
 
-    public static string? Check(RequestArguments arguments, bool isOfGroup, out ReadOptions options) =>
-        Parse(arguments, isOfGroup, out options) ?? options.CheckStreams(arguments, isOfGroup);
+    public static string? Check(RequestArguments arguments, bool isGroupRead, out StreamReadOptions options) =>
+        Parse(arguments, isGroupRead, out options) ?? options.CheckStreams(arguments, isGroupRead);
 
-    private static string? Parse(RequestArguments arguments, bool isOfGroup, out ReadOptions options)
+    private static string? Parse(RequestArguments arguments, bool isGroupRead, out StreamReadOptions options)
     {
-        options = new ReadOptions { Count = long.MaxValue };
+        options = new StreamReadOptions { Count = long.MaxValue };
         for (var i = 1; i < arguments.Count; i++)
         {
             var left = arguments.Count - i - 1;
@@ -59,9 +59,9 @@ internal struct ReadOptions
             {
                 if (!RespNumber.TryParse(arguments[++i], out var wait)) return "ERR timeout is not an integer or out of range";
                 if (wait < 0) return "ERR timeout is negative";
-                options.Wait = wait;
+                options.BlockTimeout = wait;
             }
-            else if (isOfGroup && arguments.Is(i, "CLAIM"u8) && left > 0)
+            else if (isGroupRead && arguments.Is(i, "CLAIM"u8) && left > 0)
             {
                 if (!RespNumber.TryParse(arguments[++i], out var idle)) return InvalidIdleTime;
                 if (idle < 0) return "ERR min-idle-time must be a positive integer";
@@ -80,13 +80,13 @@ internal struct ReadOptions
             }
             else if (arguments.Is(i, "GROUP"u8) && left > 1)
             {
-                if (!isOfGroup) return OnlyOfGroup("GROUP");
+                if (!isGroupRead) return OnlyOfGroup("GROUP");
                 options.Group = i + 1;
                 i += 2;
             }
             else if (arguments.Is(i, "NOACK"u8))
             {
-                if (!isOfGroup) return OnlyOfGroup("NOACK");
+                if (!isGroupRead) return OnlyOfGroup("NOACK");
                 options.IsAcknowledged = true;
             }
             else
@@ -101,34 +101,34 @@ internal struct ReadOptions
     private static string OnlyOfGroup(string option) =>
         $"ERR The {option} option is only supported by XREADGROUP. You called XREAD instead.";
 
-    private readonly string? CheckStreams(RequestArguments arguments, bool isOfGroup)
+    private readonly string? CheckStreams(RequestArguments arguments, bool isGroupRead)
     {
         if ((arguments.Count - First) % 2 != 0)
         {
-            return isOfGroup
+            return isGroupRead
                 ? "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified."
                 : "ERR Unbalanced 'xread' list of streams: for each stream key an ID, '+', or '$' must be specified.";
         }
 
-        if (isOfGroup && Group == 0) return "ERR Missing GROUP option for XREADGROUP";
+        if (isGroupRead && Group == 0) return "ERR Missing GROUP option for XREADGROUP";
 
-        // Who does not know the options finds the keys behind the first such word that comes after the usual place of the group.
-        if (isOfGroup && First != XReadGroup.Places.FirstIn(arguments)) return Errors.Syntax;
+        // The key spec takes the first STREAMS after the group's usual position. Reject a request for which that finds other keys.
+        if (isGroupRead && First != XReadGroup.StreamKeys.FirstIn(arguments)) return Errors.Syntax;
         for (var i = First + Streams; i < arguments.Count; i++)
         {
-            if (CheckId(arguments[i], isOfGroup) is { } error) return error;
+            if (CheckId(arguments[i], isGroupRead) is { } error) return error;
         }
 
         return null;
     }
 
-    private static string? CheckId(ReadOnlySpan<byte> text, bool isOfGroup)
+    private static string? CheckId(ReadOnlySpan<byte> text, bool isGroupRead)
     {
         if (text.Length == 1 && text[0] is (byte)'$' or (byte)'+')
-            return isOfGroup ? Meaningless((char)text[0]) : null;
+            return isGroupRead ? Meaningless((char)text[0]) : null;
         if (text.SequenceEqual(">"u8))
-            return isOfGroup ? null : OnlyNewOfGroup;
-        return StreamId.TryParse(text, 0, out _) ? null : Ids.Invalid;
+            return isGroupRead ? null : OnlyNewOfGroup;
+        return StreamId.TryParse(text, 0, out _) ? null : StreamIdArguments.Invalid;
     }
 
     private static string Meaningless(char id) =>

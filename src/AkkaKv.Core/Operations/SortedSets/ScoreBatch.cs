@@ -5,10 +5,10 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.SortedSets;
 
 /// <summary>
-/// Gives scores to the members of one command: to all at once, which costs a fraction, unless one is named twice; then what becomes of it
-/// depends on what its first score was.
+/// Sets the scores for one command. Distinct members are written as one batch, which is much cheaper. If a member is repeated, they are
+/// written one at a time, because each write depends on the previous one.
 /// </summary>
-internal ref struct Adding
+internal ref struct ScoreBatch
 {
     private static readonly KeyHash Hash = new(default);
 
@@ -16,35 +16,35 @@ internal ref struct Adding
     private readonly TreeWriter? _writer;
     private SortedSetValue _set;
 
-    /// <param name="members">The first of them, and what stands behind it.</param>
-    /// <param name="step">From one member to the next.</param>
-    public Adding(SortedSetValue set, RequestArguments members, int step, TreeWriter? writer = null)
+    /// <param name="members">The arguments, starting at the first member.</param>
+    /// <param name="step">The number of arguments from one member to the next.</param>
+    public ScoreBatch(SortedSetValue set, RequestArguments members, int step, TreeWriter? writer = null)
     {
         _set = set;
         _writer = writer;
         if (members.Count > step && AreDistinct(members, step)) _edit = new RankingEdit(set.Ranking, (members.Count + step - 1) / step);
     }
 
-    /// <summary>How many members are new, or have another score now.</summary>
+    /// <summary>The number of members added or updated.</summary>
     public long Changes { get; private set; }
 
-    /// <summary>How many are new.</summary>
+    /// <summary>The number of members added.</summary>
     public long Added { get; private set; }
 
-    /// <summary>Does what the options let it; see <see cref="AddOptions.TryDecide"/>.</summary>
-    public bool TryPut(ref Execution x, in AddOptions options, ReadOnlySpan<byte> member, ref double score, out bool isPut)
+    /// <summary>Sets a member's score if the options allow it; see <see cref="ZAddOptions.TryDecide"/>.</summary>
+    public bool TryPut(ref Execution x, in ZAddOptions options, ReadOnlySpan<byte> member, ref double score, out bool isPut)
     {
-        var place = _set.Ranking.PlaceOf(member);
-        if (!options.TryDecide(ref x, place, ref score, out isPut, out var isChange)) return false;
+        var cursor = _set.Ranking.PlaceOf(member);
+        if (!options.TryDecide(ref x, cursor, ref score, out isPut, out var isChange)) return false;
         if (!isChange) return true;
         Changes++;
-        if (!place.IsFound) Added++;
-        if (_edit is null) _set = _set.Put(ref place, member, score, _writer);
+        if (!cursor.IsFound) Added++;
+        if (_edit is null) _set = _set.Put(ref cursor, member, score, _writer);
         else _edit.Put(member, SortedSetValue.NumberOf(score));
         return true;
     }
 
-    /// <summary>The set with all of them.</summary>
+    /// <summary>Returns the set with all changes applied.</summary>
     public readonly SortedSetValue Complete() => _edit is null ? _set : new SortedSetValue(_edit.Complete());
 
     public readonly void Dispose() => _edit?.Dispose();

@@ -4,37 +4,37 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Lists;
 
 /// <summary>
-/// With RANK the first matches are left out, or with a negative one those from the end on are looked at; COUNT asks for several, 0 for all.
+/// RANK n starts at the nth match, counted from the tail if n is negative. COUNT sets the number of matches to return; 0 means all.
 /// </summary>
 internal sealed class LPos() : Operation(
-    286, "list", "LPOS key element [RANK rank] [COUNT count] [MAXLEN len]", "Returns the places where a list has an element.",
+    286, "list", "LPOS key element [RANK rank] [COUNT count] [MAXLEN len]", "Returns the indexes of matching elements in a list.",
     CommandFlags.ReadOnly, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => Options.Read(arguments).Error;
+    public override string? Check(RequestArguments arguments) => LPosOptions.Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<ListValue>(x[1], out var list)) return;
-        var options = Options.Read(x.Arguments);
+        var options = LPosOptions.Read(x.Arguments);
         var isBackward = options.Rank < 0;
         var length = options.Length == 0 ? list.Count : Math.Min(options.Length, list.Count);
         var start = isBackward ? list.Count - length : 0;
-        var search = new Search(list.Between(start, start + length), x[2], isBackward);
-        var places = new List<long>();
+        var search = new ListSearch(list.Between(start, start + length), x[2], isBackward);
+        var indexes = new List<long>();
         var (left, count) = (Math.Abs(options.Rank), options.Count ?? 1);
-        while ((count == 0 || places.Count < count) && search.MoveNext(ref x))
+        while ((count == 0 || indexes.Count < count) && search.MoveNext(ref x))
         {
-            if (--left <= 0) places.Add(start + search.Index);
+            if (--left <= 0) indexes.Add(start + search.Index);
         }
 
         if (options.Count is not null)
         {
-            x.Reply.Array(places.Count);
-            foreach (var cursor in places) x.Reply.Integer(cursor);
+            x.Reply.Array(indexes.Count);
+            foreach (var index in indexes) x.Reply.Integer(index);
         }
-        else if (places.Count > 0)
+        else if (indexes.Count > 0)
         {
-            x.Reply.Integer(places[0]);
+            x.Reply.Integer(indexes[0]);
         }
         else
         {
@@ -42,18 +42,18 @@ internal sealed class LPos() : Operation(
         }
     }
 
-    private struct Options
+    private struct LPosOptions
     {
         public long Rank;
         public long? Count;
 
-        /// <summary>Elements to compare; 0 for all.</summary>
+        /// <summary>MAXLEN: the number of elements to compare; 0 means all.</summary>
         public long Length;
         public string? Error;
 
-        public static Options Read(RequestArguments arguments)
+        public static LPosOptions Read(RequestArguments arguments)
         {
-            var options = new Options { Rank = 1 };
+            var options = new LPosOptions { Rank = 1 };
             for (var i = 3; i < arguments.Count && options.Error is null; i += 2) options.ReadOne(arguments, i);
             return options;
         }
@@ -93,30 +93,30 @@ internal sealed class LPos() : Operation(
     }
 }
 
-/// <summary>Looks through a list, from one end to the other, for elements that are the same as a given one.</summary>
-/// <param name="looksMax">Elements to look at before it gives up.</param>
-internal ref struct Search(ListValue list, ReadOnlySpan<byte> element, bool isBackward, long looksMax = long.MaxValue)
+/// <summary>Scans a list from one end for elements equal to a given one.</summary>
+/// <param name="workMax">The work, in elements, after which the search stops.</param>
+internal ref struct ListSearch(ListValue list, ReadOnlySpan<byte> element, bool isBackward, long workMax = long.MaxValue)
 {
     private readonly ReadOnlySpan<byte> _element = element;
     private Place _next = list.Elements.At(isBackward ? list.Count - 1 : 0);
     private long _nextIndex = isBackward ? list.Count - 1 : 0;
-    private long _looks;
+    private long _work;
 
-    /// <summary>Where the element stands that was found last.</summary>
+    /// <summary>The index of the most recent match.</summary>
     public long Index { get; private set; }
 
-    /// <summary>There are elements at which it did not look, as that would be too much.</summary>
-    public readonly bool IsGivenUp => _next.IsFound && _looks >= looksMax;
+    /// <summary>True if the search reached its work limit before the end of the list.</summary>
+    public readonly bool IsOverBudget => _next.IsFound && _work >= workMax;
 
-    /// <summary>Goes on to the next one; false when there is none.</summary>
+    /// <summary>Advances to the next match. Returns false if there is none.</summary>
     public bool MoveNext(ref Execution x)
     {
-        while (_next.IsFound && _looks < looksMax && !x.IsOverBudget)
+        while (_next.IsFound && _work < workMax && !x.IsOverBudget)
         {
             var value = _next.Value;
-            var looks = 1 + (value.Length == _element.Length ? value.Length / Limits.ElementBytes : 0);
-            x.ChargeElements(looks);
-            _looks += looks;
+            var work = 1 + (value.Length == _element.Length ? value.Length / Limits.ElementBytes : 0);
+            x.ChargeElements(work);
+            _work += work;
             Index = _nextIndex;
             _nextIndex += isBackward ? -1 : 1;
             if (isBackward) _next.MovePrevious();

@@ -3,15 +3,17 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Streams;
 
-/// <summary>Ids among the arguments of commands.</summary>
-internal static class Ids
+/// <summary>Parses and validates stream ids in arguments.</summary>
+internal static class StreamIdArguments
 {
     public const string Invalid = "ERR Invalid stream ID specified as stream command argument";
 
-    /// <summary>The id that an argument is, as the operation checked before. A time alone stands for its first id.</summary>
+    /// <summary>Returns the id in a validated argument. A missing sequence number is 0.</summary>
     public static StreamId Id(this ref Execution x, int index) => StreamId.TryParse(x[index], 0, out var id) ? id : default;
 
-    /// <summary>What is wrong with the arguments from one place up to another; null when all are ids.</summary>
+    /// <summary>
+    /// Validates the arguments from <paramref name="from"/> up to <paramref name="to"/>. Returns the error reply, or null if all are ids.
+    /// </summary>
     public static string? Check(RequestArguments arguments, int from, int to)
     {
         for (var i = from; i < to; i++)
@@ -24,29 +26,29 @@ internal static class Ids
 }
 
 /// <summary>
-/// Ids from one up to another, as clients say it: <c>-</c> is the first there can be, <c>+</c> the last, and a bracket in front of an id
-/// leaves it out. A time alone means all its ids.
+/// An inclusive range of stream ids. In a request, <c>-</c> is the smallest id, <c>+</c> is the largest, and the prefix <c>(</c> excludes
+/// an id. A time without a sequence number covers all ids with that time.
 /// </summary>
 internal readonly record struct IdRange(StreamId First, StreamId Last)
 {
-    /// <summary>Reads both ends.</summary>
-    /// <returns>What is wrong; null when nothing is.</returns>
+    /// <summary>Parses both bounds.</summary>
+    /// <returns>The error reply, or null if they are valid.</returns>
     public static string? Read(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, out IdRange range)
     {
         range = default;
         if (ReadFirst(first, out var from) is { } error) return error;
         var isOpen = IsOpen(ref last);
-        if (!TryReadEnd(last, ulong.MaxValue, isOpen, out var to)) return Ids.Invalid;
+        if (!TryReadEnd(last, ulong.MaxValue, isOpen, out var to)) return StreamIdArguments.Invalid;
         if (isOpen && to == StreamId.Zero) return "ERR invalid end ID for the interval";
         range = new IdRange(from, isOpen ? to.Previous : to);
         return null;
     }
 
-    /// <summary>Reads the first id of a range without an end.</summary>
+    /// <summary>Parses the lower bound of a range.</summary>
     public static string? ReadFirst(ReadOnlySpan<byte> text, out StreamId id)
     {
         var isOpen = IsOpen(ref text);
-        if (!TryReadEnd(text, 0, isOpen, out id)) return Ids.Invalid;
+        if (!TryReadEnd(text, 0, isOpen, out id)) return StreamIdArguments.Invalid;
         if (!isOpen) return null;
         if (id == StreamId.Max) return "ERR invalid start ID for the interval";
         id = id.Next;
