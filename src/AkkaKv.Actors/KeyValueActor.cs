@@ -386,7 +386,7 @@ public sealed class KeyValueActor : ReplicationShell
 
     internal sealed record Persisted(long Ticket);
 
-    internal sealed record Room(DiskRoom Value);
+    internal sealed record Room(DiskSpace Value);
 
     internal sealed record Checkpointed(LogPosition Position);
 

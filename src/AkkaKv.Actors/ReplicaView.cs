@@ -101,7 +101,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
             Snapshot = LogIndex.Zero,
             LeaseValid = false,
             Ready = false,
-            Room = DiskRoom.Enough,
+            Room = DiskSpace.Enough,
             RefusesGrowth = false,
             PendingRequests = 0,
             ParkedReads = 0,

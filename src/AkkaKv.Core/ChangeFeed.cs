@@ -14,7 +14,7 @@ public interface IChangeListener
     bool IsListening { get; }
 
     /// <summary>Whether to tell of a change that is just being made. It may still be taken back.</summary>
-    bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what);
+    bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent);
 
     /// <summary>
     /// The entry that is being applied has made a change that it wants, and nobody has an answer for that yet. Said once for an entry;
@@ -49,13 +49,13 @@ public sealed class ChangeFeed
 {
     private readonly Lock _lock = new();
     private volatile IChangeListener[] _listeners = [];
-    private volatile IScriptAudience? _audience;
+    private volatile IScriptSubscribers? _subscribers;
 
     /// <summary>Who is told what scripts publish; null for nobody.</summary>
-    public IScriptAudience? Audience
+    public IScriptSubscribers? Subscribers
     {
-        get => _audience;
-        set => _audience = value;
+        get => _subscribers;
+        set => _subscribers = value;
     }
 
     /// <summary>Those who are here now.</summary>
@@ -72,7 +72,7 @@ public sealed class ChangeFeed
     }
 
     /// <summary>True if anybody listens to the entry that is about to be applied.</summary>
-    internal bool IsHeard()
+    internal bool HasActiveListener()
     {
         if (_listeners.Length == 0) return false;
 
@@ -82,7 +82,7 @@ public sealed class ChangeFeed
     }
 
     /// <summary>The data is another one.</summary>
-    public void TellOfReplacement()
+    public void NotifyReplaced()
     {
         foreach (var listener in _listeners) listener.OnReplaced();
     }

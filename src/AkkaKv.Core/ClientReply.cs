@@ -45,9 +45,9 @@ public enum ReplyStatus : byte
 /// and stays valid for ever.
 /// </param>
 /// <param name="Times">Where the time went; null while nobody traces commands.</param>
-/// <param name="TookLong">It made all servers work for long: the next request of this session gives way to those of others.</param>
+/// <param name="WasExpensive">It made all servers work for long: the next request of this session gives way to those of others.</param>
 public readonly record struct ClientReply(
-    ReplyStatus Status, ReadOnlyMemory<byte> Results, EntryTimes? Times = null, bool TookLong = false);
+    ReplyStatus Status, ReadOnlyMemory<byte> Results, EntryTimes? Times = null, bool WasExpensive = false);
 
 /// <summary>Where the answer to a submission goes.</summary>
 public interface IClientReplySink

@@ -17,8 +17,8 @@ public sealed class ClientRequest(ReadOnlyMemory<byte> commands, int count, ICli
 
     public IClientReplySink Sink { get; } = sink;
 
-    /// <summary>The one before <see cref="ClientReply.TookLong"/>, and this one is likely to.</summary>
-    public bool GivesWay { get; init; }
+    /// <summary>The one before <see cref="ClientReply.WasExpensive"/>, and this one is likely to.</summary>
+    public bool IsLowPriority { get; init; }
 
     /// <summary>
     /// The memory of <see cref="Commands"/> and <c>RequestCodec.HeaderBytes</c> in front of it, for a request too long to be copied on

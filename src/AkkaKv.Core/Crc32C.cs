@@ -31,7 +31,7 @@ public static class Crc32C
             data = data[8..];
         }
 
-        foreach (var octet in data) state = BitOperations.Crc32C(state, octet);
+        foreach (var value in data) state = BitOperations.Crc32C(state, value);
         return ~state;
     }
 }

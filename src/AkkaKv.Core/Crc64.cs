@@ -23,7 +23,7 @@ public static class Crc64
                 ^ tables[0x100 + (int)((state >> 48) & 0xFF)] ^ tables[(int)(state >> 56)];
         }
 
-        foreach (var octet in data) state = tables[(byte)state ^ octet] ^ (state >> 8);
+        foreach (var value in data) state = tables[(byte)state ^ value] ^ (state >> 8);
         return state;
     }
 

@@ -18,14 +18,14 @@ public enum EntryKind : byte
 
 /// <summary>One entry of the log. Immutable: the same object may be logged, sent and applied by several threads.</summary>
 /// <param name="position">Its name; the epoch is that of the leader that created it, for ever.</param>
-/// <param name="stamp">The cluster's time then, in Unix milliseconds, never less than the previous entry's (rule R14).</param>
+/// <param name="timestamp">The cluster's time then, in Unix milliseconds, never less than the previous entry's (rule R14).</param>
 /// <param name="kind">What the payload is.</param>
 /// <param name="payload">The bytes; nobody writes to them any more.</param>
-public sealed class Entry(LogPosition position, long stamp, EntryKind kind, ReadOnlyMemory<byte> payload)
+public sealed class Entry(LogPosition position, long timestamp, EntryKind kind, ReadOnlyMemory<byte> payload)
 {
     public LogPosition Position { get; } = position;
 
-    public long Stamp { get; } = stamp;
+    public long Timestamp { get; } = timestamp;
 
     public EntryKind Kind { get; } = kind;
 

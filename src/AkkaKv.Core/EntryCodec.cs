@@ -30,7 +30,7 @@ public static class EntryCodec
         destination[8] = entry.Epoch.Slot;
         BinaryPrimitives.WriteUInt64LittleEndian(destination[9..], entry.Epoch.Nonce);
         BinaryPrimitives.WriteInt64LittleEndian(destination[17..], entry.Index.Value);
-        BinaryPrimitives.WriteInt64LittleEndian(destination[25..], entry.Stamp);
+        BinaryPrimitives.WriteInt64LittleEndian(destination[25..], entry.Timestamp);
         destination[33] = (byte)entry.Kind;
         BinaryPrimitives.WriteInt32LittleEndian(destination[34..], entry.Payload.Length);
         return HeaderBytes;
@@ -61,11 +61,11 @@ public static class EntryCodec
     {
         entry = null;
         consumed = 0;
-        var status = TryReadHeader(input, payloadBytesMax, out var position, out var stamp, out var kind, out var length);
+        var status = TryReadHeader(input, payloadBytesMax, out var position, out var timestamp, out var kind, out var length);
         if (status != OperationStatus.Done) return status;
         if (input.Length - HeaderBytes < length) return OperationStatus.NeedMoreData;
 
-        entry = new Entry(position, stamp, kind, input.Slice(HeaderBytes, length).ToArray());
+        entry = new Entry(position, timestamp, kind, input.Slice(HeaderBytes, length).ToArray());
         consumed = HeaderBytes + length;
         return OperationStatus.Done;
     }
@@ -75,11 +75,11 @@ public static class EntryCodec
     {
         entry = null;
         consumed = 0;
-        var status = TryReadHeader(input.Span, payloadBytesMax, out var position, out var stamp, out var kind, out var length);
+        var status = TryReadHeader(input.Span, payloadBytesMax, out var position, out var timestamp, out var kind, out var length);
         if (status != OperationStatus.Done) return status;
         if (input.Length - HeaderBytes < length) return OperationStatus.NeedMoreData;
 
-        entry = new Entry(position, stamp, kind, input.Slice(HeaderBytes, length));
+        entry = new Entry(position, timestamp, kind, input.Slice(HeaderBytes, length));
         consumed = HeaderBytes + length;
         return OperationStatus.Done;
     }
@@ -108,16 +108,16 @@ public static class EntryCodec
     }
 
     private static OperationStatus TryReadHeader(
-        ReadOnlySpan<byte> input, int payloadBytesMax, out LogPosition position, out long stamp, out EntryKind kind, out int length)
+        ReadOnlySpan<byte> input, int payloadBytesMax, out LogPosition position, out long timestamp, out EntryKind kind, out int length)
     {
         position = default;
-        stamp = 0;
+        timestamp = 0;
         kind = default;
         length = 0;
         if (input.Length < HeaderBytes) return OperationStatus.NeedMoreData;
 
         position = ReadPosition(input);
-        stamp = BinaryPrimitives.ReadInt64LittleEndian(input[25..]);
+        timestamp = BinaryPrimitives.ReadInt64LittleEndian(input[25..]);
         kind = (EntryKind)input[33];
         length = BinaryPrimitives.ReadInt32LittleEndian(input[34..]);
 

@@ -16,11 +16,11 @@ public sealed class Histogram
     public long Total => _counts.Sum();
 
     /// <summary>Those that took something, class by class: nanoseconds in which each was over, and how many they are.</summary>
-    public IEnumerable<(long Nanoseconds, long Count)> Classes =>
-        _counts.Select(static (count, place) => (EndOf(place), count)).Where(static counted => counted.count > 0);
+    public IEnumerable<(long Nanoseconds, long Count)> Buckets =>
+        _counts.Select(static (count, bucket) => (EndOf(bucket), count)).Where(static counted => counted.count > 0);
 
     /// <summary>Callable from any thread.</summary>
-    public void Add(long nanoseconds, int times) => Interlocked.Add(ref _counts[ClassOf(nanoseconds)], times);
+    public void Add(long nanoseconds, int times) => Interlocked.Add(ref _counts[BucketOf(nanoseconds)], times);
 
     /// <summary>One that took from one moment to another.</summary>
     public void Add(Instant from, Instant to) => Add(to.Nanoseconds - from.Nanoseconds, 1);
@@ -47,7 +47,7 @@ public sealed class Histogram
     }
 
     /// <summary>How many took no longer than 1.024 microseconds, 2.048 and so on, from the first that says something to the last.</summary>
-    public IEnumerable<(long Microseconds, long Count)> Doublings()
+    public IEnumerable<(long Microseconds, long Count)> GetCumulativeBuckets()
     {
         const int FirstOctave = 10;
 
@@ -64,7 +64,7 @@ public sealed class Histogram
         }
     }
 
-    private static int ClassOf(long value)
+    private static int BucketOf(long value)
     {
         value = Math.Clamp(value, 1, (1L << Octaves) - 1);
         var octave = BitOperations.Log2((ulong)value);
@@ -72,9 +72,9 @@ public sealed class Histogram
         return (octave << PartBits) | (int)(parts & ((1 << PartBits) - 1));
     }
 
-    private static long EndOf(int place)
+    private static long EndOf(int bucket)
     {
-        var (octave, part) = (place >> PartBits, place & ((1 << PartBits) - 1));
+        var (octave, part) = (bucket >> PartBits, bucket & ((1 << PartBits) - 1));
         return ((1L << octave) * ((1 << PartBits) + part + 1)) >> PartBits;
     }
 }

@@ -8,13 +8,13 @@ public static class Invariant
 {
     /// <summary>Ends the step with an <see cref="InvariantException"/> that quotes the claim, unless it holds.</summary>
     public static void Holds(
-        [DoesNotReturnIf(false)] bool condition, [CallerArgumentExpression(nameof(condition))] string claim = "")
+        [DoesNotReturnIf(false)] bool condition, [CallerArgumentExpression(nameof(condition))] string expression = "")
     {
-        if (!condition) Fail(claim);
+        if (!condition) Fail(expression);
     }
 
     [DoesNotReturn]
-    private static void Fail(string claim) => throw new InvariantException(claim);
+    private static void Fail(string expression) => throw new InvariantException(expression);
 }
 
 /// <summary>

@@ -46,8 +46,8 @@ public readonly record struct KeyEvent(string Name, KeyEvents Kind)
     internal static readonly KeyEvent Deleted = new("del", KeyEvents.Generic);
     internal static readonly KeyEvent Expired = new("expired", KeyEvents.Expired);
     internal static readonly KeyEvent Evicted = new("evicted", KeyEvents.Evicted);
-    internal static readonly KeyEvent GotExpiry = new("expire", KeyEvents.Generic);
-    internal static readonly KeyEvent LostExpiry = new("persist", KeyEvents.Generic);
+    internal static readonly KeyEvent ExpirySet = new("expire", KeyEvents.Generic);
+    internal static readonly KeyEvent ExpiryRemoved = new("persist", KeyEvents.Generic);
     internal static readonly KeyEvent FieldsExpired = new("hexpired", KeyEvents.Hash);
 
     /// <summary>All keys of a database at once.</summary>
@@ -58,8 +58,8 @@ public readonly record struct KeyEvent(string Name, KeyEvents Kind)
 /// <param name="Database">Where the key is.</param>
 /// <param name="Key">The key; null when all keys of the database are concerned, by FLUSHDB or SWAPDB. Nobody writes to it.</param>
 /// <param name="Event">What happened.</param>
-/// <param name="Holds">What the key has held since then; null when it was gone.</param>
+/// <param name="Type">What the key has held since then; null when it was gone.</param>
 /// <param name="Origin">
 /// The sink of the request that made it, if that came from a client of this server who still waits for the answer; otherwise null.
 /// </param>
-public readonly record struct KeyChange(int Database, byte[]? Key, KeyEvent Event, ItemType? Holds, IClientReplySink? Origin = null);
+public readonly record struct KeyChange(int Database, byte[]? Key, KeyEvent Event, ItemType? Type, IClientReplySink? Origin = null);

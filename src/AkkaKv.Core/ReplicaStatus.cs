@@ -75,7 +75,7 @@ public sealed record ReplicaStatus
     public bool IsChecksumDisputed { get; init; }
 
     /// <summary>What this server's disk has room for.</summary>
-    public required DiskRoom Room { get; init; }
+    public required DiskSpace Room { get; init; }
 
     /// <summary>
     /// Too few servers have room for more data, and commands that need memory (<c>CommandFlags.DenyOutOfMemory</c>) are refused everywhere.

@@ -21,10 +21,10 @@ public sealed class SoftwareTooOldException : Exception
     }
 
     /// <param name="needed">The feature level of the data.</param>
-    /// <param name="known">That of the software.</param>
-    public SoftwareTooOldException(int needed, int known)
+    /// <param name="supported">That of the software.</param>
+    public SoftwareTooOldException(int needed, int supported)
         : this($"This version of the software is too old for the data of this cluster, which has feature level {needed}: it knows only "
-            + $"{known}. Nothing is damaged: start the server with the version that the others have")
+            + $"{supported}. Nothing is damaged: start the server with the version that the others have")
     {
     }
 }

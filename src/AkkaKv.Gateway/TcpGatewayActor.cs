@@ -121,7 +121,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway.View.Changes.Remove(_gateway.AbsentKeys);
         foreach (var relay in _relays)
             _gateway.View.Changes.Remove(relay);
-        _gateway.View.Changes.Audience = null;
+        _gateway.View.Changes.Subscribers = null;
         StopAccepting();
         AbortAll();
         _loops?.Stop();
@@ -135,7 +135,7 @@ public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _relays = [_gateway.Notifier, _gateway.TrackedKeys];
         foreach (var relay in _relays)
             _gateway.View.Changes.Add(relay);
-        _gateway.View.Changes.Audience = new ScriptMessages(_gateway.Channels, publisher);
+        _gateway.View.Changes.Subscribers = new ScriptMessages(_gateway.Channels, publisher);
     }
 
     private static Socket Listen(IPEndPoint endpoint)

@@ -21,7 +21,7 @@ internal sealed class KeyWatches : IChangeListener
         return watch;
     }
 
-    public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) =>
+    public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) =>
         database == 0 && _watches.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(key);
 
     public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes)

@@ -175,8 +175,8 @@ public sealed class CommandTableTests
         return Join(specifications.EnumerateArray().Where(static keys => !WordsOf(keys, "flags").Contains("NOT_KEY")).Select(static keys =>
         {
             var flags = WordsOf(keys, "flags").ToArray();
-            return (flags.Contains("ACCESS") ? KeyRights.Read : 0)
-                | (flags.Intersect(["INSERT", "UPDATE", "DELETE"]).Any() ? KeyRights.Write : 0);
+            return (flags.Contains("ACCESS") ? KeyPermissions.Read : 0)
+                | (flags.Intersect(["INSERT", "UPDATE", "DELETE"]).Any() ? KeyPermissions.Write : 0);
         }));
     }
 
@@ -187,10 +187,10 @@ public sealed class CommandTableTests
         var hasTarget = command.Keys.Destination > 0 || command.Keys.StoreFrom > 0;
         var (first, last) =
             (command.PermissionsFor(true, false, command.Permissions), command.PermissionsFor(false, true, command.Permissions));
-        return Join(hasTarget ? [first, last, KeyRights.Write] : [first, last]);
+        return Join(hasTarget ? [first, last, KeyPermissions.Write] : [first, last]);
     }
 
-    private static string Join(IEnumerable<KeyRights> rights) => string.Join(' ', rights.Distinct().Order());
+    private static string Join(IEnumerable<KeyPermissions> rights) => string.Join(' ', rights.Distinct().Order());
 
     /// <summary>From the first key that any specification names to the last, as COMMAND says it.</summary>
     private static string KeysOf(JsonElement command)

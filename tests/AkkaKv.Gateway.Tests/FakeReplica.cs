@@ -115,7 +115,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         LeaseValid = HasLease,
         Ready = true,
         IsOutOfMemory = State.MemoryBytes > MemoryBytesMax,
-        Room = DiskRoom.Enough,
+        Room = DiskSpace.Enough,
         RefusesGrowth = AreDisksFull,
         PendingRequests = 0,
         ParkedReads = 0,
@@ -197,11 +197,11 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             Receive<ClientRequest>(OnRequest);
             Receive<ClientRead>(OnRead);
             Receive<KillScripts>(kill => kill.Done(replica.ScriptsToKill.Killed, replica.ScriptsToKill.Left));
-            Receive<HearBroadcasts>(_ => replica.Gateway = Sender);
+            Receive<SubscribeToBroadcasts>(_ => replica.Gateway = Sender);
             Receive<Broadcast>(broadcast =>
             {
                 replica.Broadcasts.Enqueue(broadcast.Bytes);
-                broadcast.OnTaken();
+                broadcast.OnSent();
             });
 
             var open = new OperationWriter();

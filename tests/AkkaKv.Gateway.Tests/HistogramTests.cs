@@ -23,8 +23,8 @@ public sealed class HistogramTests
         histogram.Add(0, 1);
         histogram.Add(3000, 2);
         histogram.Add(3_000_000, 1);
-        Assert.Equal([(1, 1), (4, 3), (4194, 4)], histogram.Doublings());
-        Assert.Equal([1, 2, 1], histogram.Classes.Select(counted => counted.Count));
+        Assert.Equal([(1, 1), (4, 3), (4194, 4)], histogram.GetCumulativeBuckets());
+        Assert.Equal([1, 2, 1], histogram.Buckets.Select(counted => counted.Count));
         histogram.Add(long.MaxValue, 5);
         Assert.Equal(9, histogram.Total);
     }

@@ -80,7 +80,7 @@ public sealed class KeyspaceNotificationTests : IDisposable
         Assert.Equal("[psubscribe, news*, 1]", others[0].Do("PSUBSCRIBE", "news*"));
         Assert.Equal("[subscribe, __Booksleeve_MasterChanged, 1]", others[1].Do("SUBSCRIBE", "__Booksleeve_MasterChanged"));
         Assert.Equal("[psubscribe, __keyevent@*__:expired, 1]", _listener.Do("PSUBSCRIBE", "__keyevent@*__:expired"));
-        _fixture.Replica.Changes.TellOfReplacement();
+        _fixture.Replica.Changes.NotifyReplaced();
         Assert.Equal("", _listener.ReadToEnd());
         Assert.All(others, other => Assert.Equal("[pong, ]", other.Do("PING")));
     }

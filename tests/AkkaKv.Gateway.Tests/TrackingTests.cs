@@ -333,7 +333,7 @@ public sealed class TrackingTests : IDisposable
 
         public bool IsListening => true;
 
-        public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) => what.Kind != KeyEvents.New;
+        public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) => keyEvent.Kind != KeyEvents.New;
 
         public void OnChanging()
         {

@@ -46,7 +46,7 @@ internal sealed class StoreModel
     private static string Describe(StoreMode mode, ClusterId cluster, Epoch promised, LogPosition @base, IEnumerable<Entry> entries)
     {
         var log = entries.Select(entry => string.Create(
-            CultureInfo.InvariantCulture, $"{entry.Position}@{entry.Stamp}#{Crc32C.Compute(entry.Payload.Span):x}"));
+            CultureInfo.InvariantCulture, $"{entry.Position}@{entry.Timestamp}#{Crc32C.Compute(entry.Payload.Span):x}"));
         return $"{mode} {cluster} promised {promised} base {@base} log {string.Join(' ', log)}";
     }
 

@@ -22,9 +22,9 @@ internal static class NoticeLog
     public static void WriteRefusal(ILoggingAdapter log, ImmutableArray<Address> servers, ReplicaId peer, string reason) =>
         log.Warning("The snapshot that {0} sends could not be taken: {1}", NameOf(servers, peer), reason);
 
-    public static void WriteRoom(ILoggingAdapter log, DiskRoom before, DiskRoom now)
+    public static void WriteRoom(ILoggingAdapter log, DiskSpace before, DiskSpace now)
     {
-        var (wasShort, isShort) = (before <= DiskRoom.Short, now <= DiskRoom.Short);
+        var (wasShort, isShort) = (before <= DiskSpace.Short, now <= DiskSpace.Short);
         if (isShort && !wasShort)
             log.Warning("The disk has too little room: nothing that needs more is written to it. Reads and deletions go on");
         else if (wasShort && !isShort)

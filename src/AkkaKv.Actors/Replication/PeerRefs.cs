@@ -71,7 +71,7 @@ internal sealed class PeerRefs : IDisposable
     /// <returns>False for any other message.</returns>
     public bool TryCarry(object message, IActorRef sender)
     {
-        if (message is HearBroadcasts)
+        if (message is SubscribeToBroadcasts)
             _gateway = sender;
         else if (message is Broadcast broadcast)
             Tell(broadcast);
@@ -102,7 +102,7 @@ internal sealed class PeerRefs : IDisposable
             _turns.FlushAfterwards(stream);
         }
 
-        broadcast.OnTaken();
+        broadcast.OnSent();
     }
 
     private void Deliver(ReplicaId from, Part to, byte[] message)

@@ -45,7 +45,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     private bool _wanted;
     private bool _wasWanted;
     private bool _isChanged;
-    private DiskRoom _room = DiskRoom.Enough;
+    private DiskSpace _room = DiskSpace.Enough;
     private int _misses;
     private Instant _startedAt;
     private Instant _restsUntil = clock.Now;
@@ -54,9 +54,9 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
 
     private bool IsTurn => _bytes >= Way;
 
-    private long Way => Math.Max(bytesMin, _lastLength) / (_room == DiskRoom.Enough ? 1 : SoonerWhenLow);
+    private long Way => Math.Max(bytesMin, _lastLength) / (_room == DiskSpace.Enough ? 1 : SoonerWhenLow);
 
-    private bool IsShort => _room <= DiskRoom.Short;
+    private bool IsShort => _room <= DiskSpace.Short;
 
     /// <summary>Restores the schedule from what recovery found on disk.</summary>
     /// <param name="snapshotLength">The snapshot's size; null if there is none.</param>
@@ -73,7 +73,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     public void OnWanted() => _wanted = true;
 
     /// <summary>Records a change in free disk space.</summary>
-    public void OnRoom(DiskRoom room) => _room = room;
+    public void OnRoom(DiskSpace room) => _room = room;
 
     /// <param name="records">The records that are being appended to the log.</param>
     /// <param name="workDone">See <see cref="AkkaKv.Core.State.KeyValueState.WorkDone"/>.</param>

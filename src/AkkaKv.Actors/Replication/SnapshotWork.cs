@@ -26,7 +26,7 @@ internal sealed class SnapshotWork(DurableStore store)
 
     /// <summary>Writes a snapshot of the replica's own state.</summary>
     /// <returns>The snapshot's position and size.</returns>
-    public (LogPosition Position, long Length) Take(Capture capture, ClusterId cluster)
+    public (LogPosition Position, long Length) Take(PointInTimeView capture, ClusterId cluster)
     {
         using (capture)
         {

@@ -19,14 +19,14 @@ public sealed class CommandRule
     }
 
     /// <summary>Allows all of them, or none.</summary>
-    public static CommandRule AboutAll(bool isAllowed) => new(isAllowed ? "+@all" : "-@all", Categories.All);
+    public static CommandRule ForAll(bool isAllowed) => new(isAllowed ? "+@all" : "-@all", Categories.All);
 
     /// <summary>In lower case.</summary>
     public string Text { get; }
 
     public bool IsAllowed => Text[0] == '+';
 
-    public bool IsAboutAll => _categories == Categories.All;
+    public bool AppliesToAll => _categories == Categories.All;
 
     /// <summary>What it is about: a command, a subcommand behind a bar, or a category.</summary>
     public string Name { get; }
@@ -35,7 +35,7 @@ public sealed class CommandRule
     public string Command { get; }
 
     /// <summary>Null for what is no rule. Whether there is such a command, others know.</summary>
-    public static CommandRule? Read(string text)
+    public static CommandRule? Parse(string text)
     {
         text = text.ToLowerInvariant();
         if (text.Length < 2) return null;
@@ -46,10 +46,10 @@ public sealed class CommandRule
 
     /// <summary>True when a later rule of this name says all that this one says.</summary>
     public bool IsReplacedBy(CommandRule later) =>
-        later.IsAboutAll || Name == later.Name || (_argument is not null && Command == later.Name);
+        later.AppliesToAll || Name == later.Name || (_argument is not null && Command == later.Name);
 
     /// <summary>True for a request that it is about.</summary>
-    public bool Fits(CommandSpec command, RequestArguments arguments)
+    public bool Matches(CommandSpec command, RequestArguments arguments)
     {
         if (_categories != Categories.None) return (command.Categories & _categories) != 0;
         if (_argument is null) return command.Name == Command || command.Parent == Command;

@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Access;
 public sealed class NamePattern
 {
     /// <summary>What a look at one more pattern counts for, beside the bytes that are compared.</summary>
-    private const int StepsOfPattern = 8;
+    private const int StepsPerPattern = 8;
 
     private readonly byte[] _bytes;
 
@@ -37,9 +37,9 @@ public sealed class NamePattern
 
     /// <param name="name">Of a key or a channel.</param>
     /// <param name="steps">How much may still be compared; less afterwards. When it is used up, nothing fits.</param>
-    public bool Fits(ReadOnlySpan<byte> name, ref int steps)
+    public bool Matches(ReadOnlySpan<byte> name, ref int steps)
     {
-        steps -= StepsOfPattern;
+        steps -= StepsPerPattern;
         if (steps <= 0 || !name.StartsWith(_prefix)) return false;
         return _isPrefix || GlobPattern.Match(_bytes, name, ref steps) == GlobMatch.Yes;
     }

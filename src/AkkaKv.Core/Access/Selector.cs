@@ -31,20 +31,20 @@ public sealed record Selector
     /// <summary>Allows everything.</summary>
     public static readonly Selector All = new()
     {
-        Commands = [CommandRule.AboutAll(isAllowed: true)],
-        Keys = [new KeyPattern(NamePattern.All, KeyRights.Both)],
+        Commands = [CommandRule.ForAll(isAllowed: true)],
+        Keys = [new KeyPattern(NamePattern.All, KeyPermissions.Both)],
         Channels = [NamePattern.All],
     };
 
     /// <summary>The last one that fits decides.</summary>
-    public ImmutableArray<CommandRule> Commands { get; private init; } = [CommandRule.AboutAll(isAllowed: false)];
+    public ImmutableArray<CommandRule> Commands { get; private init; } = [CommandRule.ForAll(isAllowed: false)];
 
     public ImmutableArray<KeyPattern> Keys { get; private init; } = [];
 
     public ImmutableArray<NamePattern> Channels { get; private init; } = [];
 
     /// <summary>There is nothing that it does not allow.</summary>
-    public bool AllowsAll => Commands is [{ IsAllowed: true }] && AllowsAllKeys(KeyRights.Both) && AllowsAllChannels;
+    public bool AllowsAll => Commands is [{ IsAllowed: true }] && AllowsAllKeys(KeyPermissions.Both) && AllowsAllChannels;
 
     private bool AllowsAllChannels => Channels is [{ IsAll: true }];
 
@@ -54,10 +54,10 @@ public sealed record Selector
 
     public string ChannelsText => string.Join(' ', Channels.Select(static pattern => "&" + pattern.Text));
 
-    public bool AllowsAllKeys(KeyRights rights)
+    public bool AllowsAllKeys(KeyPermissions permissions)
     {
         foreach (var pattern in Keys)
-            if (pattern.Pattern.IsAll && (pattern.Rights & rights) == rights) return true;
+            if (pattern.Pattern.IsAll && (pattern.Permissions & permissions) == permissions) return true;
         return false;
     }
 
@@ -69,7 +69,7 @@ public sealed record Selector
         {
             case "allcommands": return TryAdd("+@all", out changed);
             case "nocommands": return TryAdd("-@all", out changed);
-            case "allkeys" or "~*": changed = this with { Keys = [new KeyPattern(NamePattern.All, KeyRights.Both)] }; return "";
+            case "allkeys" or "~*": changed = this with { Keys = [new KeyPattern(NamePattern.All, KeyPermissions.Both)] }; return "";
             case "resetkeys": changed = this with { Keys = [] }; return "";
             case "allchannels" or "&*": changed = this with { Channels = [NamePattern.All] }; return "";
             case "resetchannels": changed = this with { Channels = [] }; return "";
@@ -86,19 +86,19 @@ public sealed record Selector
     }
 
     /// <summary>Null when the request is allowed.</summary>
-    public Denial? Refusal(CommandSpec command, RequestArguments arguments)
+    public Denial? Authorize(CommandSpec command, RequestArguments arguments)
     {
-        if (command.ImpliedCommand(arguments) is { } implied && Refusal(implied, arguments) is { } denial) return denial;
+        if (command.ImpliedCommand(arguments) is { } implied && Authorize(implied, arguments) is { } denial) return denial;
         var isAllowed = false;
         for (var i = Commands.Length - 1; i >= 0; i--)
         {
-            if (!Commands[i].Fits(command, arguments)) continue;
+            if (!Commands[i].Matches(command, arguments)) continue;
             isAllowed = Commands[i].IsAllowed;
             break;
         }
 
-        if (!isAllowed && !command.Is(CommandFlags.NoAuth)) return new(DeniedThing.Command, command.Name);
-        return RefusalOfKeys(command, arguments) ?? RefusalOfChannels(command, arguments);
+        if (!isAllowed && !command.Is(CommandFlags.NoAuth)) return new(DenialKind.Command, command.Name);
+        return AuthorizeKeys(command, arguments) ?? AuthorizeChannels(command, arguments);
     }
 
     /// <summary>True for a channel that may be listened to, or spoken in. A pattern must be one of those of the rules.</summary>
@@ -113,38 +113,38 @@ public sealed record Selector
     public bool AllowsPrefix(ReadOnlySpan<byte> prefix)
     {
         foreach (var pattern in Keys)
-            if ((pattern.Rights & KeyRights.Read) != 0 && pattern.Pattern.Covers(prefix)) return true;
+            if ((pattern.Permissions & KeyPermissions.Read) != 0 && pattern.Pattern.Covers(prefix)) return true;
         return false;
     }
 
-    private bool AllowsKey(ReadOnlySpan<byte> key, KeyRights rights, ref int steps)
+    private bool AllowsKey(ReadOnlySpan<byte> key, KeyPermissions permissions, ref int steps)
     {
         foreach (var pattern in Keys)
-            if ((pattern.Rights & rights) == rights && pattern.Pattern.Fits(key, ref steps)) return true;
+            if ((pattern.Permissions & permissions) == permissions && pattern.Pattern.Matches(key, ref steps)) return true;
         return false;
     }
 
     private bool AllowsChannel(ReadOnlySpan<byte> name, bool isPattern, ref int steps)
     {
         foreach (var pattern in Channels)
-            if (isPattern ? pattern.Is(name) : pattern.Fits(name, ref steps)) return true;
+            if (isPattern ? pattern.Is(name) : pattern.Matches(name, ref steps)) return true;
         return false;
     }
 
-    private Denial? RefusalOfKeys(CommandSpec command, RequestArguments arguments)
+    private Denial? AuthorizeKeys(CommandSpec command, RequestArguments arguments)
     {
-        if (command.Keys.First == 0 || !command.Accepts(arguments.Count) || AllowsAllKeys(KeyRights.Both)) return null;
+        if (command.Keys.First == 0 || !command.Accepts(arguments.Count) || AllowsAllKeys(KeyPermissions.Both)) return null;
         var (steps, all) = (StepsMax, command.PermissionsIn(arguments));
         var (first, last, target) =
             (command.Keys.FirstIn(arguments), command.Keys.LastIn(arguments), command.Keys.DestinationIn(arguments));
         for (var i = first; i <= last && i < arguments.Count; i += command.Keys.Step)
             if (!AllowsKey(arguments[i], command.PermissionsFor(i == first, i == last, all), ref steps)) return Deny(arguments[i]);
-        if (target > 0 && !AllowsKey(arguments[target], KeyRights.Write, ref steps)) return Deny(arguments[target]);
-        if (AllowsAllKeys(KeyRights.Read) || command.UndeclaredKeyOption(arguments) is not { } option) return null;
-        return new(DeniedThing.ManyKeys, option);
+        if (target > 0 && !AllowsKey(arguments[target], KeyPermissions.Write, ref steps)) return Deny(arguments[target]);
+        if (AllowsAllKeys(KeyPermissions.Read) || command.UndeclaredKeyOption(arguments) is not { } option) return null;
+        return new(DenialKind.ManyKeys, option);
     }
 
-    private Denial? RefusalOfChannels(CommandSpec command, RequestArguments arguments)
+    private Denial? AuthorizeChannels(CommandSpec command, RequestArguments arguments)
     {
         if (command.Channels == ChannelUse.None || AllowsAllChannels) return null;
         var steps = StepsMax;
@@ -152,13 +152,13 @@ public sealed record Selector
         for (var i = 1; i <= last && i < arguments.Count; i++)
         {
             if (!AllowsChannel(arguments[i], command.Channels == ChannelUse.Patterns, ref steps))
-                return new(DeniedThing.Channel, Errors.Quote(arguments[i]));
+                return new(DenialKind.Channel, Errors.Quote(arguments[i]));
         }
 
         return null;
     }
 
-    private static Denial Deny(ReadOnlySpan<byte> key) => new(DeniedThing.Key, Errors.Quote(key));
+    private static Denial Deny(ReadOnlySpan<byte> key) => new(DenialKind.Key, Errors.Quote(key));
 
     private static string NoEffect(string all, string reset, string list) =>
         $"Adding a pattern after the * pattern (or the '{all}' flag) is not valid and does not have any effect. "
@@ -167,7 +167,7 @@ public sealed record Selector
     private string? TryAddCommand(string text, out Selector changed)
     {
         changed = this;
-        if (CommandRule.Read(text) is not { } rule) return "Unknown command or category name in ACL";
+        if (CommandRule.Parse(text) is not { } rule) return "Unknown command or category name in ACL";
         if (Commands.Length >= RulesMax) return TooMany;
         changed = this with { Commands = [.. Commands.Where(old => !old.IsReplacedBy(rule)), rule] };
         return "";
@@ -176,13 +176,15 @@ public sealed record Selector
     private string? TryAddKeys(string text, out Selector changed)
     {
         changed = this;
-        if (KeyPattern.Read(text) is not { } pattern) return null;
-        if (AllowsAllKeys(KeyRights.Both)) return NoEffect("allkeys", "resetkeys", "patterns");
+        if (KeyPattern.Parse(text) is not { } pattern) return null;
+        if (AllowsAllKeys(KeyPermissions.Both)) return NoEffect("allkeys", "resetkeys", "patterns");
         if (Keys.Length >= RulesMax) return TooMany;
         var known = Keys.FirstOrDefault(old => old.Pattern.Text == pattern.Pattern.Text);
         changed = this with
         {
-            Keys = known is null ? Keys.Add(pattern) : Keys.Replace(known, new KeyPattern(known.Pattern, known.Rights | pattern.Rights)),
+            Keys = known is null
+                ? Keys.Add(pattern)
+                : Keys.Replace(known, new KeyPattern(known.Pattern, known.Permissions | pattern.Permissions)),
         };
         return "";
     }

@@ -20,7 +20,7 @@ public sealed record User(string Name)
     private const int PasswordsMax = 32;
 
     /// <summary>Nobody can log in as a user who is not; who has, stays.</summary>
-    public bool IsOn { get; private init; }
+    public bool IsEnabled { get; private init; }
 
     /// <summary>Any password will do.</summary>
     public bool NeedsNoPassword { get; private init; }
@@ -32,18 +32,18 @@ public sealed record User(string Name)
     public ImmutableArray<Selector> Selectors
     {
         get;
-        private init => (field, MayDoAll, KeyPatterns) =
+        private init => (field, IsUnrestricted, KeyPatternCount) =
             (value, value.Any(static selector => selector.AllowsAll), value.Sum(static selector => selector.Keys.Length));
     } = [Selector.None];
 
     /// <summary>How many of them a key may have to be held against.</summary>
-    public int KeyPatterns { get; private init; }
+    public int KeyPatternCount { get; private init; }
 
     /// <summary>Nothing need be checked.</summary>
-    public bool MayDoAll { get; private init; }
+    public bool IsUnrestricted { get; private init; }
 
     /// <summary>A client need not say who it is.</summary>
-    public bool IsOpen => IsOn && NeedsNoPassword;
+    public bool IsOpen => IsEnabled && NeedsNoPassword;
 
     /// <summary>Hash of a password, as it is kept.</summary>
     public static string HashOf(ReadOnlySpan<byte> password) => Convert.ToHexStringLower(SHA256.HashData(password));
@@ -60,29 +60,29 @@ public sealed record User(string Name)
     public bool IsPassword(ReadOnlySpan<byte> password)
     {
         var hash = Encoding.Latin1.GetBytes(HashOf(password));
-        var isRight = NeedsNoPassword;
-        foreach (var one in Passwords) isRight |= CryptographicOperations.FixedTimeEquals(hash, Encoding.Latin1.GetBytes(one));
-        return isRight && IsOn;
+        var isMatch = NeedsNoPassword;
+        foreach (var one in Passwords) isMatch |= CryptographicOperations.FixedTimeEquals(hash, Encoding.Latin1.GetBytes(one));
+        return isMatch && IsEnabled;
     }
 
     /// <summary>Null when the request is allowed. Every command of a client is looked at before anything else is done about it.</summary>
     /// <param name="command">What it is.</param>
     /// <param name="arguments">The arguments; the name does not matter.</param>
-    public Denial? Refusal(CommandSpec command, RequestArguments arguments)
+    public Denial? Authorize(CommandSpec command, RequestArguments arguments)
     {
-        if (MayDoAll) return null;
+        if (IsUnrestricted) return null;
         Denial? denial = null;
         foreach (var selector in Selectors)
         {
-            if (selector.Refusal(command, arguments) is not { } refusal) return null;
-            if (denial is null || denial.Thing < refusal.Thing) denial = refusal;
+            if (selector.Authorize(command, arguments) is not { } selectorDenial) return null;
+            if (denial is null || denial.Kind < selectorDenial.Kind) denial = selectorDenial;
         }
 
         return denial;
     }
 
     /// <summary>Whether the user may listen to a channel, or to a pattern for channels.</summary>
-    public bool MayHear(ReadOnlySpan<byte> channel, bool isPattern)
+    public bool MaySubscribe(ReadOnlySpan<byte> channel, bool isPattern)
     {
         foreach (var selector in Selectors)
             if (selector.AllowsChannel(channel, isPattern)) return true;
@@ -116,7 +116,7 @@ public sealed record User(string Name)
     /// <summary>The line of ACL LIST, from which <see cref="UserList.Read"/> makes the same user.</summary>
     public override string ToString()
     {
-        var line = new StringBuilder("user ").Append(Name).Append(IsOn ? " on" : " off").Append(NeedsNoPassword ? " nopass" : "");
+        var line = new StringBuilder("user ").Append(Name).Append(IsEnabled ? " on" : " off").Append(NeedsNoPassword ? " nopass" : "");
         foreach (var password in Passwords) line.Append(" #").Append(password);
         Append(line.Append(' '), Selectors[0]);
         foreach (var selector in Selectors.AsSpan()[1..]) Append(line.Append(" ("), selector).Append(')');
@@ -137,8 +137,8 @@ public sealed record User(string Name)
         changed = this;
         switch (rule.ToLowerInvariant())
         {
-            case "on": changed = this with { IsOn = true }; return "";
-            case "off": changed = this with { IsOn = false }; return "";
+            case "on": changed = this with { IsEnabled = true }; return "";
+            case "off": changed = this with { IsEnabled = false }; return "";
             case "nopass": changed = this with { NeedsNoPassword = true, Passwords = [] }; return "";
             case "resetpass": changed = this with { NeedsNoPassword = false, Passwords = [] }; return "";
             case "clearselectors": changed = this with { Selectors = [Selectors[0]] }; return "";

@@ -19,11 +19,11 @@ public sealed class UserList
 
     /// <summary>Everybody may do everything.</summary>
     public static UserList Open { get; } = new UserList(ImmutableSortedDictionary.Create<string, User>(StringComparer.Ordinal), 0)
-        .With(Made(User.DefaultName, "on", "nopass", "~*", "&*", "+@all"));
+        .With(CreateUser(User.DefaultName, "on", "nopass", "~*", "&*", "+@all"));
 
     /// <summary>Everybody may do everything who has the password.</summary>
     public static UserList WithPassword(string password) =>
-        Open.With(Made(User.DefaultName, "on", "#" + User.HashOf(Encoding.UTF8.GetBytes(password)), "~*", "&*", "+@all"));
+        Open.With(CreateUser(User.DefaultName, "on", "#" + User.HashOf(Encoding.UTF8.GetBytes(password)), "~*", "&*", "+@all"));
 
     /// <summary>In the order of their names.</summary>
     public IEnumerable<User> Users => _users.Values;
@@ -47,12 +47,12 @@ public sealed class UserList
         foreach (var line in text.Split('\n'))
         {
             number++;
-            var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-            if (words.Length == 0 || words[0][0] == '#') continue;
-            if (words.Length < 2 || words[0] != "user") return $"line {number} should begin with 'user' and a name";
-            if (!named.Add(words[1])) return $"line {number}: the user '{words[1]}' comes twice";
-            if (Join(words.AsSpan(2), out var rules) is { } open) return $"line {number}: {open}";
-            if (new User(words[1]).Change(rules, out var user) is { } problem) return $"line {number}: {problem}";
+            var tokens = line.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+            if (tokens.Length == 0 || tokens[0][0] == '#') continue;
+            if (tokens.Length < 2 || tokens[0] != "user") return $"line {number} should begin with 'user' and a name";
+            if (!named.Add(tokens[1])) return $"line {number}: the user '{tokens[1]}' comes twice";
+            if (Join(tokens.AsSpan(2), out var rules) is { } open) return $"line {number}: {open}";
+            if (new User(tokens[1]).Change(rules, out var user) is { } problem) return $"line {number}: {problem}";
             read = read.With(user);
         }
 
@@ -96,7 +96,7 @@ public sealed class UserList
     /// <summary>What <see cref="Read"/> reads.</summary>
     public override string ToString() => string.Concat(Users.Select(static user => user + "\n"));
 
-    private static User Made(string name, params string[] rules)
+    private static User CreateUser(string name, params string[] rules)
     {
         Invariant.Holds(new User(name).Change(rules, out var user) is null);
         return user;

@@ -14,10 +14,10 @@ internal static class ElementReplies
     private const int FramingBytesMax = 7;
 
     /// <summary>Writes the value of the element at a cursor.</summary>
-    public delegate void ValueWriter(ref Execution x, in Place cursor);
+    public delegate void ValueWriter(ref Execution x, in TreeCursor cursor);
 
     /// <summary>Writes the value at a cursor, or nil if there is no element.</summary>
-    public static void ValueOf(this ReplyWriter reply, in Place cursor)
+    public static void ValueOf(this ReplyWriter reply, in TreeCursor cursor)
     {
         if (cursor.IsFound) reply.Bulk(cursor.Value);
         else reply.Null();
@@ -26,12 +26,12 @@ internal static class ElementReplies
     /// <summary>Writes consecutive elements that have either a key or a value, and stops when the reply is too large.</summary>
     /// <param name="count">The number of elements; that many exist from the cursor on.</param>
     /// <param name="skip">The length of the internal prefix of each key.</param>
-    public static void Bulks(this ref Execution x, Place cursor, long count, int skip)
+    public static void Bulks(this ref Execution x, TreeCursor cursor, long count, int skip)
     {
-        cursor.FetchNext(count);
+        cursor.PrefetchNext(count);
         while (count > 0 && !x.IsOverBudget)
         {
-            var rest = cursor.InPage.AsSpan(cursor.Start);
+            var rest = cursor.CurrentPage.AsSpan(cursor.Start);
             var countMax = (int)Math.Min(count, rest.Length / 2);
             var bytesMax = rest.Length + (FramingBytesMax * countMax) + RespBytes.HeaderBytesMax;
 
@@ -47,7 +47,7 @@ internal static class ElementReplies
             var (elements, read, written) = WriteShortBulks(rest, countMax, skip, x.Reply.Reserve(bytesMax));
             x.Reply.Advance(written);
             count -= elements;
-            if (count > 0) Invariant.Holds(read > 0 && cursor.MoveOn(read));
+            if (count > 0) Invariant.Holds(read > 0 && cursor.SkipBytes(read));
         }
     }
 
@@ -55,7 +55,7 @@ internal static class ElementReplies
     /// Implements SRANDMEMBER, HRANDFIELD and ZRANDMEMBER. Without a count it returns one element; a positive count returns distinct
     /// elements, and a negative count allows repetitions. An option after the count adds the values.
     /// </summary>
-    /// <param name="elements">A tree of <see cref="Names"/>.</param>
+    /// <param name="elements">A tree of <see cref="NameTree"/>.</param>
     /// <param name="liveIndexes">The indexes of the elements that have not expired; null if none has.</param>
     /// <param name="writeValue">Writes values that are not plain strings.</param>
     public static void RandomElements(this ref Execution x, Tree elements, long[]? liveIndexes, ValueWriter? writeValue = null)
@@ -66,7 +66,7 @@ internal static class ElementReplies
         {
             var number = size == 0 ? 0 : random.NextBelow(size);
             if (size == 0) x.Reply.Null();
-            else x.Reply.Bulk(Names.At(elements.At(liveIndexes?[number] ?? number)));
+            else x.Reply.Bulk(NameTree.At(elements.At(liveIndexes?[number] ?? number)));
             return;
         }
 
@@ -83,7 +83,7 @@ internal static class ElementReplies
             var number = chosen?[i] ?? random.NextBelow(size);
             var cursor = elements.At(liveIndexes?[number] ?? number);
             if (hasValues) x.Reply.Pair();
-            x.Reply.Bulk(Names.At(cursor));
+            x.Reply.Bulk(NameTree.At(cursor));
             if (hasValues) writeValue(ref x, cursor);
         }
     }

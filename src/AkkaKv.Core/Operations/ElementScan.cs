@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations;
 /// The base of HSCAN, SSCAN and ZSCAN. An element that exists during the whole iteration is returned, and a cursor is valid on every
 /// server. A small collection is returned in one call, as in Redis.
 /// </summary>
-/// <typeparam name="T">The collection type; its elements are <see cref="Names"/>.</typeparam>
+/// <typeparam name="T">The collection type; its elements are <see cref="NameTree"/>.</typeparam>
 internal abstract class ElementScan<T>(int code, string group, string line, string summary, string extraOption = "") : Operation(
     code, group, line, summary, CommandFlags.ReadOnly, KeySpec.One)
     where T : struct, ICollectionValue<T>
@@ -21,30 +21,30 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
     {
         if (!x.TryFind<T>(x[1], out var collection)) return;
         var options = ScanOptions.Read(x.Arguments, 2, extraOption);
-        var names = new Names(collection.Elements);
+        var names = new NameTree(collection.Elements);
         var count = collection.Elements.Count <= SingleCallMax ? SingleCallMax : options.Count;
 
         // The reply starts with the number of elements, so the range is traversed twice.
         var matching = 0;
         var position = names.From(options.Cursor);
         var cursor = 0L;
-        for (var i = 0; position.IsFound && (i < count || Names.CursorAt(position) == cursor); i++)
+        for (var i = 0; position.IsFound && (i < count || NameTree.ScanCursorAt(position) == cursor); i++)
         {
             if (Matches(ref x, options, collection, position)) matching++;
-            cursor = Names.CursorAt(position);
+            cursor = NameTree.ScanCursorAt(position);
             position.MoveNext();
         }
 
-        var end = position.IsFound ? Names.CursorAt(position) : 0;
+        var end = position.IsFound ? NameTree.ScanCursorAt(position) : 0;
         var hasValues = HasValues && !options.IsWithoutValues;
         x.Reply.Array(2);
         x.Reply.Bulk(end.ToString(CultureInfo.InvariantCulture));
         x.Reply.Array(hasValues ? 2 * matching : matching);
         position = names.From(options.Cursor);
-        for (; position.IsFound && (end == 0 || Names.CursorAt(position) < end) && !x.IsOverBudget; position.MoveNext())
+        for (; position.IsFound && (end == 0 || NameTree.ScanCursorAt(position) < end) && !x.IsOverBudget; position.MoveNext())
         {
             if (!Matches(ref x, options, collection, position)) continue;
-            x.Reply.Bulk(Names.At(position));
+            x.Reply.Bulk(NameTree.At(position));
             if (hasValues) WriteValue(ref x, position);
         }
     }
@@ -52,10 +52,10 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
     protected virtual bool HasValues => true;
 
     /// <summary>Returns false for an element that has expired.</summary>
-    protected virtual bool IsLive(T collection, in Place position) => true;
+    protected virtual bool IsLive(T collection, in TreeCursor position) => true;
 
-    protected virtual void WriteValue(ref Execution x, in Place position) => x.Reply.Bulk(position.Value);
+    protected virtual void WriteValue(ref Execution x, in TreeCursor position) => x.Reply.Bulk(position.Value);
 
-    private bool Matches(ref Execution x, in ScanOptions options, T collection, in Place position) =>
-        options.Matches(ref x, Names.At(position)) && IsLive(collection, position);
+    private bool Matches(ref Execution x, in ScanOptions options, T collection, in TreeCursor position) =>
+        options.Matches(ref x, NameTree.At(position)) && IsLive(collection, position);
 }

@@ -13,7 +13,7 @@ internal ref partial struct Execution
         where T : struct, ICollectionValue<T> => TryRead(Find(key), out value);
 
     /// <summary>Gets the collection of a key that the command will write, like <see cref="TryFind"/>.</summary>
-    public readonly bool TryLookupForWrite<T>(ReadOnlySpan<byte> key, out Target target, out T value)
+    public readonly bool TryLookupForWrite<T>(ReadOnlySpan<byte> key, out WriteTarget target, out T value)
         where T : struct, ICollectionValue<T>
     {
         target = LookupForWrite(key);
@@ -24,7 +24,7 @@ internal ref partial struct Execution
     /// Gets the collection of a key with a writer that changes single elements in place. The old value must not be used afterwards, and
     /// every change must be stored with <see cref="Write{T}"/>.
     /// </summary>
-    public readonly bool TryLookupForWrite<T>(ReadOnlySpan<byte> key, out Target target, out T value, out TreeWriter writer)
+    public readonly bool TryLookupForWrite<T>(ReadOnlySpan<byte> key, out WriteTarget target, out T value, out TreeWriter writer)
         where T : struct, ICollectionValue<T>
     {
         target = LookupForWrite(key);
@@ -38,7 +38,7 @@ internal ref partial struct Execution
     /// A value derived from the key's own collection. One that may share a tree with another key needs <see cref="Replace"/>.
     /// </param>
     /// <param name="elements">The number of elements that were written or removed; 0 changes nothing.</param>
-    public void Write<T>(scoped in Target target, T value, long elements)
+    public void Write<T>(scoped in WriteTarget target, T value, long elements)
         where T : struct, ICollectionValue<T>
     {
         _charged += elements * Limits.ElementWriteBytes;
@@ -46,13 +46,13 @@ internal ref partial struct Execution
         var item = target.Item as CollectionItem;
         var expireAt = item?.ExpireAt ?? Item.NoExpiry;
         if (!value.IsEmpty) _store!.Write(target, T.Type, value.Elements, value.Index, Index, expireAt, isChange: true);
-        else _databases!.Writer.TurnTo(null);
+        else _databases!.Writer.SetItem(null);
         if (_events is not null && (item is not null || !value.IsEmpty)) Notify(target, value.IsEmpty ? null : T.Type);
         if (value.IsEmpty) Remove(item);
     }
 
     /// <summary>Replaces the value of a key with a collection. An empty collection, or an expiry in the past, removes the key.</summary>
-    public void Replace<T>(scoped in Target target, T value, long expireAt = Item.NoExpiry)
+    public void Replace<T>(scoped in WriteTarget target, T value, long expireAt = Item.NoExpiry)
         where T : struct, ICollectionValue<T>
     {
         _charged += value.Elements.Bytes;

@@ -14,14 +14,14 @@ internal ref partial struct Execution
     }
 
     /// <summary>Raises the command's own event for a written key.</summary>
-    private readonly void Notify(scoped in Target target, ItemType? type)
+    private readonly void Notify(scoped in WriteTarget target, ItemType? type)
     {
         if (target.Item is null) Notify(target.Key, KeyEvent.New, type);
         Notify(target.Key, CurrentEvent, type);
     }
 
     /// <summary>Raises the events for a value that was overwritten.</summary>
-    private readonly void NotifyOverwritten(scoped in Target target, ItemType type)
+    private readonly void NotifyOverwritten(scoped in WriteTarget target, ItemType type)
     {
         if (target.Item is null) return;
         Notify(target.Key, KeyEvent.Overwritten, type);

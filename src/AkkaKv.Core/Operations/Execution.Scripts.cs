@@ -37,7 +37,8 @@ internal ref partial struct Execution
     /// </summary>
     public AtomicScope BeginAtomic()
     {
-        var scope = new AtomicScope(Reply.Length, _workEnd, _databases?.Notes.End ?? default, _store?.Changes.Begin() ?? default, Users);
+        var scope = new AtomicScope(
+            Reply.Length, _workEnd, _databases?.Notifier.Position ?? default, _store?.UndoLog.Begin() ?? default, Users);
         _workEnd = Math.Min(_workEnd, Work + AtomicWorkMax);
         return scope;
     }
@@ -51,17 +52,17 @@ internal ref partial struct Execution
     {
         rollsBack |= IsOverBudget;
         _workEnd = scope.OuterWorkEnd;
-        _store?.Changes.End(scope.Undo, takesBack: rollsBack);
+        _store?.UndoLog.End(scope.Undo, rollsBack: rollsBack);
         if (!rollsBack) return true;
         Users = scope.Users;
-        _databases?.Notes.TakeBack(scope.Events);
+        _databases?.Notifier.RollBack(scope.Events);
         Reply.Truncate(scope.Begin);
         return false;
     }
 
     /// <summary>The work budget of an atomic scope. It is small on an event loop, where other clients wait.</summary>
     public readonly long AtomicWorkMax =>
-        _databases?.Budget.WholeWorkBytes ?? (BlocksOthers ? ReadSet.InlineBytesMax : Limits.TransactionWorkBytesMax);
+        _databases?.Budget.AtomicWorkBytes ?? (BlocksOthers ? ReadSet.InlineBytesMax : Limits.TransactionWorkBytesMax);
 
     /// <summary>The work that is left in the budget of the current atomic scope.</summary>
     public readonly long WorkLeft => Math.Max(0, Math.Min(_workEnd - Work, _replyEnd - Reply.Length));
@@ -98,7 +99,8 @@ internal ref partial struct Execution
     /// <summary>Returns one of the hashes of <see cref="ScriptStore"/>.</summary>
     public readonly HashValue GetScriptTable(ReadOnlySpan<byte> name)
     {
-        var item = _databases?.Open(Databases.OfScripts).Aim(name, Now).Item ?? _state?.Find(name, Databases.OfScripts);
+        var item = _databases?.Open(Databases.ScriptDatabase).LookupForWrite(name, Now).Item
+            ?? _state?.Find(name, Databases.ScriptDatabase);
         return HashValue.Of((item as CollectionItem)?.Elements ?? default, null, Now);
     }
 
@@ -106,8 +108,8 @@ internal ref partial struct Execution
     public void SetScriptTable(ReadOnlySpan<byte> name, HashValue content)
     {
         _charged += Limits.ElementWriteBytes;
-        var store = _databases!.Open(Databases.OfScripts);
-        var target = store.Aim(name, Now);
+        var store = _databases!.Open(Databases.ScriptDatabase);
+        var target = store.LookupForWrite(name, Now);
         if (!content.IsEmpty) store.Write(target, ItemType.Hash, content.Elements, null, Index, Item.NoExpiry, isChange: false);
         else if (target.Item is not null) store.Remove(target.Item);
     }
@@ -119,4 +121,5 @@ internal ref partial struct Execution
 /// <param name="Events">The position in the buffered events and messages.</param>
 /// <param name="Undo">The position in the undo log.</param>
 /// <param name="Users">The users and their permissions.</param>
-internal readonly record struct AtomicScope(int Begin, long OuterWorkEnd, ChangeNotes.Place Events, Changes.Start Undo, UserList? Users);
+internal readonly record struct AtomicScope(
+    int Begin, long OuterWorkEnd, ChangeNotifier.NotificationOffset Events, UndoLog.UndoScope Undo, UserList? Users);

@@ -25,7 +25,7 @@ internal ref partial struct Execution
     private readonly ReadSet? _readSet;
 
     /// <summary>Buffers keyspace events; null if nothing listens, which is the usual case.</summary>
-    private readonly ChangeNotes? _events;
+    private readonly ChangeNotifier? _events;
     private readonly IReadObserver? _observer;
     private readonly long _replyEnd;
     private readonly long _inlineWorkEnd;
@@ -40,7 +40,7 @@ internal ref partial struct Execution
     {
         _databases = databases;
         _store = databases.First;
-        _events = databases.Notes.IsOpen ? databases.Notes : null;
+        _events = databases.Notifier.HasListeners ? databases.Notifier : null;
         _replyEnd = _inlineWorkEnd = long.MaxValue;
         Sessions = sessions;
         Index = index;
@@ -125,7 +125,7 @@ internal ref partial struct Execution
     /// <summary>
     /// The point-in-time view of a command with <see cref="CommandFlags.IteratesKeys"/>; null inside transactions and scripts.
     /// </summary>
-    public readonly Capture? View => _readSet?.View;
+    public readonly PointInTimeView? View => _readSet?.View;
 
     /// <summary>True if the reply or the work has exceeded its limit. The result will be discarded, so the command should stop.</summary>
     public readonly bool IsOverBudget => WouldExceedBudget(0);
@@ -187,7 +187,7 @@ internal ref partial struct Execution
     /// <summary>Switches to the next command and gives it a number in the entry. Commands that a script calls have none.</summary>
     public void EnterNext(in OperationFrame frame)
     {
-        _store?.Changes.Outcomes.Enter();
+        _store?.UndoLog.Outcomes.Enter();
         Enter(frame);
     }
 
@@ -205,12 +205,12 @@ internal ref partial struct Execution
         if (_store is not null)
         {
             // A write command may reuse what it finds in the value that it writes, so the item must not change in place.
-            var found = _store.Aim(key, ExpiryTime).Item;
-            return found is CollectionItem && _operation?.Is(CommandFlags.ReadOnly) != true ? found.Keep() : found;
+            var found = _store.LookupForWrite(key, ExpiryTime).Item;
+            return found is CollectionItem && _operation?.Is(CommandFlags.ReadOnly) != true ? found.Pin() : found;
         }
 
         var item = _state is not null ? _state.Find(key, Database) : _readSet is null ? _item : _readSet.Find(Arguments, key);
-        if (CountsAsAccess && item is not null) item.Usage = item.Usage.Used(UsageClock, (ulong)RandomSeed);
+        if (CountsAsAccess && item is not null) item.Usage = item.Usage.AfterAccess(UsageClock, (ulong)RandomSeed);
         return item;
     }
 
@@ -255,25 +255,25 @@ internal ref partial struct Execution
     }
 
     /// <summary>Looks up a key that the command will write. The result is valid until that key changes.</summary>
-    public readonly Target LookupForWrite(ReadOnlySpan<byte> key) => _store!.Aim(key, ExpiryTime);
+    public readonly WriteTarget LookupForWrite(ReadOnlySpan<byte> key) => _store!.LookupForWrite(key, ExpiryTime);
 
     /// <summary>
     /// Looks up a key for writing that must be a string or absent. For another type, it replies WRONGTYPE and returns false.
     /// </summary>
-    public readonly bool TryLookupStringForWrite(ReadOnlySpan<byte> key, out Target target)
+    public readonly bool TryLookupStringForWrite(ReadOnlySpan<byte> key, out WriteTarget target)
     {
         target = LookupForWrite(key);
         return IsString(target.Item);
     }
 
     /// <summary>Sets a key to a string. An expiry in the past removes the key.</summary>
-    public void Write(scoped in Target target, scoped ReadOnlySpan<byte> value, long expireAt) => Write(target, value, null, expireAt);
+    public void Write(scoped in WriteTarget target, scoped ReadOnlySpan<byte> value, long expireAt) => Write(target, value, null, expireAt);
 
     /// <summary>Sets a key to a string and takes ownership of the array.</summary>
-    public void Write(scoped in Target target, byte[] value, long expireAt) => Write(target, value, value, expireAt);
+    public void Write(scoped in WriteTarget target, byte[] value, long expireAt) => Write(target, value, value, expireAt);
 
     /// <summary>Sets a key to the value of an item, which may be the key's own.</summary>
-    public void Write(scoped in Target target, Item source, long expireAt)
+    public void Write(scoped in WriteTarget target, Item source, long expireAt)
     {
         _charged += source.Value.Length;
         if (expireAt <= ExpiryTime)
@@ -286,7 +286,7 @@ internal ref partial struct Execution
         if (_events is null) return;
         if (ReferenceEquals(source, target.Item))
         {
-            Notify(target.Key, expireAt == Item.NoExpiry ? KeyEvent.LostExpiry : KeyEvent.GotExpiry, source.Type);
+            Notify(target.Key, expireAt == Item.NoExpiry ? KeyEvent.ExpiryRemoved : KeyEvent.ExpirySet, source.Type);
             return;
         }
 
@@ -300,12 +300,14 @@ internal ref partial struct Execution
     /// </summary>
     /// <param name="target">The key.</param>
     /// <param name="length">The new length, which is at least the old one. Added bytes are zero.</param>
-    public Span<byte> Edit(scoped in Target target, int length)
+    public Span<byte> Edit(scoped in WriteTarget target, int length)
     {
         // A replica copies a value that a view or a slow reader has pinned. That is rare and happens once per entry at most, so it is
         // charged at an eighth.
         var old = target.Item;
-        _charged += old is null || old.Value.Length < length || _store!.Changes.Keep(old) ? length : old.Version < Index ? length / 8 : 0;
+        _charged += old is null || old.Value.Length < length || _store!.UndoLog.MustPreserve(old)
+            ? length
+            : old.Version < Index ? length / 8 : 0;
         if (_events is not null) Notify(target, ItemType.String);
         return _store!.Edit(target, length, Index);
     }
@@ -335,7 +337,7 @@ internal ref partial struct Execution
     public readonly void Value(Item? item)
     {
         if (item is null) Reply.Null();
-        else if (Reply.IsChunked && item.IsLong) Reply.Bulk(item.Keep().ValueMemory);
+        else if (Reply.IsChunked && item.IsLong) Reply.Bulk(item.Pin().ValueMemory);
         else Reply.Bulk(item.Value);
     }
 
@@ -348,7 +350,7 @@ internal ref partial struct Execution
         return (long)((bits ^ (bits >> 31)) >> 1);
     }
 
-    private void Write(scoped in Target target, scoped ReadOnlySpan<byte> value, byte[]? array, long expireAt)
+    private void Write(scoped in WriteTarget target, scoped ReadOnlySpan<byte> value, byte[]? array, long expireAt)
     {
         _charged += value.Length;
         if (expireAt <= ExpiryTime)
@@ -362,6 +364,6 @@ internal ref partial struct Execution
         if (CurrentEvent.Name == "set") NotifyOverwritten(target, ItemType.String); // Other commands derive the new value from the old one.
         Notify(target, ItemType.String);
         var isTimed = expireAt != Item.NoExpiry && expireAt != target.Item?.ExpireAt && _operation!.Event.Kind == KeyEvents.String;
-        if (isTimed) Notify(target.Key, KeyEvent.GotExpiry, ItemType.String);
+        if (isTimed) Notify(target.Key, KeyEvent.ExpirySet, ItemType.String);
     }
 }

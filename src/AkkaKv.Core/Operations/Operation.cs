@@ -120,7 +120,9 @@ public abstract class Operation : CommandSpec
     /// <see cref="Prefetcher"/>; null if that is not cheap to compute. Only the arity has been validated.
     /// </summary>
     internal virtual ulong? OrderIn(RequestArguments arguments) =>
-        _elementIndex > 0 && arguments[_elementIndex].Length <= Names.RoomBytes ? Names.OrderOf(arguments[_elementIndex]) : null;
+        _elementIndex > 0 && arguments[_elementIndex].Length <= NameTree.StackBufferBytes
+            ? NameTree.OrderOf(arguments[_elementIndex])
+            : null;
 
     /// <summary>
     /// Returns the score that a request will probably access, for the <see cref="Prefetcher"/>. See <see cref="SortedSetValue.NumberOf"/>.

@@ -28,7 +28,7 @@ public sealed class ReadSet : IDisposable
     private ReadSet(Operation operation, Item item)
     {
         _keys = operation.Keys;
-        _items = [item.Keep()];
+        _items = [item.Pin()];
         IsSlow = BytesOf(operation, item) >= SlowBytesMin;
     }
 
@@ -66,7 +66,7 @@ public sealed class ReadSet : IDisposable
     internal int Database { get; }
 
     /// <summary>The view for a command that iterates over all keys as of one instant.</summary>
-    internal Capture? View { get; }
+    internal PointInTimeView? View { get; }
 
     /// <summary>
     /// The live state, for other reads of keys that are not known in advance. It keeps changing, which SCAN allows; a transaction runs
@@ -100,7 +100,7 @@ public sealed class ReadSet : IDisposable
     public void Pin()
     {
         IsInline = false;
-        for (var i = 0; i < _items.Length; i++) _items[i] = _items[i]?.Keep();
+        for (var i = 0; i < _items.Length; i++) _items[i] = _items[i]?.Pin();
     }
 
     /// <summary>Estimates the cost of reading an item in bytes of a string. Collections cost about eight times as much per byte.</summary>

@@ -52,7 +52,7 @@ internal sealed class LargeRequestQueue
         if (now < _pausedUntil || !MayBegin || !_waiting.TryDequeue(out request)) return false;
         request.StartedAt = now;
         Bytes += request.Length;
-        _expensiveInFlight += request.Request.GivesWay ? 1 : 0;
+        _expensiveInFlight += request.Request.IsLowPriority ? 1 : 0;
         _hasPaused = false;
         return true;
     }
@@ -61,7 +61,7 @@ internal sealed class LargeRequestQueue
     public void End(PendingRequest request)
     {
         Bytes -= request.Length;
-        _expensiveInFlight -= request.Request.GivesWay ? 1 : 0;
+        _expensiveInFlight -= request.Request.IsLowPriority ? 1 : 0;
         _completedStartedAt = request.StartedAt;
     }
 
@@ -115,7 +115,7 @@ internal sealed class PendingRequest(ClientRequest request, Instant deadline)
     public int Length => Request.Commands.Length;
 
     /// <summary>Whether the request is large or expensive, and so goes through the <see cref="LargeRequestQueue"/>.</summary>
-    public bool IsLarge => Request.GivesWay || Length > Limits.ShortRequestBytesMax;
+    public bool IsLarge => Request.IsLowPriority || Length > Limits.ShortRequestBytesMax;
 
     /// <summary>The time at which a large request left its queue.</summary>
     public Instant StartedAt { get; set; }

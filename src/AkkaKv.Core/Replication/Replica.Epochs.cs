@@ -156,7 +156,7 @@ public sealed partial class Replica
         _localReads.State = state;
         _divergence.OnState(state);
         _reads.OnEpoch();
-        Changes?.TellOfReplacement();
+        Changes?.NotifyReplaced();
     }
 
     /// <summary>Returns true, and notifies the leader, if it has another configuration or cluster id (rule R17).</summary>

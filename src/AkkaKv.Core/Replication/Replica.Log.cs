@@ -78,7 +78,7 @@ public sealed partial class Replica
     /// <summary>
     /// R19: while a majority continues without this disk, its remaining space is reserved for when it is needed for a quorum.
     /// </summary>
-    private bool AcceptsEntries => DiskSpace >= DiskRoom.Low || (DiskSpace == DiskRoom.Short && _areDisksFull != false);
+    private bool AcceptsEntries => DiskSpace >= DiskSpace.Low || (DiskSpace == DiskSpace.Short && _areDisksFull != false);
 
     private bool RefusesGrowth => _areDisksFull == true && LeaderHeard;
 
@@ -219,7 +219,7 @@ public sealed partial class Replica
             AdvanceCommit();
             if (_settings.Reads == ReadMode.Lease && !_state.IsHollow && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
             Ready.ToLeader(_promised.Leader, new Message.HeartbeatAcknowledged(
-                _promised, heartbeat.Sequence, _verified, _received, _incarnation, DiskSpace <= DiskRoom.Short, _time.Wall, Levels)
+                _promised, heartbeat.Sequence, _verified, _received, _incarnation, DiskSpace <= DiskSpace.Short, _time.Wall, Levels)
             {
                 Checksum = _divergence.Report(heartbeat.Checksums),
             });

@@ -141,7 +141,7 @@ public sealed partial class Replica : IReplicaView
     public Instant NextWake { get; private set; }
 
     /// <summary>The free disk space, as last reported by the host.</summary>
-    public DiskRoom DiskSpace { get; private set; } = DiskRoom.Enough;
+    public DiskSpace DiskSpace { get; private set; } = DiskSpace.Enough;
 
     /// <summary>
     /// Whether committed entries remain to be applied. The host calls <see cref="Flush"/> again after the input that is queued by then.
@@ -264,7 +264,7 @@ public sealed partial class Replica : IReplicaView
     public void OnReachable(int servers) => _reachable = servers;
 
     /// <summary>Records a change in free disk space (rule R19).</summary>
-    public void OnDiskSpace(DiskRoom space) => DiskSpace = space;
+    public void OnDiskSpace(DiskSpace space) => DiskSpace = space;
 
     /// <summary>Records that a snapshot of this replica's own state is durable, so the log on disk may now begin after it.</summary>
     public void OnSnapshotTaken(LogPosition position) => _snapshot = LogIndex.Max(_snapshot, position.Index);
@@ -308,7 +308,7 @@ public sealed partial class Replica : IReplicaView
         _sender.CloseAll();
         _state.Feed = null;
         Publish(_clock.Now);
-        Changes.TellOfReplacement(); // Clients drop what they have cached from this state.
+        Changes.NotifyReplaced(); // Clients drop what they have cached from this state.
     }
 
     private ReplyStatus? CurrentRefusal() => IsDiverged ? ReplyStatus.Diverged

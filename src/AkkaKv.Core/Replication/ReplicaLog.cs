@@ -37,7 +37,7 @@ internal sealed class ReplicaLog
     public LogPosition Last => _entries.Count > 0 ? _entries[_entries.Next - 1].Position : _lastSettled;
 
     /// <summary>The timestamp of the last entry; 0 if there has been none since the last restart.</summary>
-    public long LastTimestamp => _entries.Count > 0 ? _entries[_entries.Next - 1].Stamp : _lastSettledTimestamp;
+    public long LastTimestamp => _entries.Count > 0 ? _entries[_entries.Next - 1].Timestamp : _lastSettledTimestamp;
 
     /// <summary>Returns an entry in memory. A settled entry is decoded on each call.</summary>
     public Entry this[LogIndex index] => IsSettled(index) ? _settled[index] : _entries[index.Value];
@@ -92,7 +92,7 @@ internal sealed class ReplicaLog
             var entry = _entries.TakeFirst();
             _settled.Add(entry);
             _lastSettled = entry.Position;
-            _lastSettledTimestamp = entry.Stamp;
+            _lastSettledTimestamp = entry.Timestamp;
         }
     }
 
@@ -136,7 +136,7 @@ internal sealed class ReplicaLog
             return;
         }
 
-        _lastSettledTimestamp = _entries.TakeFirst().Stamp;
+        _lastSettledTimestamp = _entries.TakeFirst().Timestamp;
         _lastSettled = Base;
         _settled.Restart(first.Next);
     }

@@ -24,7 +24,7 @@ internal sealed class ItemLoader(Databases databases)
         if (!HasValidShape(header)) return Malformed(header);
 
         var store = databases.Open(header.Database);
-        var target = store.Aim(header.Key, stamp: 0);
+        var target = store.LookupForWrite(header.Key, timestamp: 0);
         if (header.Type != ItemType.String)
         {
             if (target.Item is not null) store.Remove(target.Item);
@@ -49,7 +49,7 @@ internal sealed class ItemLoader(Databases databases)
         var isLast = next.Elements + next.Auxiliary == 0;
 
         var store = databases.Open(header.Database);
-        var target = store.Aim(header.Key, stamp: 0);
+        var target = store.LookupForWrite(header.Key, timestamp: 0);
         var (elements, index) = target.Item is CollectionItem item ? (item.Elements, item.Index) : default;
         var isValid = (header.Type, isAuxiliary) switch
         {
@@ -68,7 +68,7 @@ internal sealed class ItemLoader(Databases databases)
     }
 
     private static bool HasValidShape(ItemHeader header) =>
-        (header.Database != Databases.OfScripts || StagedScripts.IsScriptCache(header)) && header.Type switch
+        (header.Database != Databases.ScriptDatabase || StagedScripts.IsScriptCache(header)) && header.Type switch
         {
             ItemType.String => header is { Elements: 0, Auxiliary: 0 },
             ItemType.Stream => header.Auxiliary > 0,
@@ -111,7 +111,7 @@ internal sealed class ItemLoader(Databases databases)
             {
                 ItemType.Stream => StagedStream.IsEntry(key, value),
                 ItemType.Set => IsNameKey(key) && value.IsEmpty,
-                _ => IsNameKey(key) && (header.Database != Databases.OfScripts || StagedScripts.IsScript(Names.In(key), value)),
+                _ => IsNameKey(key) && (header.Database != Databases.ScriptDatabase || StagedScripts.IsScript(NameTree.In(key), value)),
             };
             if (!isValid) return false;
             edit.Put(key, value);
@@ -129,9 +129,9 @@ internal sealed class ItemLoader(Databases databases)
             if (!SortedSetValue.IsScore(score)) return false;
         }
 
-        var ranking = SortedSetValue.Of(elements, index, stamp: 0).Ranking;
-        if (!TryAddNumbers(fragment, count, ref ranking)) return false;
-        var set = new SortedSetValue(ranking);
+        var scoreIndex = SortedSetValue.Of(elements, index, timestamp: 0).ScoreIndex;
+        if (!TryAddNumbers(fragment, count, ref scoreIndex)) return false;
+        var set = new SortedSetValue(scoreIndex);
         (elements, index) = (set.Elements, set.Index);
         return true;
     }
@@ -144,30 +144,30 @@ internal sealed class ItemLoader(Databases databases)
             if (!IsNameKey(key) || !fields.TryGet(key, out _)) return false;
         }
 
-        var times = (index as FieldTimes)?.Times ?? default;
+        var times = (index as FieldExpiryIndex)?.Times ?? default;
         if (!TryAddNumbers(fragment, count, ref times)) return false;
-        index = new FieldTimes(times, fields.Count);
+        index = new FieldExpiryIndex(times, fields.Count);
         return true;
     }
 
     /// <summary>Adds names with 8-byte values. Returns false if a name is malformed or occurs twice.</summary>
-    private static bool TryAddNumbers(ReadOnlySpan<byte> fragment, int count, ref Ranking ranking)
+    private static bool TryAddNumbers(ReadOnlySpan<byte> fragment, int count, ref ScoreIndex scoreIndex)
     {
-        using var edit = new RankingEdit(ranking, count);
+        using var edit = new ScoreIndexEdit(scoreIndex, count);
         while (RecordFormat.TryReadElement(ref fragment, out var key, out var value))
         {
             if (!IsNameKey(key)) return false;
-            edit.Put(Names.In(key), BinaryPrimitives.ReadUInt64BigEndian(value));
+            edit.Put(NameTree.In(key), BinaryPrimitives.ReadUInt64BigEndian(value));
         }
 
-        var expected = ranking.Count + count;
-        ranking = edit.Complete();
-        return ranking.Count == expected;
+        var expected = scoreIndex.Count + count;
+        scoreIndex = edit.Complete();
+        return scoreIndex.Count == expected;
     }
 
     /// <summary>Returns true for a name that is preceded by its hash.</summary>
     private static bool IsNameKey(ReadOnlySpan<byte> key) =>
-        key.Length >= Names.HashBytes && key.SequenceEqual(Names.KeyOf(Names.In(key), stackalloc byte[Names.RoomBytes]));
+        key.Length >= NameTree.HashBytes && key.SequenceEqual(NameTree.KeyOf(NameTree.In(key), stackalloc byte[NameTree.StackBufferBytes]));
 
     private static string Malformed(ItemHeader header) => Describe(header, "has a malformed value");
 

@@ -55,11 +55,11 @@ internal sealed class RecordBuffer
 
     private byte[] Join(ReadOnlySpan<byte> last)
     {
-        var whole = GC.AllocateUninitializedArray<byte>(_length + last.Length);
-        CopyTo(whole, last);
+        var record = GC.AllocateUninitializedArray<byte>(_length + last.Length);
+        CopyTo(record, last);
         _parts.Clear();
         (_length, MemoryBytes) = (0, 0);
-        return whole;
+        return record;
     }
 
     /// <summary>Copies as much of the parts and of <paramref name="next"/> as fits, and returns the number of bytes.</summary>

@@ -73,7 +73,7 @@ internal enum RecordKind : byte
 internal sealed record ItemHeader(int Database, ItemType Type, long ExpireAt, long Elements, long Auxiliary, byte[] Key)
 {
     public static ItemHeader? Read(scoped ref ReadOnlySpan<byte> source) =>
-        RecordFormat.TryRead(ref source, out var database, Databases.OfScripts)
+        RecordFormat.TryRead(ref source, out var database, Databases.ScriptDatabase)
         && RecordFormat.TryRead(ref source, out var type, (long)ItemType.Stream)
         && RecordFormat.TryRead(ref source, out var expireAt) && expireAt > 0
         && RecordFormat.TryRead(ref source, out var elements, int.MaxValue)

@@ -25,9 +25,9 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     /// <summary>Writes a key of any size. It replaces an earlier key of the same name.</summary>
     public void Write(int database, Item item)
     {
-        if (database == Databases.OfScripts && StagedScripts.TryWriteAsCommands(item, this)) return;
+        if (database == Databases.ScriptDatabase && StagedScripts.TryWriteAsCommands(item, this)) return;
         var collection = item as CollectionItem;
-        var (elements, auxiliary) = (collection?.Elements ?? default, collection?.Index?.Kept ?? default);
+        var (elements, auxiliary) = (collection?.Elements ?? default, collection?.Index?.AuxiliaryElements ?? default);
         Begin(RecordKind.Item);
         new ItemHeader(database, item.Type, Math.Max(1, item.ExpireAt), elements.Count, auxiliary.Count, item.Key.ToArray())
             .WriteTo(_record);

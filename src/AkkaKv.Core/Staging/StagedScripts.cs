@@ -23,9 +23,9 @@ internal static class StagedScripts
 
         void Copy(ReadOnlySpan<byte> name)
         {
-            if (live.Find(Databases.OfScripts)?.Aim(name, stamp: 0).Item is not { } item) return;
-            var store = staged.Open(Databases.OfScripts);
-            store.Write(store.Aim(name, stamp: 0), item, index, Item.NoExpiry);
+            if (live.Find(Databases.ScriptDatabase)?.LookupForWrite(name, timestamp: 0).Item is not { } item) return;
+            var store = staged.Open(Databases.ScriptDatabase);
+            store.Write(store.LookupForWrite(name, timestamp: 0), item, index, Item.NoExpiry);
         }
     }
 

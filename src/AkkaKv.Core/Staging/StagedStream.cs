@@ -11,7 +11,7 @@ namespace AkkaKv.Core.Staging;
 internal static class StagedStream
 {
     /// <summary>The metadata of a stream whose own metadata has not arrived yet.</summary>
-    public static readonly StreamRecord Placeholder = new(StreamId.Zero, StreamId.Zero, -1, default);
+    public static readonly StreamMetadata Placeholder = new(StreamId.Zero, StreamId.Zero, -1, default);
 
     /// <summary>The bytes of owner and kind at the start of a key.</summary>
     private const int PrefixBytes = sizeof(uint) + 1;
@@ -37,14 +37,14 @@ internal static class StagedStream
     /// <summary>Adds auxiliary elements: first the stream's counters, then its groups. An element may refer only to earlier ones.</summary>
     public static bool TryAddMetadata(ReadOnlySpan<byte> fragment, int count, bool isLast, ref ICollectionIndex? index)
     {
-        if (index is not StreamRecord { Added: >= 0 })
+        if (index is not StreamMetadata { Added: >= 0 })
         {
             RecordFormat.TryReadElement(ref fragment, out var key, out var counters);
-            if (key.Length != sizeof(uint) || !StreamRecord.TryRestore(default(Tree).Put(key, counters, null), out index)) return false;
+            if (key.Length != sizeof(uint) || !StreamMetadata.TryRestore(default(Tree).Put(key, counters, null), out index)) return false;
             count--;
         }
 
-        var record = (StreamRecord)index!;
+        var record = (StreamMetadata)index!;
         using var edit = new TreeEdit(count);
         for (var rest = fragment; RecordFormat.TryReadElement(ref rest, out var key, out var value);)
         {
@@ -91,12 +91,13 @@ internal static class StagedStream
     private static bool AreIndexesComplete(Tree groups)
     {
         bool AreEqual(uint owner, Kind records, Kind index) =>
-            new Shelf(owner, (byte)records).CountIn(groups) == new Shelf(owner, (byte)index).CountIn(groups);
+            new TreeSection(owner, (byte)records).CountIn(groups) == new TreeSection(owner, (byte)index).CountIn(groups);
 
         return AreEqual(0, Kind.RecordByNumber, Kind.NumberByName) && StreamGroup.In(groups).All(group =>
             AreEqual(group.Number + 1, Kind.RecordByNumber, Kind.NumberByName)
             && AreEqual(group.Number + 1, Kind.PendingById, Kind.PendingByConsumer));
     }
 
-    private static Place Find(Tree groups, uint owner, Kind kind, ReadOnlySpan<byte> key) => new Shelf(owner, (byte)kind).Find(groups, key);
+    private static TreeCursor Find(Tree groups, uint owner, Kind kind, ReadOnlySpan<byte> key) =>
+        new TreeSection(owner, (byte)kind).Find(groups, key);
 }

@@ -38,10 +38,10 @@ internal sealed class StagingState(Databases live)
     public long MemoryBytes => Area?.MemoryBytes ?? 0;
 
     /// <summary>Ends the area and the hold if their deadlines have passed. Called before each entry is applied.</summary>
-    public void Expire(long stamp)
+    public void Expire(long timestamp)
     {
-        if (_area?.Deadline <= stamp) Area = null;
-        if (LastCommit.HoldsExpiryUntil <= stamp) SetHold(null);
+        if (_area?.Deadline <= timestamp) Area = null;
+        if (LastCommit.HoldsExpiryUntil <= timestamp) SetHold(null);
     }
 
     /// <summary>Opens an area, and drops the one that was open.</summary>

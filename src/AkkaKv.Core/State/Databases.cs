@@ -10,14 +10,14 @@ namespace AkkaKv.Core.State;
 internal sealed class Databases
 {
     /// <summary>One more that no client can choose: it has what scripts there are (<see cref="Operations.Scripts.ScriptStore"/>).</summary>
-    public const int OfScripts = Limits.DatabasesMax;
+    public const int ScriptDatabase = Limits.DatabasesMax;
 
     /// <summary>In captures and snapshots, the databases of the staging area have their numbers plus this one.</summary>
-    public const int FirstStaged = OfScripts + 1;
+    public const int FirstStaged = ScriptDatabase + 1;
 
-    private readonly ItemStore?[] _stores = new ItemStore?[OfScripts + 1];
-    private readonly List<Capture> _captures;
-    private readonly Changes _changes = new();
+    private readonly ItemStore?[] _stores = new ItemStore?[ScriptDatabase + 1];
+    private readonly List<PointInTimeView> _views;
+    private readonly UndoLog _undoLog = new();
     private readonly ClusterId _cluster;
 
     public Databases(ClusterId cluster)
@@ -25,9 +25,9 @@ internal sealed class Databases
     {
     }
 
-    private Databases(ClusterId cluster, List<Capture> captures, TreeWriter writer)
+    private Databases(ClusterId cluster, List<PointInTimeView> views, TreeWriter writer)
     {
-        (_cluster, _captures, Writer) = (cluster, captures, writer);
+        (_cluster, _views, Writer) = (cluster, views, writer);
         First = Open(0);
     }
 
@@ -41,19 +41,19 @@ internal sealed class Databases
     public ScriptEngine Scripts => field ??= new ScriptEngine();
 
     /// <summary>For those who want to know what changes.</summary>
-    public ChangeNotes Notes { get; } = new();
+    public ChangeNotifier Notifier { get; } = new();
 
     public TreeWriter Writer { get; }
 
     /// <summary>True while no key or field expires (rule R26).</summary>
     public bool IsExpiryHeld { get; set; }
 
-    public Outcomes Outcomes => _changes.Outcomes;
+    public Outcomes Outcomes => _undoLog.Outcomes;
 
-    public RemovalHistory Removals => _changes.Removals;
+    public RemovalHistory Removals => _undoLog.Removals;
 
     /// <summary>Keys in all that clients can choose.</summary>
-    public long Count => Sum(static store => store.Table.Count) - (Find(OfScripts)?.Table.Count ?? 0);
+    public long Count => Sum(static store => store.Table.Count) - (Find(ScriptDatabase)?.Table.Count ?? 0);
 
     /// <summary>The same on all replicas: which of them are empty and there all the same does not matter.</summary>
     public long MemoryBytes => Sum(static store => store.Table.Count == 0 ? 0 : store.Table.MemoryBytes);
@@ -84,7 +84,7 @@ internal sealed class Databases
     public ItemStore Open(int number)
     {
         if (_stores[number] is { } store) return store;
-        store = new ItemStore(number, new KeyTable(_cluster, _captures), _changes, Notes, Writer);
+        store = new ItemStore(number, new KeyTable(_cluster, _views), _undoLog, Notifier, Writer);
         Volatile.Write(ref _stores[number], store);
         return store;
     }
@@ -119,7 +119,7 @@ internal sealed class Databases
     /// Creates the databases of a staging area. They share the captures and the tree writer with these, so that their contents can move
     /// here unchanged. Their changes reach no listener.
     /// </summary>
-    public Databases CreateHidden() => new(_cluster, _captures, Writer) { IsExpiryHeld = true, Budget = Budget };
+    public Databases CreateHidden() => new(_cluster, _views, Writer) { IsExpiryHeld = true, Budget = Budget };
 
     /// <summary>Takes over the contents of a staging area, in constant time. The change stream cannot be read across this.</summary>
     public void ReplaceWith(Databases staged)
@@ -128,7 +128,7 @@ internal sealed class Databases
         {
             if (staged.Find(number) is { } store) Open(number).Exchange(store.Contents);
             else Find(number)?.Clear();
-            if (number != OfScripts) Notes.AddAll(number);
+            if (number != ScriptDatabase) Notifier.AddAll(number);
         }
 
         Outcomes.Cut();
@@ -137,26 +137,26 @@ internal sealed class Databases
     /// <summary>Lets a capture begin now: from here on the writer preserves for it what it is about to change.</summary>
     /// <param name="only">The database that it is about; null for all.</param>
     /// <param name="staged">The databases of the staging area, if the capture is to include them.</param>
-    public void Attach(Capture capture, int? only, Databases? staged)
+    public void Attach(PointInTimeView view, int? only, Databases? staged)
     {
         // All tables know it: one may come to hold what another one held.
-        _captures.RemoveAll(static old => old.IsClosed);
-        _captures.Add(capture);
+        _views.RemoveAll(static old => old.IsClosed);
+        _views.Add(view);
         for (var number = 0; number < _stores.Length; number++)
         {
-            if (_stores[number] is { } store && (only ?? number) == number) capture.Add(number, store.Table.Contents);
+            if (_stores[number] is { } store && (only ?? number) == number) view.Add(number, store.Table.Contents);
         }
 
         for (var number = 0; number < _stores.Length; number++)
         {
-            if (staged?.Find(number) is { } store) capture.Add(FirstStaged + number, store.Table.Contents);
+            if (staged?.Find(number) is { } store) view.Add(FirstStaged + number, store.Table.Contents);
         }
     }
 
-    private long Sum(Func<ItemStore, long> figure)
+    private long Sum(Func<ItemStore, long> metric)
     {
         var sum = 0L;
-        for (var number = 0; number < _stores.Length; number++) sum += Find(number) is { } store ? figure(store) : 0;
+        for (var number = 0; number < _stores.Length; number++) sum += Find(number) is { } store ? metric(store) : 0;
         return sum;
     }
 }

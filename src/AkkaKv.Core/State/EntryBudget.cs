@@ -14,7 +14,7 @@ namespace AkkaKv.Core.State;
 public sealed record EntryBudget(long WorkBytes, long SessionResultBytes)
 {
     /// <summary>How much a transaction or a script may make, which cannot be cut in two.</summary>
-    public long WholeWorkBytes { get; init; } = Limits.TransactionWorkBytesMax;
+    public long AtomicWorkBytes { get; init; } = Limits.TransactionWorkBytesMax;
 
     /// <summary>That of the product.</summary>
     public static EntryBudget Default { get; } = new(Limits.EntryWorkBytesMax, Limits.SessionResultBytesMax);
@@ -22,5 +22,5 @@ public sealed record EntryBudget(long WorkBytes, long SessionResultBytes)
     /// <summary>
     /// That of <see cref="EntryKind.UnboundedRequests"/>: who asked for more brought servers down, and was never answered.
     /// </summary>
-    internal static EntryBudget Former { get; } = new(64L * Limits.EntryWorkBytesMax, long.MaxValue);
+    internal static EntryBudget Legacy { get; } = new(64L * Limits.EntryWorkBytesMax, long.MaxValue);
 }

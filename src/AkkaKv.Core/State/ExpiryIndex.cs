@@ -21,7 +21,7 @@ internal sealed class ExpiryIndex
 {
     private const int Arity = 4;
 
-    private const long CenturySeconds = 4_102_444_800; // 2100: the sum of them has room in 64 bits.
+    private const long Year2100Seconds = 4_102_444_800; // 2100: the sum of them has room in 64 bits.
 
     private readonly List<IExpiring> _heap = [];
 
@@ -41,7 +41,7 @@ internal sealed class ExpiryIndex
     {
         CountKey(item, 1);
         _heap.Add(item);
-        Raise(item, _heap.Count - 1);
+        SiftUp(item, _heap.Count - 1);
     }
 
     public void Remove(IExpiring item)
@@ -53,14 +53,14 @@ internal sealed class ExpiryIndex
         var last = _heap[^1];
         _heap.RemoveAt(_heap.Count - 1);
         if (ReferenceEquals(last, item)) return;
-        Raise(last, index);
-        if (last.HeapIndex == index) Lower(last, index);
+        SiftUp(last, index);
+        if (last.HeapIndex == index) SiftDown(last, index);
     }
 
     /// <summary>Puts an item in the place of one that expires at the same time.</summary>
     public void Replace(IExpiring old, IExpiring item)
     {
-        Place(item, old.HeapIndex);
+        SetAt(item, old.HeapIndex);
         old.HeapIndex = -1;
     }
 
@@ -70,47 +70,47 @@ internal sealed class ExpiryIndex
         if (Soonest > now || max <= 0) return;
 
         // The children of an item expire no sooner than it does: visit only below expired ones, breadth first.
-        var open = new Queue<int>();
-        open.Enqueue(0);
-        while (max > 0 && open.TryDequeue(out var index))
+        var queue = new Queue<int>();
+        queue.Enqueue(0);
+        while (max > 0 && queue.TryDequeue(out var index))
         {
             into.Add((Item)_heap[index]);
             max--;
             var first = (index * Arity) + 1;
             for (var child = first; child < first + Arity && child < _heap.Count; child++)
             {
-                if (_heap[child].DueAt <= now) open.Enqueue(child);
+                if (_heap[child].DueAt <= now) queue.Enqueue(child);
             }
         }
     }
 
     /// <summary>Appends items from a place on, at most so many and each once.</summary>
-    public void Sample(ulong place, int max, List<Item> into)
+    public void Sample(ulong start, int max, List<Item> into)
     {
-        for (var i = 0; i < max && i < _heap.Count; i++) into.Add((Item)_heap[(int)((place + (ulong)i) % (ulong)_heap.Count)]);
+        for (var i = 0; i < max && i < _heap.Count; i++) into.Add((Item)_heap[(int)((start + (ulong)i) % (ulong)_heap.Count)]);
     }
 
     private void CountKey(IExpiring item, int change)
     {
         if (item.ExpireAt == Item.NoExpiry) return;
         Count += change;
-        _seconds += change * Math.Min(item.ExpireAt / 1000, CenturySeconds);
+        _seconds += change * Math.Min(item.ExpireAt / 1000, Year2100Seconds);
     }
 
-    private void Raise(IExpiring item, int index)
+    private void SiftUp(IExpiring item, int index)
     {
         while (index > 0)
         {
             var parent = (index - 1) / Arity;
             if (_heap[parent].DueAt <= item.DueAt) break;
-            Place(_heap[parent], index);
+            SetAt(_heap[parent], index);
             index = parent;
         }
 
-        Place(item, index);
+        SetAt(item, index);
     }
 
-    private void Lower(IExpiring item, int index)
+    private void SiftDown(IExpiring item, int index)
     {
         while (true)
         {
@@ -122,14 +122,14 @@ internal sealed class ExpiryIndex
             }
 
             if (soonest < 0 || _heap[soonest].DueAt >= item.DueAt) break;
-            Place(_heap[soonest], index);
+            SetAt(_heap[soonest], index);
             index = soonest;
         }
 
-        Place(item, index);
+        SetAt(item, index);
     }
 
-    private void Place(IExpiring item, int index)
+    private void SetAt(IExpiring item, int index)
     {
         _heap[index] = item;
         item.HeapIndex = index;

@@ -59,7 +59,7 @@ public static class GlobPattern
     }
 
     /// <summary>Matches one byte with the element of the pattern at <paramref name="p"/>, and moves behind that element.</summary>
-    private static bool MatchOne(ReadOnlySpan<byte> pattern, ref int p, byte octet, ref int stepsLeft)
+    private static bool MatchOne(ReadOnlySpan<byte> pattern, ref int p, byte keyByte, ref int stepsLeft)
     {
         switch (pattern[p])
         {
@@ -67,16 +67,16 @@ public static class GlobPattern
                 p++;
                 return true;
             case (byte)'[':
-                return MatchSet(pattern, ref p, octet, ref stepsLeft);
+                return MatchSet(pattern, ref p, keyByte, ref stepsLeft);
             case (byte)'\\' when p + 1 < pattern.Length:
                 p += 2;
-                return pattern[p - 1] == octet;
+                return pattern[p - 1] == keyByte;
             default:
-                return pattern[p++] == octet;
+                return pattern[p++] == keyByte;
         }
     }
 
-    private static bool MatchSet(ReadOnlySpan<byte> pattern, ref int p, byte octet, ref int stepsLeft)
+    private static bool MatchSet(ReadOnlySpan<byte> pattern, ref int p, byte keyByte, ref int stepsLeft)
     {
         p++;
         var negated = p < pattern.Length && pattern[p] == '^';
@@ -87,19 +87,19 @@ public static class GlobPattern
             stepsLeft--;
             if (pattern[p] == '\\' && p + 1 < pattern.Length)
             {
-                found |= pattern[p + 1] == octet;
+                found |= pattern[p + 1] == keyByte;
                 p += 2;
             }
             else if (p + 2 < pattern.Length && pattern[p + 1] == '-')
             {
                 var (low, high) = (pattern[p], pattern[p + 2]);
                 if (low > high) (low, high) = (high, low);
-                found |= low <= octet && octet <= high;
+                found |= low <= keyByte && keyByte <= high;
                 p += 3;
             }
             else
             {
-                found |= pattern[p++] == octet;
+                found |= pattern[p++] == keyByte;
             }
         }
 

@@ -10,8 +10,8 @@ internal static class HeapSize
     /// <summary>A slot of a table that is between three eighths and three quarters full.</summary>
     public const int Slot = 16;
 
-    /// <summary>A <see cref="State.Shard"/> and the head of its array.</summary>
-    public const int Shard = 56;
+    /// <summary>A <see cref="State.KeyPartition"/> and the head of its array.</summary>
+    public const int Partition = 56;
 
     /// <summary>A <see cref="State.SmallItem"/> without its bytes.</summary>
     public const int SmallItem = 36;
@@ -25,7 +25,7 @@ internal static class HeapSize
     /// <summary>A <see cref="Collections.SortedOrder"/> without its elements.</summary>
     public const int SortedOrder = 40;
 
-    /// <summary>A <see cref="Collections.FieldTimes"/> without its elements.</summary>
+    /// <summary>A <see cref="Collections.FieldExpiryIndex"/> without its elements.</summary>
     public const int FieldTimes = 88;
 
     /// <summary>What an <see cref="ExpiringItem"/> has beyond that, and its place in a heap that doubles when it is full.</summary>

@@ -1,9 +1,9 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// What a key holds, the key included. A value whose length fits is written in place (<see cref="TryOpen"/>), other writes replace the
+/// What a key holds, the key included. A value whose length fits is written in place (<see cref="TryOverwrite"/>), other writes replace the
 /// whole item. What a capture took does not change; whoever else reads on another thread than the replica's reads under the sequence of
-/// <see cref="KeyValueState"/>, which tells him to forget what he read meanwhile, or keeps the item first (<see cref="Keep"/>).
+/// <see cref="KeyValueState"/>, which tells him to forget what he read meanwhile, or keeps the item first (<see cref="Pin"/>).
 /// Items without an expiry, by far the most, do not pay for one.
 /// </summary>
 public abstract class Item
@@ -44,7 +44,7 @@ public abstract class Item
     public virtual long ExpireAt => NoExpiry;
 
     /// <summary>True if the key is absent after an entry with this stamp.</summary>
-    public bool IsExpired(long stamp) => EndsAt <= stamp;
+    public bool IsExpired(long timestamp) => EndsAt <= timestamp;
 
     /// <summary>When something of it is over: that of the key, or of a field of a hash. Unix milliseconds.</summary>
     public virtual long DueAt => ExpireAt;
@@ -80,19 +80,19 @@ public abstract class Item
     internal virtual bool OwnsValue => true;
 
     /// <summary>True if something of it ends after an entry with one stamp, and by one with a later stamp.</summary>
-    internal virtual bool ChangesBetween(long stamp, long later) => EndsAt > stamp && EndsAt <= later;
+    internal virtual bool ChangesBetween(long timestamp, long later) => EndsAt > timestamp && EndsAt <= later;
 
     /// <summary>What is there of it after an entry with this stamp; null when nothing is.</summary>
-    internal virtual Item? AsOf(long stamp) => IsExpired(stamp) ? null : this;
+    internal virtual Item? AsOf(long timestamp) => IsExpired(timestamp) ? null : this;
 
     /// <summary>
     /// An item with this key and value that never changes. On another thread than the replica's it counts only if the sequence did not move
     /// from before this item was found until after this call.
     /// </summary>
-    public abstract Item Keep();
+    public abstract Item Pin();
 
     /// <summary>The same in another place of memory; itself if that gains nothing. Between two entries, on the replica's thread.</summary>
-    internal abstract Item Move();
+    internal abstract Item Relocate();
 
     /// <summary>
     /// Makes room in place for another value, if it can: the bytes of the old one are still there. The replica's thread only, within the
@@ -101,7 +101,7 @@ public abstract class Item
     /// <param name="length">Of the other value.</param>
     /// <param name="version">Index of the entry that writes it.</param>
     /// <param name="value">Where to write it.</param>
-    internal abstract bool TryOpen(int length, LogIndex version, out Span<byte> value);
+    internal abstract bool TryOverwrite(int length, LogIndex version, out Span<byte> value);
 
     /// <summary>An item that owns its bytes: they are copied, except from an array that it may have.</summary>
     /// <param name="key">The key.</param>
@@ -131,7 +131,7 @@ internal class LargeItem(byte[] key, ulong hash, byte[] value, int length, LogIn
     public const int SpareBytesMax = ushort.MaxValue;
 
     /// <summary>Larger arrays have a heap of their own, where what is free is used again.</summary>
-    private const int MovedBytesMax = 80_000;
+    private const int RelocatedBytesMax = 80_000;
 
     private readonly ushort _spare = checked((ushort)(value.Length - length));
     private bool _isShared;
@@ -156,7 +156,7 @@ internal class LargeItem(byte[] key, ulong hash, byte[] value, int length, LogIn
         }
     }
 
-    public sealed override Item Keep()
+    public sealed override Item Pin()
     {
         if (Volatile.Read(ref _isShared)) return this;
         Volatile.Write(ref _isShared, true);
@@ -164,11 +164,12 @@ internal class LargeItem(byte[] key, ulong hash, byte[] value, int length, LogIn
         return this;
     }
 
-    internal sealed override Item Move() => value.Length > MovedBytesMax || !OwnsValue ? this : Copy(key.ToArray(), Value.ToArray());
+    internal sealed override Item Relocate() =>
+        value.Length > RelocatedBytesMax || !OwnsValue ? this : Copy(key.ToArray(), Value.ToArray());
 
     private protected virtual LargeItem Copy(byte[] newKey, byte[] newValue) => new(newKey, Hash, newValue, newValue.Length, Version);
 
-    internal sealed override bool TryOpen(int length, LogIndex version, out Span<byte> bytes)
+    internal sealed override bool TryOverwrite(int length, LogIndex version, out Span<byte> bytes)
     {
         bytes = value.AsSpan(0, value.Length - _spare);
         if (length != bytes.Length || !OwnsValue) return false;

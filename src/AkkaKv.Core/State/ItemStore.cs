@@ -6,7 +6,7 @@ namespace AkkaKv.Core.State;
 /// The table and the expiry index as one thing, for the writer. A command first takes aim at a key, which removes an item that
 /// the stamp of the entry has expired: whoever acts on the absence of a key makes it absent for everybody.
 /// </summary>
-internal sealed class ItemStore(int number, KeyTable table, Changes changes, ChangeNotes notes, TreeWriter writer)
+internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, ChangeNotifier notifier, TreeWriter writer)
 {
     /// <summary>That of its database.</summary>
     public int Number => number;
@@ -16,7 +16,7 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     public ExpiryIndex Expiries { get; private set; } = new();
 
     /// <summary>Those of the transaction that is under way, in all databases.</summary>
-    public Changes Changes { get; } = changes;
+    public UndoLog UndoLog { get; } = undoLog;
 
     public StoreContents Contents => new(Table.Contents, Expiries);
 
@@ -33,19 +33,19 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     public long ExpiredFields { get; set; }
 
     /// <summary>Looks a key up to use it. What it finds is good until the next change of the same key.</summary>
-    public Target Aim(ReadOnlySpan<byte> key, long stamp)
+    public WriteTarget LookupForWrite(ReadOnlySpan<byte> key, long timestamp)
     {
         var hash = Table.Hash(key);
         var item = Table.Find(key, hash);
-        if (item is null) return new Target(key, hash, null);
-        if (item.IsExpired(stamp))
+        if (item is null) return new WriteTarget(key, hash, null);
+        if (item.IsExpired(timestamp))
         {
-            Expire(item, stamp);
-            return new Target(key, hash, null);
+            Expire(item, timestamp);
+            return new WriteTarget(key, hash, null);
         }
 
-        item.Usage = item.Usage.Used(Clock, ((ulong)stamp * 0x9E3779B97F4A7C15) >> 32);
-        return new Target(key, hash, item);
+        item.Usage = item.Usage.AfterAccess(Clock, ((ulong)timestamp * 0x9E3779B97F4A7C15) >> 32);
+        return new WriteTarget(key, hash, item);
     }
 
     /// <summary>Gives a key a value.</summary>
@@ -54,21 +54,21 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     /// <param name="array">An array that holds just this value and that nobody else has, if there is one: the item keeps it.</param>
     /// <param name="version">Index of the entry that writes it.</param>
     /// <param name="expireAt">Unix milliseconds, or <see cref="Item.NoExpiry"/>.</param>
-    public void Write(in Target target, ReadOnlySpan<byte> value, byte[]? array, LogIndex version, long expireAt)
+    public void Write(in WriteTarget target, ReadOnlySpan<byte> value, byte[]? array, LogIndex version, long expireAt)
     {
-        if (array is null && target.Item?.ExpireAt == expireAt && TryOpen(target.Item, value.Length, version, out var bytes))
+        if (array is null && target.Item?.ExpireAt == expireAt && TryOverwrite(target.Item, value.Length, version, out var bytes))
             value.CopyTo(bytes);
         else
             Put(target.Item, Item.Create(target.Key, target.Item?.KeyArray, target.Hash, value, array, version, expireAt));
     }
 
     /// <summary>Gives a key the value of another one, or the one that it has with another expiry: nothing long is copied.</summary>
-    public void Write(in Target target, Item source, LogIndex version, long expireAt)
+    public void Write(in WriteTarget target, Item source, LogIndex version, long expireAt)
     {
         if (source is CollectionItem collection)
         {
             var isChange = ReferenceEquals(source, target.Item);
-            if (!isChange) source.Keep();
+            if (!isChange) source.Pin();
             Write(target, collection.Type, collection.Elements, collection.Index, version, expireAt, isChange);
             return;
         }
@@ -79,12 +79,12 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
             return;
         }
 
-        var isShared = !ReferenceEquals(source, target.Item) || !source.OwnsValue || IsKept(source);
+        var isShared = !ReferenceEquals(source, target.Item) || !source.OwnsValue || MustPreserve(source);
         var item = Item.Create(target.Key, target.Item?.KeyArray, target.Hash, source.Value, array, version, expireAt);
         if (isShared && ReferenceEquals(item.ValueArray, array))
         {
-            source.Keep();
-            item.Keep();
+            source.Pin();
+            item.Pin();
         }
 
         Put(target.Item, item);
@@ -97,11 +97,11 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     /// <param name="target">The key.</param>
     /// <param name="length">Of the new value, at least that of the old one. What is new is zero.</param>
     /// <param name="version">Index of the entry that writes it.</param>
-    public Span<byte> Edit(scoped in Target target, int length, LogIndex version)
+    public Span<byte> Edit(scoped in WriteTarget target, int length, LogIndex version)
     {
         var old = target.Item;
         var before = old is null ? 0 : old.Value.Length;
-        if (old is not null && TryOpen(old, length, version, out var value))
+        if (old is not null && TryOverwrite(old, length, version, out var value))
         {
             value[before..].Clear();
             return value;
@@ -109,7 +109,7 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
 
         // The room behind a value is still zero: no value becomes shorter in its array, and what may be taken back is written to a copy.
         var array = old?.ValueArray;
-        if (array is null || array.Length < length || IsKept(old!) || !old!.OwnsValue)
+        if (array is null || array.Length < length || MustPreserve(old!) || !old!.OwnsValue)
         {
             var spare = 0 < before && before < length ? Math.Min(length / 16, LargeItem.SpareBytesMax) : 0;
             array = new byte[length + spare];
@@ -119,26 +119,26 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
         var expireAt = old?.ExpireAt ?? Item.NoExpiry;
         var item = Item.Create(target.Key, old?.KeyArray, target.Hash, array.AsSpan(0, length), array, version, expireAt);
         Put(old, item);
-        Invariant.Holds(item.TryOpen(length, version, out value));
+        Invariant.Holds(item.TryOverwrite(length, version, out value));
         return value;
     }
 
     /// <summary>The writer, turned to the collection of a key.</summary>
-    public TreeWriter WriterFor(scoped in Target target)
+    public TreeWriter WriterFor(scoped in WriteTarget target)
     {
-        if (!Table.HasCaptures && !Changes.AreNoted) writer.EndLoans();
-        writer.TurnTo(target.Item as CollectionItem, target.Item is { } item && IsKept(item));
+        if (!Table.HasViews && !UndoLog.IsRecording) writer.EndBorrows();
+        writer.SetItem(target.Item as CollectionItem, target.Item is { } item && MustPreserve(item));
         return writer;
     }
 
     /// <summary>Gives a key a collection.</summary>
     /// <param name="isChange">Its trees are made of those that the key had, and have nothing of any other key's.</param>
     public void Write(
-        in Target target, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isChange)
+        in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isChange)
     {
         var key = target.Item?.KeyArray ?? target.Key.ToArray();
-        var ownSince = isChange ? WriterFor(target).Take() : (long?)null;
-        writer.TurnTo(null);
+        var ownSince = isChange ? WriterFor(target).Acquire() : (long?)null;
+        writer.SetItem(null);
         Put(target.Item, new CollectionItem(key, target.Hash, type, elements, index, version, expireAt, ownSince));
     }
 
@@ -146,18 +146,18 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     {
         Table.Remove(item);
         if (item is IExpiring { HeapIndex: >= 0 } expiring) Expiries.Remove(expiring);
-        Changes.Note(this, item, null);
+        UndoLog.Record(this, item, null);
     }
 
     /// <summary>Removes what the stamp has ended.</summary>
-    public void Expire(Item item, long stamp)
+    public void Expire(Item item, long timestamp)
     {
         Remove(item);
-        var isWhole = item.ExpireAt <= stamp;
-        if (isWhole) Expired++;
+        var isKeyExpired = item.ExpireAt <= timestamp;
+        if (isKeyExpired) Expired++;
         else ExpiredFields += item.ElementCount;
-        notes.Add(number, item.Key, isWhole ? KeyEvent.Expired : KeyEvent.FieldsExpired, null);
-        if (!isWhole) notes.Add(number, item.Key, KeyEvent.Deleted, null);
+        notifier.Add(number, item.Key, isKeyExpired ? KeyEvent.Expired : KeyEvent.FieldsExpired, null);
+        if (!isKeyExpired) notifier.Add(number, item.Key, KeyEvent.Deleted, null);
     }
 
     /// <summary>Puts an item in the place of another one, which is null when its key is absent.</summary>
@@ -165,16 +165,16 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     {
         item.Usage = old?.Usage ?? Usage.New(Clock);
         Table.Put(old, item);
-        if (old is IExpiring { HeapIndex: >= 0 } leaving) Expiries.Remove(leaving);
-        if (item is IExpiring { DueAt: < Item.NoExpiry } coming) Expiries.Add(coming);
-        Changes.Note(this, old, item);
+        if (old is IExpiring { HeapIndex: >= 0 } removed) Expiries.Remove(removed);
+        if (item is IExpiring { DueAt: < Item.NoExpiry } added) Expiries.Add(added);
+        UndoLog.Record(this, old, item);
     }
 
     /// <summary>See <see cref="KeyValueState.Move"/>.</summary>
     /// <returns>How many items were looked at.</returns>
-    public int Move(int shard, LogIndex upTo) => Table.ReplaceAll(shard, item =>
+    public int Relocate(int partition, LogIndex upTo) => Table.ReplaceAll(partition, item =>
     {
-        var moved = item.Version <= upTo ? item.Move() : item;
+        var moved = item.Version <= upTo ? item.Relocate() : item;
         if (ReferenceEquals(moved, item)) return item;
         moved.Usage = item.Usage;
         if (item is IExpiring { HeapIndex: >= 0 } expiring) Expiries.Replace(expiring, (IExpiring)moved);
@@ -193,9 +193,9 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     /// <summary>Takes other contents in the place of its own.</summary>
     public void Exchange(StoreContents contents)
     {
-        var former = new StoreContents(Table.Exchange(contents.Table), Expiries);
+        var previous = new StoreContents(Table.Exchange(contents.Table), Expiries);
         Expiries = contents.Expiries;
-        Changes.Note(this, former);
+        UndoLog.Record(this, previous);
     }
 
     /// <summary>Adds an item that a snapshot holds; false if its key is there already.</summary>
@@ -208,22 +208,22 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
     }
 
     /// <summary>The same for a collection.</summary>
-    public bool TryRestore(in CollectionHead head, Tree elements, ICollectionIndex? index)
+    public bool TryRestore(in CollectionHeader header, Tree elements, ICollectionIndex? index)
     {
-        var hash = Table.Hash(head.Key);
-        if (Table.Find(head.Key, hash) is not null) return false;
-        Put(null, new CollectionItem(head.Key, hash, head.Type, elements, index, head.Version, head.ExpireAt, ownSince: 0));
+        var hash = Table.Hash(header.Key);
+        if (Table.Find(header.Key, hash) is not null) return false;
+        Put(null, new CollectionItem(header.Key, hash, header.Type, elements, index, header.Version, header.ExpireAt, ownedSince: 0));
         return true;
     }
 
     /// <summary>True while an item must stay as it is: a capture may look at it, or a transaction may put it back.</summary>
-    private bool IsKept(Item item) => Table.IsCaptured(item) || Changes.Keep(item);
+    private bool MustPreserve(Item item) => Table.MayBeInView(item) || UndoLog.MustPreserve(item);
 
-    private bool TryOpen(Item item, int length, LogIndex version, out Span<byte> value)
+    private bool TryOverwrite(Item item, int length, LogIndex version, out Span<byte> value)
     {
         value = default;
-        Changes.Outcomes.Note();
-        return !IsKept(item) && item.TryOpen(length, version, out value);
+        UndoLog.Outcomes.RecordChange();
+        return !MustPreserve(item) && item.TryOverwrite(length, version, out value);
     }
 }
 
@@ -231,7 +231,7 @@ internal sealed class ItemStore(int number, KeyTable table, Changes changes, Cha
 internal sealed record StoreContents(TableContents Table, ExpiryIndex Expiries);
 
 /// <summary>A key and what it holds for the command that aims at it.</summary>
-internal readonly ref struct Target(ReadOnlySpan<byte> key, ulong hash, Item? item)
+internal readonly ref struct WriteTarget(ReadOnlySpan<byte> key, ulong hash, Item? item)
 {
     public ReadOnlySpan<byte> Key { get; } = key;
 

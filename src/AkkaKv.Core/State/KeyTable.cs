@@ -18,15 +18,15 @@ namespace AkkaKv.Core.State;
 /// </para>
 /// </summary>
 /// <param name="cluster">Decides how keys are spread.</param>
-/// <param name="captures">Those under way. Tables that exchange their contents share them.</param>
-internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null)
+/// <param name="views">Those under way. Tables that exchange their contents share them.</param>
+internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views = null)
 {
-    public const int ShardCountLog2 = 14;
-    public const int ShardCount = 1 << ShardCountLog2;
+    public const int PartitionCountLog2 = 14;
+    public const int PartitionCount = 1 << PartitionCountLog2;
 
     private readonly KeyHash _hash = new(cluster);
-    private readonly List<Capture> _captures = captures ?? [];
-    private Shard?[] _shards = new Shard?[ShardCount];
+    private readonly List<PointInTimeView> _views = views ?? [];
+    private KeyPartition?[] _partitions = new KeyPartition?[PartitionCount];
     private long _count;
     private long _itemBytes;
     private int _used;
@@ -39,12 +39,12 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
     /// after a snapshot. Callable from any thread.
     /// </summary>
     public long MemoryBytes =>
-        (ShardCount * (long)IntPtr.Size) + (Volatile.Read(ref _used) * (long)HeapSize.Shard) + Volatile.Read(ref _itemBytes);
+        (PartitionCount * (long)IntPtr.Size) + (Volatile.Read(ref _used) * (long)HeapSize.Partition) + Volatile.Read(ref _itemBytes);
 
-    public TableContents Contents => new(_shards, _count, _itemBytes, _used);
+    public TableContents Contents => new(_partitions, _count, _itemBytes, _used);
 
     /// <summary>One that is closed counts until the next change.</summary>
-    public bool HasCaptures => _captures.Count > 0;
+    public bool HasViews => _views.Count > 0;
 
     /// <summary>
     /// 32 bits, which items keep: enough for the places of four billion. The first of them choose the shard, the last ones the slot.
@@ -52,30 +52,30 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
     public ulong Hash(ReadOnlySpan<byte> key) => _hash.Compute(key) >> 32;
 
     /// <summary>True if a capture may look at an item, which then must not change: if it is older than the last that began.</summary>
-    public bool IsCaptured(Item item) => HasCaptures && item.Version <= _captures[^1].Position.Index;
+    public bool MayBeInView(Item item) => HasViews && item.Version <= _views[^1].Position.Index;
 
     /// <summary>The item of a key, or null. Callable from any thread.</summary>
-    public Item? Find(ReadOnlySpan<byte> key, ulong hash) => ShardOf(hash)?.Find(key, hash);
+    public Item? Find(ReadOnlySpan<byte> key, ulong hash) => PartitionOf(hash)?.Find(key, hash);
 
     /// <summary>That which has the keys with a hash; null when it has none. Callable from any thread.</summary>
-    public Shard? ShardOf(ulong hash) => Volatile.Read(ref Volatile.Read(ref _shards)[NumberOf(hash)]);
+    public KeyPartition? PartitionOf(ulong hash) => Volatile.Read(ref Volatile.Read(ref _partitions)[NumberOf(hash)]);
 
     /// <summary>See <see cref="KeyValueState.Scan"/>. Callable from any thread.</summary>
-    public long Scan(long cursor, int count, long stamp, List<Item> into)
+    public long Scan(long cursor, int count, long timestamp, List<Item> into)
     {
-        if (cursor is < 0 or >= ShardCount) return 0;
+        if (cursor is < 0 or >= PartitionCount) return 0;
         var begin = into.Count;
         var number = (int)cursor;
-        var shards = Volatile.Read(ref _shards);
-        while (number < ShardCount && into.Count - begin < Math.Max(1, count)) Volatile.Read(ref shards[number++])?.CopyTo(into);
+        var partitions = Volatile.Read(ref _partitions);
+        while (number < PartitionCount && into.Count - begin < Math.Max(1, count)) Volatile.Read(ref partitions[number++])?.CopyTo(into);
         var live = begin;
         for (var i = begin; i < into.Count; i++)
         {
-            if (!into[i].IsExpired(stamp)) into[live++] = into[i];
+            if (!into[i].IsExpired(timestamp)) into[live++] = into[i];
         }
 
         into.RemoveRange(live, into.Count - live);
-        return number == ShardCount ? 0 : number;
+        return number == PartitionCount ? 0 : number;
     }
 
     /// <summary>Puts an item in the place of <paramref name="old"/>, or adds it if its key is absent.</summary>
@@ -83,22 +83,22 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
     {
         var number = NumberOf(item.Hash);
         Preserve(number);
-        if (_shards[number] is not { } shard)
+        if (_partitions[number] is not { } partition)
         {
-            shard = new Shard();
+            partition = new KeyPartition();
             _used++;
-            Volatile.Write(ref _shards[number], shard);
+            Volatile.Write(ref _partitions[number], partition);
         }
 
         _itemBytes += item.MemoryBytes;
         if (old is not null)
         {
             _itemBytes -= old.MemoryBytes;
-            shard.Replace(old, item);
+            partition.Replace(old, item);
             return;
         }
 
-        shard.Add(item);
+        partition.Add(item);
         Volatile.Write(ref _count, _count + 1);
     }
 
@@ -107,23 +107,23 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
     {
         var number = NumberOf(item.Hash);
         Preserve(number);
-        var shard = _shards[number]!;
-        shard.Remove(item);
+        var partition = _partitions[number]!;
+        partition.Remove(item);
         _itemBytes -= item.MemoryBytes;
         Volatile.Write(ref _count, _count - 1);
-        if (shard.Count > 0) return;
+        if (partition.Count > 0) return;
         _used--;
-        Volatile.Write(ref _shards[number], null);
+        Volatile.Write(ref _partitions[number], null);
     }
 
     /// <summary>An item that is there takes so many bytes more than before, or less: whoever changes one in place has to say so.</summary>
-    public void NoteGrowth(long bytes) => _itemBytes += bytes;
+    public void AddItemBytes(long bytes) => _itemBytes += bytes;
 
     /// <summary>Has each item of a shard replaced by one that is the same to everybody. Not while a capture needs the old ones.</summary>
     /// <returns>How many there are.</returns>
-    public int ReplaceAll(int shard, Func<Item, Item> replacement)
+    public int ReplaceAll(int partition, Func<Item, Item> replacement)
     {
-        if (HasCaptures || _shards[shard] is not { } items) return 0;
+        if (HasViews || _partitions[partition] is not { } items) return 0;
         items.ReplaceAll(replacement);
         return items.Count;
     }
@@ -132,30 +132,30 @@ internal sealed class KeyTable(ClusterId cluster, List<Capture>? captures = null
     public TableContents Exchange(TableContents contents)
     {
         // Captures and readers that hold the old array go on with it: nobody writes to it meanwhile.
-        var former = Contents;
-        Volatile.Write(ref _shards, contents.Shards);
+        var previous = Contents;
+        Volatile.Write(ref _partitions, contents.Partitions);
         Volatile.Write(ref _count, contents.Count);
         _itemBytes = contents.ItemBytes;
         _used = contents.Used;
-        return former;
+        return previous;
     }
 
-    private static int NumberOf(ulong hash) => (int)(hash >> (32 - ShardCountLog2));
+    private static int NumberOf(ulong hash) => (int)(hash >> (32 - PartitionCountLog2));
 
-    private void Preserve(int shard)
+    private void Preserve(int partition)
     {
-        if (!HasCaptures) return;
+        if (!HasViews) return;
         var anyClosed = false;
-        foreach (var capture in _captures) anyClosed |= !capture.Preserve(_shards, shard);
-        if (anyClosed) _captures.RemoveAll(static capture => capture.IsClosed);
+        foreach (var view in _views) anyClosed |= !view.Preserve(_partitions, partition);
+        if (anyClosed) _views.RemoveAll(static view => view.IsClosed);
     }
 }
 
 /// <summary>All that a table holds.</summary>
-internal readonly record struct TableContents(Shard?[] Shards, long Count, long ItemBytes, int Used)
+internal readonly record struct TableContents(KeyPartition?[] Partitions, long Count, long ItemBytes, int Used)
 {
     /// <summary>Bytes that it takes to hold nothing.</summary>
-    public const int EmptyBytes = KeyTable.ShardCount * sizeof(long);
+    public const int EmptyBytes = KeyTable.PartitionCount * sizeof(long);
 
-    public static TableContents Empty() => new(new Shard?[KeyTable.ShardCount], 0, 0, 0);
+    public static TableContents Empty() => new(new KeyPartition?[KeyTable.PartitionCount], 0, 0, 0);
 }

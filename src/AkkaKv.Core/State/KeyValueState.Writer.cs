@@ -30,7 +30,7 @@ public sealed partial class KeyValueState
     /// <summary>Bytes that the requests of the entry before this one have made, in values and replies.</summary>
     private long _work;
     private StateChecksum _checksum;
-    private Instant? _began;
+    private Instant? _startedAt;
     private EntryBudget _budget = EntryBudget.Default;
 
     /// <summary>What all entries did that were applied to this map, as <see cref="EntryBudget"/> counts it.</summary>
@@ -46,8 +46,8 @@ public sealed partial class KeyValueState
     /// <summary>Who is told of changes once they are applied; null for nobody.</summary>
     public ChangeFeed? Feed
     {
-        get => _databases.Notes.Feed;
-        set => _databases.Notes.Feed = value;
+        get => _databases.Notifier.Feed;
+        set => _databases.Notifier.Feed = value;
     }
 
     /// <summary>
@@ -108,20 +108,20 @@ public sealed partial class KeyValueState
             }
         }
 
-        Volatile.Write(ref _lastLogStamp, entry.Stamp);
+        Volatile.Write(ref _lastLogTimestamp, entry.Timestamp);
         Volatile.Write(ref _lastLog, entry.Index.Value);
     }
 
     /// <summary>Notes that the entries after <paramref name="last"/>, none of them applied, are no longer in the log.</summary>
     /// <param name="last">What is the last entry now.</param>
-    /// <param name="stamp">Its stamp.</param>
-    public void TruncateAfter(LogIndex last, long stamp)
+    /// <param name="timestamp">Its stamp.</param>
+    public void TruncateAfter(LogIndex last, long timestamp)
     {
         Invariant.Holds(last.Value >= _applied);
         if (last.Value >= _lastLog) return;
         _pending.TruncateAfter(last);
         Volatile.Write(ref _usersPending, Math.Min(_usersPending, last.Value));
-        Volatile.Write(ref _lastLogStamp, stamp);
+        Volatile.Write(ref _lastLogTimestamp, timestamp);
         Volatile.Write(ref _lastLog, last.Value);
     }
 
@@ -131,24 +131,24 @@ public sealed partial class KeyValueState
     {
         Invariant.Holds(!IsHollow);
         Invariant.Holds(entry.Index.Value == _applied + 1);
-        Invariant.Holds(entry.Stamp >= Stamp);
-        _databases.Notes.Begin();
+        Invariant.Holds(entry.Timestamp >= Stamp);
+        _databases.Notifier.Begin();
         Volatile.Write(ref _sequence, _sequence + 1);
         Volatile.WriteBarrier(); // What is overwritten in place comes after this.
-        _staging.Expire(entry.Stamp);
+        _staging.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
         else ApplyRequests(entry, sink);
         _databases.Outcomes.End(entry.Position);
-        _databases.Writer.TurnTo(null);
+        _databases.Writer.SetItem(null);
         if (Level >= FeatureLevel.V3) _checksum = _checksum.WithEntry(entry.Index, Count);
 
         Applied = entry.Position;
-        Volatile.Write(ref _stamp, entry.Stamp);
-        Volatile.Write(ref _expiryTime, _databases.IsExpiryHeld ? 0 : entry.Stamp);
+        Volatile.Write(ref _timestamp, entry.Timestamp);
+        Volatile.Write(ref _expiryTime, _databases.IsExpiryHeld ? 0 : entry.Timestamp);
         Volatile.Write(ref _applied, entry.Index.Value);
         if (_lastLog < _applied) Volatile.Write(ref _lastLog, _applied);
         Volatile.Write(ref _sequence, _sequence + 1);
-        _databases.Notes.Tell(entry.Index, isNews: entry.Index > OldUpTo);
+        _databases.Notifier.Notify(entry.Index, deliversMessages: entry.Index > OldUpTo);
     }
 
     /// <summary>
@@ -173,8 +173,8 @@ public sealed partial class KeyValueState
     /// <summary>Tells the time by which uses of items are counted.</summary>
     public void SetTime(Instant now)
     {
-        _began ??= now;
-        var clock = Usage.ClockAfter(now - _began.Value);
+        _startedAt ??= now;
+        var clock = Usage.ClockAfter(now - _startedAt.Value);
         if (clock == _usageClock) return;
         _databases.SetClock(clock);
         _staging.Area?.Databases.SetClock(clock);
@@ -185,48 +185,54 @@ public sealed partial class KeyValueState
     /// Gives some items other places in memory, between two entries. Nobody can tell, but where items have come and gone for long, what is
     /// left of old ones lies scattered, and the room between them is of no use to new ones: the process grows to several times its data.
     /// </summary>
-    /// <param name="place">0 to begin, then what the last call returned.</param>
+    /// <param name="cursor">0 to begin, then what the last call returned.</param>
     /// <param name="items">About how many to look at.</param>
     /// <param name="upTo">Those that were written later stay where they are.</param>
     /// <returns>Where to go on; 0 when all have been looked at.</returns>
-    public int Move(int place, int items, LogIndex upTo)
+    public int Move(int cursor, int items, LogIndex upTo)
     {
-        for (; place < Limits.DatabasesMax * KeyTable.ShardCount && items > 0; place++)
+        for (; cursor < Limits.DatabasesMax * KeyTable.PartitionCount && items > 0; cursor++)
         {
-            if (_databases.Find(place / KeyTable.ShardCount) is { } store) items -= 1 + store.Move(place % KeyTable.ShardCount, upTo);
-            else place += KeyTable.ShardCount - 1;
+            if (_databases.Find(cursor / KeyTable.PartitionCount) is { } store)
+            {
+                items -= 1 + store.Relocate(cursor % KeyTable.PartitionCount, upTo);
+            }
+            else
+            {
+                cursor += KeyTable.PartitionCount - 1;
+            }
         }
 
-        return place < Limits.DatabasesMax * KeyTable.ShardCount ? place : 0;
+        return cursor < Limits.DatabasesMax * KeyTable.PartitionCount ? cursor : 0;
     }
 
     /// <summary>Begins to read the state as it is now, while the writer goes on. Close it when it is not read to the end.</summary>
     /// <param name="only">The database that it is about; null for all.</param>
-    public Capture BeginCapture(int? only = null)
+    public PointInTimeView BeginCapture(int? only = null)
     {
         Invariant.Holds(!IsHollow);
         var outcomes = only is null ? _databases.Outcomes.ToImage() : null;
-        var capture = new Capture(Cluster, Applied, Stamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes)
+        var view = new PointInTimeView(Cluster, Applied, Stamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes)
         {
             Checksum = _checksum,
             Removals = only is null ? Removals.Encode() : default,
             ExpiryTime = ExpiryTime,
             Staging = only is null ? _staging.ToImage() : null,
         };
-        _databases.Attach(capture, only, only is null ? _staging.Area?.Databases : null);
-        return capture;
+        _databases.Attach(view, only, only is null ? _staging.Area?.Databases : null);
+        return view;
     }
 
     /// <summary>Makes an empty state what the head of a snapshot says; the items follow by <see cref="OpenForRestore"/>.</summary>
     internal void Restore(
-        LogPosition position, long stamp, StoreRegistry stores, long lastSessionId, IEnumerable<SessionImage> sessions,
+        LogPosition position, long timestamp, StoreRegistry stores, long lastSessionId, IEnumerable<SessionImage> sessions,
         OutcomesImage? outcomes)
     {
         Invariant.Holds(_applied == 0 && _lastLog == 0);
         Applied = position;
         RestoredIndex = position.Index;
-        _stamp = _lastLogStamp = stamp;
-        _expiryTime = _databases.IsExpiryHeld ? 0 : stamp;
+        _timestamp = _lastLogTimestamp = timestamp;
+        _expiryTime = _databases.IsExpiryHeld ? 0 : timestamp;
         Stores = stores;
         _sessions.Restore(lastSessionId, sessions);
         _databases.Outcomes.Restore(position, outcomes);
@@ -238,7 +244,7 @@ public sealed partial class KeyValueState
     /// <summary>The same for the feature level, before anything that needs it.</summary>
     internal void RestoreLevel(int level)
     {
-        Demand(level);
+        RequireLevel(level);
         Level = level;
     }
 
@@ -250,7 +256,7 @@ public sealed partial class KeyValueState
     internal ItemStore OpenForRestore(int database) =>
         database < Databases.FirstStaged ? _databases.Open(database) : _staging.Area!.Databases.Open(database - Databases.FirstStaged);
 
-    private void Demand(int level)
+    private void RequireLevel(int level)
     {
         if (Operations.Level < level) throw new SoftwareTooOldException(level, Operations.Level);
     }
@@ -264,7 +270,7 @@ public sealed partial class KeyValueState
     {
         if (command.Operation.Is(CommandFlags.ReadOnly)) return;
         if (command.Operation.Is(CommandFlags.ChangesUsers)) Volatile.Write(ref _usersPending, index.Value);
-        if (command.Operation is RaiseLevel && RespNumber.TryParse(command.Arguments[1], out var level)) Demand((int)level);
+        if (command.Operation is RaiseLevel && RespNumber.TryParse(command.Arguments[1], out var level)) RequireLevel((int)level);
         if (command.Operation is Transaction)
         {
             var queued = Transaction.CommandsOf(command.Arguments);
@@ -298,12 +304,12 @@ public sealed partial class KeyValueState
         _isFirst = true;
         Removals.Begin(entry.Index, Level);
         _work = _lookedAhead = 0;
-        _budget = entry.Kind == EntryKind.UnboundedRequests ? EntryBudget.Former : Budget;
+        _budget = entry.Kind == EntryKind.UnboundedRequests ? EntryBudget.Legacy : Budget;
         var payload = RequestsOf(entry).Span;
         while (!payload.IsEmpty)
         {
             Invariant.Holds(RequestCodec.TryRead(ref payload, out var request));
-            if (_databases.Notes.IsOpen) _databases.Notes.Origin = sink.OriginOf(request.SessionId, request.Sequence);
+            if (_databases.Notifier.HasListeners) _databases.Notifier.Origin = sink.OriginOf(request.SessionId, request.Sequence);
             var before = WorkDone;
             var outcome = ApplyRequest(entry, request, payload, out var results);
             if (outcome != RequestOutcome.Executed) Skip(request.Commands);
@@ -328,7 +334,7 @@ public sealed partial class KeyValueState
         if (session.TryGetResults(request.Sequence, out results)) return RequestOutcome.Repeated;
 
         // What its server needs no more makes room for what comes now.
-        session.Forget(Math.Min(request.Low, request.Sequence));
+        session.DiscardBelow(Math.Min(request.Low, request.Sequence));
         results = Execute(entry, request, later, session);
         session.Record(request.Sequence, results);
         return RequestOutcome.Executed;
@@ -338,7 +344,7 @@ public sealed partial class KeyValueState
     private ReadOnlyMemory<byte> Execute(Entry entry, in RequestFrame request, ReadOnlySpan<byte> later, Session? session)
     {
         var commands = request.Commands;
-        var x = new Execution(_databases, _sessions, entry.Index, entry.Stamp, _replies)
+        var x = new Execution(_databases, _sessions, entry.Index, entry.Timestamp, _replies)
         {
             Users = _users,
             Level = Level,

@@ -28,15 +28,15 @@ namespace AkkaKv.Core.State;
 /// Values are overwritten in place, by plain stores, so what a reader takes from an item counts only if the sequence did not move
 /// until he was done: he takes it between the two loads of the sequence, with a barrier on either side of these stores and loads. Until he
 /// knows, it may be half of one value and half of the next, never more bytes than the item has. Who needs long for a value keeps the item
-/// (<see cref="Item.Keep"/>), and takes his time when he knows that it counts.
-/// A tree that is half changed could not be read at all, so collections do not change while anybody looks (<see cref="Claim"/>).
+/// (<see cref="Item.Pin"/>), and takes his time when he knows that it counts.
+/// A tree that is half changed could not be read at all, so collections do not change while anybody looks (<see cref="TreeOwnership"/>).
 /// Source: H.-J. Boehm, "Can seqlocks get along with programming language memory models?", 2012.
 /// </para>
 /// </summary>
 public sealed partial class KeyValueState
 {
     /// <summary>One more than the largest SCAN cursor.</summary>
-    public const int ScanCursors = KeyTable.ShardCount;
+    public const int ScanCursors = KeyTable.PartitionCount;
 
     private const int ReadAttempts = 8;
 
@@ -46,9 +46,9 @@ public sealed partial class KeyValueState
     private readonly KeyTable _table;
     private long _applied;
     private long _lastLog;
-    private long _stamp;
+    private long _timestamp;
     private long _expiryTime;
-    private long _lastLogStamp;
+    private long _lastLogTimestamp;
     private uint _usageClock;
     private UserList? _users;
 
@@ -92,7 +92,7 @@ public sealed partial class KeyValueState
     public LogIndex RestoredIndex { get; private set; }
 
     /// <summary>The stamp of the last entry applied, Unix milliseconds: what expires by then is gone. 0 before the first.</summary>
-    public long Stamp => Volatile.Read(ref _stamp);
+    public long Stamp => Volatile.Read(ref _timestamp);
 
     /// <summary>Keys and fields whose expiry is at or before this time are gone: <see cref="Stamp"/>, or 0 while expiry is held.</summary>
     public long ExpiryTime => Volatile.Read(ref _expiryTime);
@@ -124,8 +124,9 @@ public sealed partial class KeyValueState
     {
         get
         {
-            var (loaded, recent) = (Find(ScriptStore.Loaded, Databases.OfScripts), Find(ScriptStore.Recent, Databases.OfScripts));
-            var (libraries, functions) = (Find(Libraries.All, Databases.OfScripts), Find(Libraries.Functions, Databases.OfScripts));
+            var (loaded, recent) = (Find(ScriptStore.Loaded, Databases.ScriptDatabase), Find(ScriptStore.Recent, Databases.ScriptDatabase));
+            var (libraries, functions) =
+                (Find(Libraries.All, Databases.ScriptDatabase), Find(Libraries.Functions, Databases.ScriptDatabase));
             return (
                 (loaded?.ElementCount ?? 0) + (recent?.ElementCount ?? 0), libraries?.ElementCount ?? 0, functions?.ElementCount ?? 0,
                 new[] { loaded, recent, libraries, functions }.Sum(static item => item?.MemoryBytes ?? 0));
@@ -170,22 +171,23 @@ public sealed partial class KeyValueState
             if (pending.Value > Volatile.Read(ref _applied)) return false;
 
             var item = TableOf(database)?.Find(key, hash);
-            if (item is not null && item.DueAt <= Volatile.Read(ref _lastLogStamp))
+            if (item is not null && item.DueAt <= Volatile.Read(ref _lastLogTimestamp))
             {
-                var stamp = ExpiryTime;
-                if (item.ChangesBetween(stamp, Volatile.Read(ref _lastLogStamp))) break; // Its time may be over elsewhere, and is not here.
-                item = item.AsOf(stamp);
+                var timestamp = ExpiryTime;
+                // Its time may be over elsewhere, and is not here.
+                if (item.ChangesBetween(timestamp, Volatile.Read(ref _lastLogTimestamp))) break;
+                item = item.AsOf(timestamp);
             }
 
             var collection = item as CollectionItem;
-            if (collection?.Claim.TryLook() == false) continue;
+            if (collection?.Ownership.TryEnterRead() == false) continue;
             try
             {
                 read(item);
             }
             finally
             {
-                collection?.Claim.EndLook(); // Or no loan would ever end.
+                collection?.Ownership.ExitRead(); // Or no loan would ever end.
             }
 
             if (IsUnchanged(sequence)) return true;
@@ -207,7 +209,7 @@ public sealed partial class KeyValueState
         if (pending.Value > _applied) return LastLogIndex;
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
-            if (TableOf(database)?.Find(key, hash) is { } item && item.DueAt <= _lastLogStamp) return LastLogIndex;
+            if (TableOf(database)?.Find(key, hash) is { } item && item.DueAt <= _lastLogTimestamp) return LastLogIndex;
         }
 
         return pending;
@@ -243,7 +245,7 @@ public sealed partial class KeyValueState
     public Item? Find(ReadOnlySpan<byte> key, int database = 0)
     {
         var item = Peek(key, database);
-        return item is CollectionItem collection && !collection.Claim.TryKeep() ? null : item;
+        return item is CollectionItem collection && !collection.Ownership.TryPin() ? null : item;
     }
 
     /// <summary>The same at no cost to writes: for the replica's thread, and for those who do not look at elements.</summary>

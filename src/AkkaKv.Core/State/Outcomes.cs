@@ -16,13 +16,13 @@ internal sealed class Outcomes
     internal const int RunsMax = 128 * 1024;
 
     private readonly Lock _lock = new();
-    private readonly List<Run> _current = [];
-    private List<IdleCommands> _idle = [];
+    private readonly List<CommandRange> _current = [];
+    private List<NoOpCommands> _noOps = [];
     private List<LogPosition> _epochs = [];
-    private int _kept;
+    private int _retainedSize;
     private LogIndex _first = LogIndex.Zero.Next;
-    private Change _last;
-    private (LogIndex After, Change Last) _start;
+    private CommandPosition _last;
+    private (LogIndex After, CommandPosition Last) _start;
 
     // Of the entry that is being applied.
     private int _next;
@@ -32,7 +32,7 @@ internal sealed class Outcomes
     private bool _isCut;
 
     /// <summary>The last command that changed anything.</summary>
-    public Change Last
+    public CommandPosition Last
     {
         get { lock (_lock) return _last; }
     }
@@ -40,7 +40,7 @@ internal sealed class Outcomes
     /// <summary>
     /// The last entry of the snapshot that this server began with, and the last change up to there: this server's log may begin behind it.
     /// </summary>
-    public (LogIndex After, Change Last) Start
+    public (LogIndex After, CommandPosition Last) Start
     {
         get { lock (_lock) return _start; }
     }
@@ -60,26 +60,26 @@ internal sealed class Outcomes
     }
 
     /// <summary>The command changes something.</summary>
-    public void Note() => _hasChanged = true;
+    public void RecordChange() => _hasChanged = true;
 
     /// <summary>The current entry replaces all data, so the commands up to its end no longer explain the state.</summary>
     public void Cut() => _isCut = true;
 
-    /// <summary>Where the entry is, for <see cref="TakeBack"/>.</summary>
-    public Mark Now => new(_next, _lastChange, _hasChanged);
+    /// <summary>Where the entry is, for <see cref="RollBack"/>.</summary>
+    public OutcomeSavepoint Savepoint => new(_next, _lastChange, _hasChanged);
 
     /// <summary>What happened since a mark did not: it is idle up to here.</summary>
-    public void TakeBack(Mark mark)
+    public void RollBack(OutcomeSavepoint savepoint)
     {
         var next = _next;
-        var open = mark.Next - 1; // The command that was under way has gone on since.
+        var open = savepoint.Next - 1; // The command that was under way has gone on since.
         while (_current is [.., var run] && run.End > open)
         {
             _current.RemoveAt(_current.Count - 1);
             if (run.Begin < open) _current.Add(run with { End = open });
         }
 
-        (_next, _lastChange, _hasChanged, _isOpen) = (mark.Next, mark.LastChange, mark.HasChanged, true);
+        (_next, _lastChange, _hasChanged, _isOpen) = (savepoint.Next, savepoint.LastChange, savepoint.HasChanged, true);
         SkipTo(next);
     }
 
@@ -88,7 +88,7 @@ internal sealed class Outcomes
     {
         if (next == _next) return;
         Close();
-        if (next > _next) AddIdle(_next, next);
+        if (next > _next) AddNoOps(_next, next);
         _next = Math.Max(_next, next);
     }
 
@@ -109,8 +109,8 @@ internal sealed class Outcomes
             lock (_lock)
             {
                 if (isNewEpoch) _epochs.Add(position);
-                if (_lastChange >= 0) _last = new Change(position.Index, _lastChange);
-                if (_current.Count > 0) Keep(new IdleCommands(position.Index, [.. _current]));
+                if (_lastChange >= 0) _last = new CommandPosition(position.Index, _lastChange);
+                if (_current.Count > 0) Retain(new NoOpCommands(position.Index, [.. _current]));
             }
         }
 
@@ -122,56 +122,56 @@ internal sealed class Outcomes
     /// What was idle in an entry that was read from the log. False if the applied log has another one in its place, or none: an entry that
     /// is undone may stay on the disk for a moment.
     /// </summary>
-    public bool TryFind(LogPosition position, out ReadOnlySpan<Run> idle)
+    public bool TryFind(LogPosition position, out ReadOnlySpan<CommandRange> noOps)
     {
-        idle = default;
+        noOps = default;
         lock (_lock)
         {
             if (position.Index < _first || EpochOf(position.Index) != position.Epoch) return false;
-            var at = _idle.BinarySearch(new IdleCommands(position.Index, []));
-            if (at >= 0) idle = _idle[at].Runs;
+            var at = _noOps.BinarySearch(new NoOpCommands(position.Index, []));
+            if (at >= 0) noOps = _noOps[at].Runs;
             return true;
         }
     }
 
     /// <summary>As it is now.</summary>
-    public OutcomesImage ToImage() => new(_first, _last, [.. _epochs], [.. _idle]);
+    public OutcomesImage ToImage() => new(_first, _last, [.. _epochs], [.. _noOps]);
 
     /// <summary>Makes it what a snapshot says.</summary>
     /// <param name="position">The last entry that the snapshot has.</param>
     /// <param name="image">Null if it says nothing.</param>
     public void Restore(LogPosition position, OutcomesImage? image)
     {
-        image ??= new OutcomesImage(position.Index.Next, new Change(position.Index, int.MaxValue), [position], []);
+        image ??= new OutcomesImage(position.Index.Next, new CommandPosition(position.Index, int.MaxValue), [position], []);
         (_first, _last, _start) = (image.First, image.Last, (position.Index, image.Last));
-        (_epochs, _idle) = ([.. image.Epochs], [.. image.Idle]);
-        _kept = _idle.Sum(static entry => entry.Size);
+        (_epochs, _noOps) = ([.. image.Epochs], [.. image.NoOps]);
+        _retainedSize = _noOps.Sum(static entry => entry.Size);
     }
 
     private void Close()
     {
         if (_isOpen && _hasChanged) _lastChange = _next - 1;
-        else if (_isOpen) AddIdle(_next - 1, _next);
+        else if (_isOpen) AddNoOps(_next - 1, _next);
         _isOpen = _hasChanged = false;
     }
 
-    private void AddIdle(int begin, int end)
+    private void AddNoOps(int begin, int end)
     {
         if (_current is [.., var run] && run.End == begin) _current[^1] = run with { End = end };
-        else _current.Add(new Run(begin, end));
+        else _current.Add(new CommandRange(begin, end));
     }
 
-    private void Keep(IdleCommands entry)
+    private void Retain(NoOpCommands entry)
     {
-        _idle.Add(entry);
-        _kept += entry.Size;
-        if (_kept <= RunsMax || _idle.Count == 1) return;
+        _noOps.Add(entry);
+        _retainedSize += entry.Size;
+        if (_retainedSize <= RunsMax || _noOps.Count == 1) return;
 
         // A quarter at a time, so that it costs little for each.
         var count = 0;
-        for (; _kept > RunsMax * 3 / 4 && count < _idle.Count - 1; count++) _kept -= _idle[count].Size;
-        _first = _idle[count - 1].Index.Next;
-        _idle.RemoveRange(0, count);
+        for (; _retainedSize > RunsMax * 3 / 4 && count < _noOps.Count - 1; count++) _retainedSize -= _noOps[count].Size;
+        _first = _noOps[count - 1].Index.Next;
+        _noOps.RemoveRange(0, count);
         var epochs = _epochs.FindLastIndex(position => position.Index <= _first);
         if (epochs > 0) _epochs.RemoveRange(0, epochs);
     }
@@ -183,23 +183,23 @@ internal sealed class Outcomes
         return null;
     }
 
-    internal readonly record struct Mark(int Next, int LastChange, bool HasChanged);
+    internal readonly record struct OutcomeSavepoint(int Next, int LastChange, bool HasChanged);
 }
 
 /// <summary>A command of the log that has changed something.</summary>
 /// <param name="Index">Its entry.</param>
 /// <param name="Number">Its number there.</param>
-internal readonly record struct Change(LogIndex Index, int Number);
+internal readonly record struct CommandPosition(LogIndex Index, int Number);
 
 /// <summary>Commands of one entry that follow each other.</summary>
 /// <param name="Begin">Number of the first.</param>
 /// <param name="End">One more than that of the last.</param>
-internal readonly record struct Run(int Begin, int End);
+internal readonly record struct CommandRange(int Begin, int End);
 
 /// <summary>The commands of an entry that changed nothing.</summary>
-internal readonly record struct IdleCommands(LogIndex Index, Run[] Runs) : IComparable<IdleCommands>
+internal readonly record struct NoOpCommands(LogIndex Index, CommandRange[] Runs) : IComparable<NoOpCommands>
 {
     public int Size => 2 + Runs.Length;
 
-    public int CompareTo(IdleCommands other) => Index.Value.CompareTo(other.Index.Value);
+    public int CompareTo(NoOpCommands other) => Index.Value.CompareTo(other.Index.Value);
 }

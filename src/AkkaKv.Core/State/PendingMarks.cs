@@ -19,7 +19,7 @@ internal sealed class PendingMarks
     public LogIndex Of(ulong hash)
     {
         var page = Volatile.Read(ref _pages[PageOf(hash)]);
-        var mark = page is null ? 0 : Volatile.Read(ref page[PlaceOf(hash)]);
+        var mark = page is null ? 0 : Volatile.Read(ref page[OffsetOf(hash)]);
         return new LogIndex(Math.Max(mark, Volatile.Read(ref _all)));
     }
 
@@ -32,7 +32,7 @@ internal sealed class PendingMarks
             Volatile.Write(ref _pages[PageOf(hash)], page);
         }
 
-        Volatile.Write(ref page[PlaceOf(hash)], index.Value);
+        Volatile.Write(ref page[OffsetOf(hash)], index.Value);
     }
 
     /// <summary>Notes that an entry touches every key.</summary>
@@ -57,5 +57,5 @@ internal sealed class PendingMarks
 
     private static int PageOf(ulong hash) => (int)(hash >> PageBits) & (PageCount - 1);
 
-    private static int PlaceOf(ulong hash) => (int)hash & ((1 << PageBits) - 1);
+    private static int OffsetOf(ulong hash) => (int)hash & ((1 << PageBits) - 1);
 }

@@ -18,7 +18,7 @@ public sealed class Prefetcher
     /// <summary>Keys that are fetched together. A processor has no more loads under way, and their pages still fit its cache.</summary>
     public const int KeysMax = 32;
 
-    private readonly Wish[] _wishes = new Wish[KeysMax];
+    private readonly PrefetchHint[] _hints = new PrefetchHint[KeysMax];
     private int _count;
 
     /// <summary>It takes no more before <see cref="Fetch"/>.</summary>
@@ -31,76 +31,77 @@ public sealed class Prefetcher
         var last = operation.Keys.LastIn(arguments);
         for (var i = operation.Keys.FirstIn(arguments); i > 0 && i <= last && !IsFull; i += operation.Keys.Step)
         {
-            if (arguments[i].Length > Names.RoomBytes) return; // To hash it twice would cost more than it saves.
-            _wishes[_count++] = new Wish(state.HashOf(arguments[i]), database, operation.OrderIn(arguments), operation.ScoreIn(arguments));
+            if (arguments[i].Length > NameTree.StackBufferBytes) return; // To hash it twice would cost more than it saves.
+            _hints[_count++] = new PrefetchHint(
+                state.HashOf(arguments[i]), database, operation.OrderIn(arguments), operation.ScoreIn(arguments));
         }
     }
 
     /// <summary>Fetches what was noted, and forgets it.</summary>
     public void Fetch(KeyValueState state)
     {
-        var wishes = _wishes.AsSpan(0, _count);
+        var hints = _hints.AsSpan(0, _count);
         _count = 0;
-        if (wishes.Length < 2) return; // It has nobody to wait with.
+        if (hints.Length < 2) return; // It has nobody to wait with.
 
-        foreach (var wish in wishes) _ = state.TableOf(wish.Database)?.ShardOf(wish.Hash)?.At(wish.Hash);
-        foreach (var wish in wishes)
+        foreach (var hint in hints) _ = state.TableOf(hint.Database)?.PartitionOf(hint.Hash)?.At(hint.Hash);
+        foreach (var hint in hints)
         {
-            if (state.TableOf(wish.Database)?.ShardOf(wish.Hash) is not { } shard) continue;
-            Cache.FetchItem(shard.At(wish.Hash));
-            Cache.FetchHead(shard.At(wish.Hash + 1));
+            if (state.TableOf(hint.Database)?.PartitionOf(hint.Hash) is not { } partition) continue;
+            CpuCache.PrefetchItem(partition.At(hint.Hash));
+            CpuCache.PrefetchLine(partition.At(hint.Hash + 1));
         }
 
-        var walks = default(Walks);
+        var descents = default(TreeDescents);
         var count = 0;
-        foreach (var wish in wishes)
+        foreach (var hint in hints)
         {
-            var item = state.TableOf(wish.Database)?.ShardOf(wish.Hash)?.Guess(wish.Hash);
-            Cache.FetchHead(item?.KeyArray);
+            var item = state.TableOf(hint.Database)?.PartitionOf(hint.Hash)?.FindByHash(hint.Hash);
+            CpuCache.PrefetchLine(item?.KeyArray);
             if (item is not CollectionItem { Elements.Root: { } root } collection)
             {
-                Cache.FetchItem(item?.ValueArray ?? (object?)item);
+                CpuCache.PrefetchItem(item?.ValueArray ?? (object?)item);
                 continue;
             }
 
-            Cache.FetchHead(collection.Index);
-            Cache.FetchFront(root);
-            if (wish.Order is { } order) walks[count++] = new Walk(root, order);
-            if (wish.Score is { } score && collection.Index is { } index) walks[count++] = new Walk(index, score);
+            CpuCache.PrefetchLine(collection.Index);
+            CpuCache.PrefetchHalf(root);
+            if (hint.Order is { } order) descents[count++] = new TreeDescent(root, order);
+            if (hint.Score is { } score && collection.Index is { } index) descents[count++] = new TreeDescent(index, score);
         }
 
-        Descend(walks[..count]);
+        Descend(descents[..count]);
     }
 
     /// <summary>
     /// Takes each walk down to its page, and does not read that. A node that the writer changes meanwhile has as many children as before,
-    /// so this needs no <see cref="Claim"/>.
+    /// so this needs no <see cref="TreeOwnership"/>.
     /// </summary>
-    private static void Descend(Span<Walk> walks)
+    private static void Descend(Span<TreeDescent> descents)
     {
-        for (var goesOn = true; goesOn;)
+        for (var hasMore = true; hasMore;)
         {
-            goesOn = false;
-            foreach (ref var walk in walks)
+            hasMore = false;
+            foreach (ref var descent in descents)
             {
-                var next = Child.Below(walk.Node) is { } children
-                    ? children[Child.Before(children, walk.Order)].Node
-                    : (walk.Node as SortedOrder)?.Members.Root;
+                var next = Child.ChildrenOf(descent.Node) is { } children
+                    ? children[Child.Before(children, descent.Order)].Node
+                    : (descent.Node as SortedOrder)?.Members.Root;
                 if (next is null) continue;
-                Cache.FetchFront(walk.Node = next);
-                goesOn = true;
+                CpuCache.PrefetchHalf(descent.Node = next);
+                hasMore = true;
             }
         }
     }
 
-    private readonly record struct Wish(ulong Hash, int Database, ulong? Order, ulong? Score);
+    private readonly record struct PrefetchHint(ulong Hash, int Database, ulong? Order, ulong? Score);
 
     /// <param name="Node">Of a tree, or the index of a collection, which is one step in front of its root.</param>
-    private record struct Walk(object Node, ulong Order);
+    private record struct TreeDescent(object Node, ulong Order);
 
     [InlineArray(2 * KeysMax)]
-    private struct Walks
+    private struct TreeDescents
     {
-        private Walk _first;
+        private TreeDescent _first;
     }
 }

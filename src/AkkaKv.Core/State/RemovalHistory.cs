@@ -17,7 +17,7 @@ internal sealed class RemovalHistory
     private readonly long[] _replacedAt = new long[Limits.DatabasesMax];
 
     /// <summary>Allocated by the first removal.</summary>
-    private volatile Slot[]? _slots;
+    private volatile RemovalSlot[]? _slots;
 
     /// <summary>The entry that is being applied; zero while nothing is recorded.</summary>
     private LogIndex _entry;
@@ -29,9 +29,9 @@ internal sealed class RemovalHistory
     {
         if (!IsRecorded(database)) return;
         var (tag, version) = (TagOf(database, item.Hash), item.Version.Value);
-        ref var slot = ref (_slots ??= new Slot[SlotCount])[tag % SlotCount];
+        ref var slot = ref (_slots ??= new RemovalSlot[SlotCount])[tag % SlotCount];
         slot = slot.Tag == tag ? slot with { Version = Math.Max(slot.Version, version) }
-            : version > slot.Version ? new Slot(tag, version, slot.Version)
+            : version > slot.Version ? new RemovalSlot(tag, version, slot.Version)
             : slot with { OthersVersion = Math.Max(slot.OthersVersion, version) };
     }
 
@@ -85,9 +85,9 @@ internal sealed class RemovalHistory
         {
             if (!TryRead(ref bytes, uint.MaxValue, out var tag) || !TryRead(ref bytes, last.Value, out var version)) return false;
             if (version == 0 || !TryRead(ref bytes, version, out var others)) return false;
-            ref var slot = ref (_slots ??= new Slot[SlotCount])[tag % SlotCount];
+            ref var slot = ref (_slots ??= new RemovalSlot[SlotCount])[tag % SlotCount];
             if (slot.Version != 0) return false;
-            slot = new Slot((uint)tag, version, others);
+            slot = new RemovalSlot((uint)tag, version, others);
         }
 
         return true;
@@ -108,5 +108,5 @@ internal sealed class RemovalHistory
     /// <param name="Tag">Identifies the removed key that had the highest version in this slot.</param>
     /// <param name="Version">The version of that key when it was removed.</param>
     /// <param name="OthersVersion">The highest version that any other key of this slot had when it was removed.</param>
-    private readonly record struct Slot(uint Tag, long Version, long OthersVersion);
+    private readonly record struct RemovalSlot(uint Tag, long Version, long OthersVersion);
 }

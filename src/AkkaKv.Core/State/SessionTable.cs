@@ -57,7 +57,7 @@ internal sealed class SessionTable
     public bool Close(long id)
     {
         if (!_byId.Remove(id, out var session)) return false;
-        Take(-session.MemoryBytes);
+        AddMemoryBytes(-session.MemoryBytes);
         return true;
     }
 
@@ -76,7 +76,7 @@ internal sealed class SessionTable
     }
 
     /// <summary>What is remembered takes so many bytes more, or less.</summary>
-    public void Take(long bytes) => Volatile.Write(ref _memoryBytes, _memoryBytes + bytes);
+    public void AddMemoryBytes(long bytes) => Volatile.Write(ref _memoryBytes, _memoryBytes + bytes);
 }
 
 /// <summary>One session: one incarnation of one server.</summary>
@@ -111,11 +111,11 @@ internal sealed class Session(SessionTable table, long id, ReplicaId slot, long 
     {
         _results.Add(sequence, results);
         ResultBytes += results.Length;
-        table.Take(results.Length + HeapSize.Result);
+        table.AddMemoryBytes(results.Length + HeapSize.Result);
     }
 
     /// <summary>Forgets the results below <paramref name="low"/>; a lower bound than before means nothing.</summary>
-    public void Forget(long low)
+    public void DiscardBelow(long low)
     {
         if (low <= Low) return;
         if (low - Low <= _results.Count)
@@ -138,7 +138,7 @@ internal sealed class Session(SessionTable table, long id, ReplicaId slot, long 
     {
         if (!_results.Remove(sequence, out var results)) return;
         ResultBytes -= results.Length;
-        table.Take(-results.Length - HeapSize.Result);
+        table.AddMemoryBytes(-results.Length - HeapSize.Result);
     }
 
     public SessionImage ToImage() => new(

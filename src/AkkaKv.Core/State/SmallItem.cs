@@ -61,9 +61,9 @@ internal abstract class SmallItem : Item
             _ => null,
         };
 
-    public sealed override Item Keep() => (Item)MemberwiseClone();
+    public sealed override Item Pin() => (Item)MemberwiseClone();
 
-    internal sealed override Item Move() => (Item)MemberwiseClone();
+    internal sealed override Item Relocate() => (Item)MemberwiseClone();
 
     /// <summary>How many bytes the object for so many has room for; 0 when there is none.</summary>
     private protected static int Capacity(int bytes) => bytes switch
@@ -225,7 +225,7 @@ internal sealed class SmallItem<TBytes> : SmallItem
 
     public override long MemoryBytes => HeapSize.Slot + HeapSize.SmallItem + Unsafe.SizeOf<TBytes>();
 
-    internal override bool TryOpen(int length, LogIndex version, out Span<byte> value)
+    internal override bool TryOverwrite(int length, LogIndex version, out Span<byte> value)
     {
         value = MemoryMarshal.AsBytes(new Span<TBytes>(ref _bytes));
         if (Capacity(_keyLength + length) != value.Length) return false;

@@ -11,16 +11,16 @@ namespace AkkaKv.Core.State;
 /// Puts a state together from the payloads of good blocks. Checksums find accidents; this also refuses what no writer would have
 /// written: blocks out of order, counts that do not agree, keys that come twice.
 /// </summary>
-/// <param name="keepsItems">False: they are looked at and left out, see <see cref="KeyValueState.IsHollow"/>.</param>
+/// <param name="loadsItems">False: they are looked at and left out, see <see cref="KeyValueState.IsHollow"/>.</param>
 /// <param name="onItem">Receives the items that are not kept, except staged ones.</param>
-internal sealed class SnapshotAssembler(bool keepsItems, ItemSink? onItem)
+internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
 {
-    private const string ElementIsCut = "an element is cut off";
+    private const string ElementIsTruncated = "an element is cut off";
 
     private readonly List<SessionImage> _sessions = [];
     private KeyValueState? _state;
     private LogPosition _position;
-    private long _stamp;
+    private long _timestamp;
     private StoreRegistry _stores = StoreRegistry.Empty;
     private long _lastSessionId;
     private OutcomesImage? _outcomes;
@@ -35,11 +35,11 @@ internal sealed class SnapshotAssembler(bool keepsItems, ItemSink? onItem)
     private long _offset;
 
     /// <summary>What this server's software knows.</summary>
-    public OperationSet Known { get; set; } = OperationSet.Supported;
+    public OperationSet SupportedOperations { get; set; } = OperationSet.Supported;
 
     /// <summary>Not null while the elements of <see cref="_collection"/> are coming.</summary>
     private TreeBuilder? _elements;
-    private CollectionHead _collection;
+    private CollectionHeader _collection;
 
     /// <summary>Its elements, while what it keeps beside them is coming.</summary>
     private Tree? _complete;
@@ -55,7 +55,7 @@ internal sealed class SnapshotAssembler(bool keepsItems, ItemSink? onItem)
 
     private ItemSink? Sink => _database < Databases.FirstStaged ? onItem : null;
 
-    public void Take(SnapshotBlock kind, ReadOnlySpan<byte> payload, long offset)
+    public void ReadBlock(SnapshotBlock kind, ReadOnlySpan<byte> payload, long offset)
     {
         _offset = offset;
         if (kind == SnapshotBlock.Header != (_state is null)) throw Damaged("a block is out of order");
@@ -64,99 +64,99 @@ internal sealed class SnapshotAssembler(bool keepsItems, ItemSink? onItem)
         if (kind is SnapshotBlock.Items or SnapshotBlock.Database or SnapshotBlock.Footer) RestoreSessions();
         switch (kind)
         {
-            case SnapshotBlock.Header: TakeHeader(payload); break;
-            case SnapshotBlock.Level: TakeLevel(payload); break;
-            case SnapshotBlock.Checksum: TakeChecksum(payload); break;
-            case SnapshotBlock.Removals: TakeRemovals(payload); break;
-            case SnapshotBlock.Users: TakeUsers(payload); break;
-            case SnapshotBlock.Staging: TakeStaging(payload); break;
-            case SnapshotBlock.Pending: TakePending(payload); break;
-            case SnapshotBlock.Outcomes: TakeOutcomes(payload); break;
-            case SnapshotBlock.Session: TakeSession(payload); break;
-            case SnapshotBlock.Results: TakeResults(payload); break;
-            case SnapshotBlock.Items: TakeItems(payload); break;
-            case SnapshotBlock.Database: TakeDatabase(payload); break;
-            case SnapshotBlock.Footer: TakeFooter(payload); break;
+            case SnapshotBlock.Header: ReadHeader(payload); break;
+            case SnapshotBlock.Level: ReadLevel(payload); break;
+            case SnapshotBlock.Checksum: ReadChecksum(payload); break;
+            case SnapshotBlock.Removals: ReadRemovals(payload); break;
+            case SnapshotBlock.Users: ReadUsers(payload); break;
+            case SnapshotBlock.Staging: ReadStaging(payload); break;
+            case SnapshotBlock.Pending: ReadPending(payload); break;
+            case SnapshotBlock.Outcomes: ReadOutcomes(payload); break;
+            case SnapshotBlock.Session: ReadSession(payload); break;
+            case SnapshotBlock.Results: ReadResults(payload); break;
+            case SnapshotBlock.Items: ReadItems(payload); break;
+            case SnapshotBlock.Database: ReadDatabase(payload); break;
+            case SnapshotBlock.Footer: ReadFooter(payload); break;
             default: throw Damaged("a block has an unknown kind");
         }
 
         _blocks++;
     }
 
-    private void TakeHeader(ReadOnlySpan<byte> payload)
+    private void ReadHeader(ReadOnlySpan<byte> payload)
     {
         if (payload.Length < SnapshotFormat.HeaderBytesMin) throw Damaged("the header is too short");
         var cluster = new ClusterId(new Guid(payload[..16], bigEndian: true));
         payload = payload[16..];
-        var round = (ulong)TakeInt64(ref payload);
-        var slot = TakeOctet(ref payload);
-        var nonce = (ulong)TakeInt64(ref payload);
-        var index = new LogIndex(TakeInt64(ref payload));
+        var round = (ulong)ReadInt64(ref payload);
+        var slot = ReadByte(ref payload);
+        var nonce = (ulong)ReadInt64(ref payload);
+        var index = new LogIndex(ReadInt64(ref payload));
         _position = new LogPosition(new Epoch(round, slot, nonce), index);
-        _stamp = TakeInt64(ref payload);
-        _itemsExpected = TakeInt64(ref payload);
-        _lastSessionId = TakeInt64(ref payload);
-        _sessionsExpected = TakeInt32(ref payload);
+        _timestamp = ReadInt64(ref payload);
+        _itemsExpected = ReadInt64(ref payload);
+        _lastSessionId = ReadInt64(ref payload);
+        _sessionsExpected = ReadInt32(ref payload);
         if (index < LogIndex.Zero || _itemsExpected < 0 || _lastSessionId < 0 || _sessionsExpected < 0)
             throw Damaged("the header holds a negative number");
         if (!StoreRegistry.TryDecode(payload, out _stores)) throw Damaged("the registry of stores is malformed");
-        _state = new KeyValueState(cluster) { IsHollow = !keepsItems, Operations = Known };
+        _state = new KeyValueState(cluster) { IsHollow = !loadsItems, Operations = SupportedOperations };
     }
 
-    private void TakeLevel(ReadOnlySpan<byte> payload)
+    private void ReadLevel(ReadOnlySpan<byte> payload)
     {
         if (_blocks != 1 || payload.Length != sizeof(int)) throw Damaged("the feature level is out of place");
-        var level = TakeInt32(ref payload);
+        var level = ReadInt32(ref payload);
         if (level <= 1) throw Damaged("there is no such feature level");
         State.RestoreLevel(level);
     }
 
-    private void TakeChecksum(ReadOnlySpan<byte> payload)
+    private void ReadChecksum(ReadOnlySpan<byte> payload)
     {
         if (payload.Length != sizeof(ulong)) throw Damaged("the state checksum has the wrong length");
-        State.Restore(new StateChecksum((ulong)TakeInt64(ref payload)));
+        State.Restore(new StateChecksum((ulong)ReadInt64(ref payload)));
     }
 
-    private void TakeRemovals(ReadOnlySpan<byte> payload)
+    private void ReadRemovals(ReadOnlySpan<byte> payload)
     {
         if (_blocks != 3 || State.Level < FeatureLevel.V3 || !State.Removals.TryRestore(payload, _position.Index))
             throw Damaged("the removal history is malformed or out of order");
     }
 
-    private void TakeUsers(ReadOnlySpan<byte> payload)
+    private void ReadUsers(ReadOnlySpan<byte> payload)
     {
         if (State.Users is not null || _sessions.Count > 0 || _sessionsRestored) throw Damaged("users are out of order");
         if (UserList.Read(Encoding.Latin1.GetString(payload), out var users) is { } problem) throw Damaged(problem);
         State.Restore(users);
     }
 
-    private void TakeStaging(ReadOnlySpan<byte> payload)
+    private void ReadStaging(ReadOnlySpan<byte> payload)
     {
         if (_sessionsRestored || State.Level < FeatureLevel.V3) throw Damaged("the staging state is out of order");
         State.Staging.Restore(StagingImage.Read(payload) ?? throw Damaged("the staging state is malformed"));
     }
 
-    private void TakePending(ReadOnlySpan<byte> payload)
+    private void ReadPending(ReadOnlySpan<byte> payload)
     {
         if (State.Staging.Area is not { } area || payload.IsEmpty) throw Damaged("staged bytes are out of order");
-        if (keepsItems) area.Pending.Add(payload.ToArray());
+        if (loadsItems) area.Pending.Add(payload.ToArray());
     }
 
-    private void TakeOutcomes(ReadOnlySpan<byte> payload)
+    private void ReadOutcomes(ReadOnlySpan<byte> payload)
     {
         if (_outcomes is not null || _sessionsRestored || !OutcomesImage.TryRead(payload, out _outcomes))
             throw Damaged("what became of commands is malformed");
     }
 
-    private void TakeSession(ReadOnlySpan<byte> payload)
+    private void ReadSession(ReadOnlySpan<byte> payload)
     {
         if (_sessionsRestored || _results.Count != _resultsExpected) throw Damaged("a session is out of order");
         if (payload.Length != SnapshotFormat.SessionBytes) throw Damaged("a session has the wrong length");
-        var id = TakeInt64(ref payload);
-        var slot = TakeOctet(ref payload);
-        var incarnation = TakeInt64(ref payload);
-        var low = TakeInt64(ref payload);
-        _resultsExpected = TakeInt64(ref payload);
+        var id = ReadInt64(ref payload);
+        var slot = ReadByte(ref payload);
+        var incarnation = ReadInt64(ref payload);
+        var low = ReadInt64(ref payload);
+        _resultsExpected = ReadInt64(ref payload);
         var previous = _sessions.Count == 0 ? 0 : _sessions[^1].Id;
         if (id <= previous || id > _lastSessionId || slot >= Limits.ReplicasMax || low < 0 || _resultsExpected < 0)
             throw Damaged("a session holds an impossible number");
@@ -164,14 +164,14 @@ internal sealed class SnapshotAssembler(bool keepsItems, ItemSink? onItem)
         _sessions.Add(new SessionImage(id, new ReplicaId(slot), incarnation, low, _results));
     }
 
-    private void TakeResults(ReadOnlySpan<byte> payload)
+    private void ReadResults(ReadOnlySpan<byte> payload)
     {
         if (_sessionsRestored || _sessions.Count == 0 || payload.IsEmpty) throw Damaged("results are out of order");
         while (!payload.IsEmpty)
         {
-            if (payload.Length < SnapshotFormat.ResultHeadBytes) throw Damaged("a result is cut off");
-            var sequence = TakeInt64(ref payload);
-            var length = TakeInt32(ref payload);
+            if (payload.Length < SnapshotFormat.ResultHeaderBytes) throw Damaged("a result is cut off");
+            var sequence = ReadInt64(ref payload);
+            var length = ReadInt32(ref payload);
             if (length < 0 || length > payload.Length) throw Damaged("a result is cut off");
             var previous = _results.Count == 0 ? _sessions[^1].Low - 1 : _results[^1].Sequence;
             if (sequence <= previous || _results.Count == _resultsExpected) throw Damaged("a result is out of order");
@@ -185,92 +185,96 @@ internal sealed class SnapshotAssembler(bool keepsItems, ItemSink? onItem)
         if (_sessionsRestored) return;
         if (_sessions.Count != _sessionsExpected || _results.Count != _resultsExpected) throw Damaged("sessions or results are missing");
         _sessionsRestored = true;
-        State.Restore(_position, _stamp, _stores, _lastSessionId, _sessions, _outcomes);
+        State.Restore(_position, _timestamp, _stores, _lastSessionId, _sessions, _outcomes);
     }
 
-    private void TakeItems(ReadOnlySpan<byte> payload)
+    private void ReadItems(ReadOnlySpan<byte> payload)
     {
         if (payload.IsEmpty) throw Damaged("a block of items is empty");
         while (!payload.IsEmpty)
         {
-            if (_elements is null) TakeItem(ref payload);
-            else TakeElement(ref payload, _elements);
+            if (_elements is null) ReadItem(ref payload);
+            else ReadElement(ref payload, _elements);
         }
     }
 
-    private void TakeDatabase(ReadOnlySpan<byte> payload)
+    private void ReadDatabase(ReadOnlySpan<byte> payload)
     {
-        var last = State.Staging.Area is null ? Databases.OfScripts : Databases.FirstStaged + Databases.OfScripts;
+        var last = State.Staging.Area is null ? Databases.ScriptDatabase : Databases.FirstStaged + Databases.ScriptDatabase;
         if (_elements is not null || payload.Length != 1 || payload[0] <= _database || payload[0] > last)
             throw Damaged("a database is out of order");
         _database = payload[0];
     }
 
-    private void TakeItem(ref ReadOnlySpan<byte> payload)
+    private void ReadItem(ref ReadOnlySpan<byte> payload)
     {
-        if (payload.Length < SnapshotFormat.ItemHeadBytes - (Version == 1 ? 1 : 0)) throw Damaged("an item is cut off");
-        var octet = Version == 1 ? (byte)0 : TakeOctet(ref payload);
-        var (type, hasMore) = ((ItemType)(octet & ~SnapshotFormat.HasMore), (octet & SnapshotFormat.HasMore) != 0);
-        var version = new LogIndex(TakeInt64(ref payload));
-        var expireAt = TakeInt64(ref payload);
-        var keyLength = TakeInt32(ref payload);
-        var length = TakeInt32(ref payload);
+        if (payload.Length < SnapshotFormat.ItemHeaderBytes - (Version == 1 ? 1 : 0)) throw Damaged("an item is cut off");
+        var typeByte = Version == 1 ? (byte)0 : ReadByte(ref payload);
+        var (type, hasAuxiliary) = ((ItemType)(typeByte & ~SnapshotFormat.HasAuxiliary), (typeByte & SnapshotFormat.HasAuxiliary) != 0);
+        var version = new LogIndex(ReadInt64(ref payload));
+        var expireAt = ReadInt64(ref payload);
+        var keyLength = ReadInt32(ref payload);
+        var length = ReadInt32(ref payload);
         if (version <= LogIndex.Zero || version > _position.Index) throw Damaged("an item has an impossible version");
-        if (hasMore && payload.Length < sizeof(int)) throw Damaged("an item is cut off");
-        var more = hasMore ? TakeInt32(ref payload) : 0;
+        if (hasAuxiliary && payload.Length < sizeof(int)) throw Damaged("an item is cut off");
+        var auxiliaryCount = hasAuxiliary ? ReadInt32(ref payload) : 0;
         if (keyLength < 0 || keyLength > payload.Length) throw Damaged("an item is cut off");
         var key = payload[..keyLength];
         payload = payload[keyLength..];
         if (type != ItemType.String)
         {
-            if (length < 0 || more < 0 || length + (long)more == 0 || !Enum.IsDefined(type)) throw Damaged("a collection is impossible");
-            _collection = new CollectionHead(key.ToArray(), type, version, expireAt, length, more);
+            if (length < 0 || auxiliaryCount < 0 || length + (long)auxiliaryCount == 0 || !Enum.IsDefined(type))
+            {
+                throw Damaged("a collection is impossible");
+            }
+
+            _collection = new CollectionHeader(key.ToArray(), type, version, expireAt, length, auxiliaryCount);
             _elements = new TreeBuilder();
             _complete = length == 0 ? default(Tree) : null;
             return;
         }
 
-        if (hasMore || length < 0 || length > payload.Length) throw Damaged("an item is cut off");
-        if (keepsItems && !Store.TryRestore(key, payload[..length], version, expireAt)) throw Damaged("a key comes twice");
+        if (hasAuxiliary || length < 0 || length > payload.Length) throw Damaged("an item is cut off");
+        if (loadsItems && !Store.TryRestore(key, payload[..length], version, expireAt)) throw Damaged("a key comes twice");
         Sink?.Invoke(_database, Item.Create(key, null, 0, payload[..length], null, version, expireAt));
         _items++;
         payload = payload[length..];
     }
 
-    private void TakeElement(ref ReadOnlySpan<byte> payload, TreeBuilder elements)
+    private void ReadElement(ref ReadOnlySpan<byte> payload, TreeBuilder elements)
     {
-        if (!Varint.TryRead(ref payload, out var keyLength)) throw Damaged(ElementIsCut);
-        if (!Varint.TryRead(ref payload, out var valueLength)) throw Damaged(ElementIsCut);
-        if (keyLength > (ulong)payload.Length || valueLength > (ulong)payload.Length - keyLength) throw Damaged(ElementIsCut);
+        if (!Varint.TryRead(ref payload, out var keyLength)) throw Damaged(ElementIsTruncated);
+        if (!Varint.TryRead(ref payload, out var valueLength)) throw Damaged(ElementIsTruncated);
+        if (keyLength > (ulong)payload.Length || valueLength > (ulong)payload.Length - keyLength) throw Damaged(ElementIsTruncated);
         var (key, value) = ((int)keyLength, (int)valueLength);
         var isOrdered = _collection.Type != ItemType.List || _complete is not null;
         var isInOrder = elements.TryAdd(payload[..key], payload.Slice(key, value), isOrdered);
         if (!isInOrder) throw Damaged("an element is out of order");
         payload = payload[(key + value)..];
-        if (elements.Count < (_complete is null ? _collection.Elements : _collection.More)) return;
+        if (elements.Count < (_complete is null ? _collection.Elements : _collection.AuxiliaryCount)) return;
 
         _elements = null;
         var tree = elements.Complete();
-        if (_complete is null && _collection.More > 0)
+        if (_complete is null && _collection.AuxiliaryCount > 0)
         {
             (_complete, _elements) = (tree, new TreeBuilder());
             return;
         }
 
-        var (all, kept) = _complete is { } complete ? (complete, tree) : (tree, default);
-        if (!CollectionItem.TryRestoreIndex(_collection.Type, all, kept, keepsItems || Sink is not null, out var index))
+        var (all, auxiliary) = _complete is { } complete ? (complete, tree) : (tree, default);
+        if (!CollectionItem.TryRestoreIndex(_collection.Type, all, auxiliary, loadsItems || Sink is not null, out var index))
             throw Damaged("a collection is impossible");
-        if (keepsItems && !Store.TryRestore(_collection, all, index)) throw Damaged("a key comes twice");
+        if (loadsItems && !Store.TryRestore(_collection, all, index)) throw Damaged("a key comes twice");
         Sink?.Invoke(
             _database, new CollectionItem(_collection.Key, 0, _collection.Type, all, index, _collection.Version, _collection.ExpireAt));
         _items++;
     }
 
-    private void TakeFooter(ReadOnlySpan<byte> payload)
+    private void ReadFooter(ReadOnlySpan<byte> payload)
     {
         if (payload.Length != SnapshotFormat.FooterBytes) throw Damaged("the footer has the wrong length");
-        var items = TakeInt64(ref payload);
-        var blocks = TakeInt64(ref payload);
+        var items = ReadInt64(ref payload);
+        var blocks = ReadInt64(ref payload);
         if (_elements is not null) throw Damaged("elements are missing");
         if (items != _itemsExpected || items != _items) throw Damaged("the number of items does not agree");
         if (blocks != _blocks) throw Damaged("the number of blocks does not agree");
@@ -279,21 +283,21 @@ internal sealed class SnapshotAssembler(bool keepsItems, ItemSink? onItem)
 
     private SnapshotDamagedException Damaged(string reason) => new(_offset, reason);
 
-    private static byte TakeOctet(ref ReadOnlySpan<byte> rest)
+    private static byte ReadByte(ref ReadOnlySpan<byte> rest)
     {
         var value = rest[0];
         rest = rest[1..];
         return value;
     }
 
-    private static int TakeInt32(ref ReadOnlySpan<byte> rest)
+    private static int ReadInt32(ref ReadOnlySpan<byte> rest)
     {
         var value = BinaryPrimitives.ReadInt32LittleEndian(rest);
         rest = rest[sizeof(int)..];
         return value;
     }
 
-    private static long TakeInt64(ref ReadOnlySpan<byte> rest)
+    private static long ReadInt64(ref ReadOnlySpan<byte> rest)
     {
         var value = BinaryPrimitives.ReadInt64LittleEndian(rest);
         rest = rest[sizeof(long)..];
@@ -303,5 +307,6 @@ internal sealed class SnapshotAssembler(bool keepsItems, ItemSink? onItem)
 
 /// <summary>What a snapshot says of a collection in front of its elements.</summary>
 /// <param name="Elements">How many there are.</param>
-/// <param name="More">How many further ones it keeps beside them, see <see cref="ICollectionIndex.Kept"/>.</param>
-internal readonly record struct CollectionHead(byte[] Key, ItemType Type, LogIndex Version, long ExpireAt, int Elements, int More);
+/// <param name="AuxiliaryCount">How many further ones it keeps beside them, see <see cref="ICollectionIndex.AuxiliaryElements"/>.</param>
+internal readonly record struct CollectionHeader(
+    byte[] Key, ItemType Type, LogIndex Version, long ExpireAt, int Elements, int AuxiliaryCount);

@@ -28,7 +28,7 @@ namespace AkkaKv.Core.State;
 /// What is no string has the number of its elements where a string has the length of its value, and the elements in its place: length of
 /// the key, length of the value, key, value, as in a page (<see cref="Collections.Page"/>), the lengths as varints. They may go on in the
 /// next block, so that no block is much longer than others. What keeps more than its elements (a hash the times of fields that expire, a
-/// stream its groups) has <see cref="HasMore"/> in its type, the number of these further elements (i32) in front of its key, and them
+/// stream its groups) has <see cref="HasAuxiliary"/> in its type, the number of these further elements (i32) in front of its key, and them
 /// behind the others, in the same form. Of a sorted set the elements are its members and their scores
 /// (<see cref="Collections.SortedSetValue.NumberOf"/>). Version 1 had strings alone, and no types.
 /// <para>
@@ -43,15 +43,15 @@ internal static class SnapshotFormat
     /// <summary>The oldest version that is read.</summary>
     public const uint VersionMin = 1;
     public const int PreambleBytes = 12;
-    public const int BlockHeadBytes = sizeof(byte) + sizeof(int) + sizeof(uint);
-    public const int BlockTailBytes = sizeof(uint);
+    public const int BlockHeaderBytes = sizeof(byte) + sizeof(int) + sizeof(uint);
+    public const int BlockTrailerBytes = sizeof(uint);
     public const int HeaderBytesMin = 16 + 8 + 1 + 8 + 8 + 8 + 8 + 8 + 4;
     public const int SessionBytes = 8 + 1 + 8 + 8 + 8;
-    public const int ResultHeadBytes = 8 + 4;
-    public const int ItemHeadBytes = 1 + 8 + 8 + 4 + 4;
+    public const int ResultHeaderBytes = 8 + 4;
+    public const int ItemHeaderBytes = 1 + 8 + 8 + 4 + 4;
 
     /// <summary>Bit of the type of an item.</summary>
-    public const byte HasMore = 0x80;
+    public const byte HasAuxiliary = 0x80;
     public const int FooterBytes = 16;
 
     /// <summary>Size at which a block is closed; a single item that is larger has one of its own.</summary>
@@ -61,9 +61,9 @@ internal static class SnapshotFormat
 
     public static uint Checksum(long blockOffset, ReadOnlySpan<byte> data)
     {
-        Span<byte> place = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(place, blockOffset);
-        return Crc32C.Append(Crc32C.Compute(place), data);
+        Span<byte> offset = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(offset, blockOffset);
+        return Crc32C.Append(Crc32C.Compute(offset), data);
     }
 }
 

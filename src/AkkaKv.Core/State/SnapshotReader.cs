@@ -8,25 +8,25 @@ namespace AkkaKv.Core.State;
 /// refused by <see cref="SnapshotDamagedException"/> and by nothing else; a state comes out only of a whole snapshot.
 /// After an exception the reader is of no more use.
 /// </summary>
-/// <param name="keepsItems">False for one that only looks whether the snapshot is good: the state is hollow then.</param>
+/// <param name="loadsItems">False for one that only looks whether the snapshot is good: the state is hollow then.</param>
 /// <param name="onItem">Receives each item as soon as it is complete, so that a caller can stream a snapshot of any size.</param>
-public sealed class SnapshotReader(bool keepsItems = true, ItemSink? onItem = null)
+public sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = null)
 {
     /// <summary>What came and is not a whole block yet: the bytes from <see cref="_offset"/> on.</summary>
-    private byte[] _waiting = new byte[2 * SnapshotFormat.BlockBytesTarget];
-    private int _waitingLength;
+    private byte[] _buffer = new byte[2 * SnapshotFormat.BlockBytesTarget];
+    private int _bufferLength;
     private long _offset;
 
-    private readonly SnapshotAssembler _assembler = new(keepsItems, onItem);
+    private readonly SnapshotAssembler _assembler = new(loadsItems, onItem);
 
     /// <summary>What this server's software knows.</summary>
-    internal OperationSet Known
+    internal OperationSet SupportedOperations
     {
-        init => _assembler.Known = value;
+        init => _assembler.SupportedOperations = value;
     }
 
     /// <summary>The time of the snapshot in Unix milliseconds. It is known from the first item on.</summary>
-    internal long Stamp => _assembler.State.Stamp;
+    internal long Timestamp => _assembler.State.Stamp;
 
     /// <summary>Bytes understood so far.</summary>
     public long Length => _offset;
@@ -39,60 +39,60 @@ public sealed class SnapshotReader(bool keepsItems = true, ItemSink? onItem = nu
     /// <exception cref="SoftwareTooOldException">They are those of one that this software does not understand.</exception>
     public void Append(ReadOnlySpan<byte> bytes)
     {
-        if (_waiting.Length - _waitingLength < bytes.Length)
+        if (_buffer.Length - _bufferLength < bytes.Length)
         {
-            var doubled = (int)Math.Min(2L * _waiting.Length, Array.MaxLength);
-            Array.Resize(ref _waiting, Math.Max(checked(_waitingLength + bytes.Length), doubled));
+            var doubled = (int)Math.Min(2L * _buffer.Length, Array.MaxLength);
+            Array.Resize(ref _buffer, Math.Max(checked(_bufferLength + bytes.Length), doubled));
         }
 
-        bytes.CopyTo(_waiting.AsSpan(_waitingLength));
-        _waitingLength += bytes.Length;
-        var rest = (ReadOnlySpan<byte>)_waiting.AsSpan(0, _waitingLength);
-        while (TryTake(ref rest))
+        bytes.CopyTo(_buffer.AsSpan(_bufferLength));
+        _bufferLength += bytes.Length;
+        var rest = (ReadOnlySpan<byte>)_buffer.AsSpan(0, _bufferLength);
+        while (TryReadNext(ref rest))
         {
         }
 
-        rest.CopyTo(_waiting);
-        _waitingLength = rest.Length;
+        rest.CopyTo(_buffer);
+        _bufferLength = rest.Length;
     }
 
     /// <summary>The state, when all bytes were given.</summary>
     /// <exception cref="SnapshotDamagedException">The snapshot ends too early.</exception>
     public KeyValueState Complete()
     {
-        if (!IsComplete) throw new SnapshotDamagedException(_offset + _waitingLength, "it ends too early");
+        if (!IsComplete) throw new SnapshotDamagedException(_offset + _bufferLength, "it ends too early");
         return _assembler.State;
     }
 
     /// <summary>Takes the preamble or one block, if it is all there.</summary>
-    private bool TryTake(ref ReadOnlySpan<byte> rest)
+    private bool TryReadNext(ref ReadOnlySpan<byte> rest)
     {
-        if (_offset == 0) return TryTakePreamble(ref rest);
+        if (_offset == 0) return TryReadPreamble(ref rest);
         if (rest.IsEmpty) return false;
         if (IsComplete) throw new SnapshotDamagedException(_offset, "bytes follow its end");
-        if (rest.Length < SnapshotFormat.BlockHeadBytes) return false;
+        if (rest.Length < SnapshotFormat.BlockHeaderBytes) return false;
 
-        var head = rest[..SnapshotFormat.BlockHeadBytes];
-        if (BinaryPrimitives.ReadUInt32LittleEndian(head[5..]) != SnapshotFormat.Checksum(_offset, head[..5]))
+        var header = rest[..SnapshotFormat.BlockHeaderBytes];
+        if (BinaryPrimitives.ReadUInt32LittleEndian(header[5..]) != SnapshotFormat.Checksum(_offset, header[..5]))
             throw new SnapshotDamagedException(_offset, "the head of a block does not match its checksum");
 
-        var length = BinaryPrimitives.ReadInt32LittleEndian(head[1..]);
+        var length = BinaryPrimitives.ReadInt32LittleEndian(header[1..]);
         if (length < 0) throw new SnapshotDamagedException(_offset, "a block has a negative length");
-        var whole = (long)SnapshotFormat.BlockHeadBytes + length + SnapshotFormat.BlockTailBytes;
-        if (rest.Length < whole) return false;
+        var blockBytes = (long)SnapshotFormat.BlockHeaderBytes + length + SnapshotFormat.BlockTrailerBytes;
+        if (rest.Length < blockBytes) return false;
 
-        var payload = rest.Slice(SnapshotFormat.BlockHeadBytes, length);
-        var checksum = BinaryPrimitives.ReadUInt32LittleEndian(rest[(SnapshotFormat.BlockHeadBytes + length)..]);
+        var payload = rest.Slice(SnapshotFormat.BlockHeaderBytes, length);
+        var checksum = BinaryPrimitives.ReadUInt32LittleEndian(rest[(SnapshotFormat.BlockHeaderBytes + length)..]);
         if (checksum != SnapshotFormat.Checksum(_offset, payload))
             throw new SnapshotDamagedException(_offset, "a block does not match its checksum");
 
-        _assembler.Take((SnapshotBlock)head[0], payload, _offset);
-        _offset += whole;
-        rest = rest[(int)whole..];
+        _assembler.ReadBlock((SnapshotBlock)header[0], payload, _offset);
+        _offset += blockBytes;
+        rest = rest[(int)blockBytes..];
         return true;
     }
 
-    private bool TryTakePreamble(ref ReadOnlySpan<byte> rest)
+    private bool TryReadPreamble(ref ReadOnlySpan<byte> rest)
     {
         if (rest.Length < SnapshotFormat.PreambleBytes) return false;
         if (!rest.StartsWith(SnapshotFormat.Magic)) throw new SnapshotDamagedException(0, "this is not the beginning of a snapshot");

@@ -9,8 +9,8 @@ namespace AkkaKv.Core.State;
 /// Writes a capture as a snapshot (<see cref="SnapshotFormat"/>), block by block: the host calls <see cref="WriteNext"/> at its
 /// own pace and on a thread of its choice, and moves what came out to where it belongs. Memory use is a block or two.
 /// </summary>
-/// <param name="capture">What to write; read to the end here.</param>
-public sealed class SnapshotWriter(Capture capture)
+/// <param name="view">What to write; read to the end here.</param>
+public sealed class SnapshotWriter(PointInTimeView view)
 {
     private readonly ArrayBufferWriter<byte> _block = new();
     private ReadOnlyMemory<Item> _items;
@@ -20,19 +20,19 @@ public sealed class SnapshotWriter(Capture capture)
     private ReadOnlyMemory<byte> _last;
 
     /// <summary>The next element of a collection that is under way.</summary>
-    private Place _element;
+    private TreeCursor _element;
 
     /// <summary>What comes behind its elements.</summary>
-    private Tree _kept;
+    private Tree _auxiliary;
     private int _pending;
     private int _session;
     private int _result;
     private bool _sessionBegun;
     private long _itemsWritten;
     private long _blocks;
-    private Stage _stage;
+    private SnapshotSection _section;
 
-    private enum Stage
+    private enum SnapshotSection
     {
         Header,
         Staging,
@@ -48,77 +48,77 @@ public sealed class SnapshotWriter(Capture capture)
     /// <summary>Appends the next block, usually about 64 KiB, to <paramref name="output"/>; false when the snapshot is complete.</summary>
     public bool WriteNext(IBufferWriter<byte> output)
     {
-        switch (_stage)
+        switch (_section)
         {
-            case Stage.Header:
+            case SnapshotSection.Header:
                 WritePreamble(output);
                 FillHeader();
                 WriteBlock(output, SnapshotBlock.Header);
-                if (capture.Level > 1)
+                if (view.Level > 1)
                 {
-                    PutInt32(capture.Level);
+                    PutInt32(view.Level);
                     WriteBlock(output, SnapshotBlock.Level);
                 }
 
-                if (capture.Level >= FeatureLevel.V3)
+                if (view.Level >= FeatureLevel.V3)
                 {
-                    PutInt64((long)capture.Checksum.Value);
+                    PutInt64((long)view.Checksum.Value);
                     WriteBlock(output, SnapshotBlock.Checksum);
                 }
 
-                if (!capture.Removals.IsEmpty)
+                if (!view.Removals.IsEmpty)
                 {
-                    _block.Write(capture.Removals.Span);
+                    _block.Write(view.Removals.Span);
                     WriteBlock(output, SnapshotBlock.Removals);
                 }
 
-                if (capture.Users is { } users)
+                if (view.Users is { } users)
                 {
                     _block.Write(Encoding.Latin1.GetBytes(users.ToString()));
                     WriteBlock(output, SnapshotBlock.Users);
                 }
 
-                if (capture.Staging is { } staging)
+                if (view.Staging is { } staging)
                 {
                     staging.WriteTo(_block);
                     WriteBlock(output, SnapshotBlock.Staging);
                 }
 
-                _stage = Stage.Staging;
+                _section = SnapshotSection.Staging;
                 return true;
-            case Stage.Staging when _pending < capture.Staging?.Area?.Pending.Count:
-                PutLast(capture.Staging.Area.Pending[_pending++]);
+            case SnapshotSection.Staging when _pending < view.Staging?.Area?.Pending.Count:
+                PutLast(view.Staging.Area.Pending[_pending++]);
                 WriteBlock(output, SnapshotBlock.Pending);
                 return true;
-            case Stage.Staging:
-                _stage = Stage.Outcomes;
+            case SnapshotSection.Staging:
+                _section = SnapshotSection.Outcomes;
                 return WriteNext(output);
-            case Stage.Outcomes:
-                _stage = Stage.Sessions;
-                if (capture.Outcomes is null) return WriteNext(output);
-                capture.Outcomes.WriteTo(_block);
+            case SnapshotSection.Outcomes:
+                _section = SnapshotSection.Sessions;
+                if (view.Outcomes is null) return WriteNext(output);
+                view.Outcomes.WriteTo(_block);
                 WriteBlock(output, SnapshotBlock.Outcomes);
                 return true;
-            case Stage.Sessions when _session < capture.Sessions.Count:
+            case SnapshotSection.Sessions when _session < view.Sessions.Count:
                 WriteBlock(output, FillSession());
                 return true;
-            case Stage.Sessions:
-                _stage = Stage.Items;
+            case SnapshotSection.Sessions:
+                _section = SnapshotSection.Items;
                 return WriteNext(output);
-            case Stage.Items when HasItems() && capture.Database != _database:
-                _database = capture.Database;
-                PutOctet((byte)_database);
+            case SnapshotSection.Items when HasItems() && view.Database != _database:
+                _database = view.Database;
+                PutByte((byte)_database);
                 WriteBlock(output, SnapshotBlock.Database);
                 return true;
-            case Stage.Items when FillItems():
+            case SnapshotSection.Items when FillItems():
                 WriteBlock(output, SnapshotBlock.Items);
                 return true;
-            case Stage.Items:
-                Invariant.Holds(_itemsWritten == capture.Count);
+            case SnapshotSection.Items:
+                Invariant.Holds(_itemsWritten == view.Count);
                 PutInt64(_itemsWritten);
                 PutInt64(_blocks);
                 WriteBlock(output, SnapshotBlock.Footer);
-                _stage = Stage.Done;
+                _section = SnapshotSection.Done;
                 return true;
             default:
                 return false;
@@ -135,29 +135,29 @@ public sealed class SnapshotWriter(Capture capture)
 
     private void FillHeader()
     {
-        capture.Cluster.Value.TryWriteBytes(_block.GetSpan(16), bigEndian: true, out _);
+        view.Cluster.Value.TryWriteBytes(_block.GetSpan(16), bigEndian: true, out _);
         _block.Advance(16);
-        PutInt64((long)capture.Position.Epoch.Round);
-        PutOctet(capture.Position.Epoch.Slot);
-        PutInt64((long)capture.Position.Epoch.Nonce);
-        PutInt64(capture.Position.Index.Value);
-        PutInt64(capture.Stamp);
-        PutInt64(capture.Count);
-        PutInt64(capture.LastSessionId);
-        PutInt32(capture.Sessions.Count);
-        _block.Write(capture.Stores.Encode());
+        PutInt64((long)view.Position.Epoch.Round);
+        PutByte(view.Position.Epoch.Slot);
+        PutInt64((long)view.Position.Epoch.Nonce);
+        PutInt64(view.Position.Index.Value);
+        PutInt64(view.Timestamp);
+        PutInt64(view.Count);
+        PutInt64(view.LastSessionId);
+        PutInt32(view.Sessions.Count);
+        _block.Write(view.Stores.Encode());
     }
 
     /// <summary>Fills a block with the current session, or with its next results, and moves on.</summary>
     private SnapshotBlock FillSession()
     {
-        var session = capture.Sessions[_session];
+        var session = view.Sessions[_session];
         var kind = _sessionBegun ? SnapshotBlock.Results : SnapshotBlock.Session;
         if (!_sessionBegun)
         {
             _sessionBegun = true;
             PutInt64(session.Id);
-            PutOctet(session.Slot.Slot);
+            PutByte(session.Slot.Slot);
             PutInt64(session.Incarnation);
             PutInt64(session.Low);
             PutInt64(session.Results.Count);
@@ -185,13 +185,13 @@ public sealed class SnapshotWriter(Capture capture)
 
     private bool IsFull => _block.WrittenCount + _last.Length >= SnapshotFormat.BlockBytesTarget;
 
-    private bool HasItems() => _element.IsFound || !_items.IsEmpty || capture.TryNext(out _items);
+    private bool HasItems() => _element.IsFound || !_items.IsEmpty || view.TryNext(out _items);
 
     private bool FillItems()
     {
         while (!IsFull)
         {
-            if (!HasItems() || capture.Database != _database) break;
+            if (!HasItems() || view.Database != _database) break;
             if (_element.IsFound)
             {
                 PutElements();
@@ -201,18 +201,18 @@ public sealed class SnapshotWriter(Capture capture)
             var item = _items.Span[0];
             _items = _items[1..];
             var collection = item as CollectionItem;
-            _kept = collection?.Index?.Kept ?? default;
-            PutOctet((byte)((int)item.Type | (_kept.IsEmpty ? 0 : SnapshotFormat.HasMore)));
+            _auxiliary = collection?.Index?.AuxiliaryElements ?? default;
+            PutByte((byte)((int)item.Type | (_auxiliary.IsEmpty ? 0 : SnapshotFormat.HasAuxiliary)));
             PutInt64(item.Version.Value);
             PutInt64(item.ExpireAt);
             PutInt32(item.Key.Length);
             PutInt32(collection is null ? item.Value.Length : checked((int)collection.Elements.Count));
-            if (!_kept.IsEmpty) PutInt32(checked((int)_kept.Count));
+            if (!_auxiliary.IsEmpty) PutInt32(checked((int)_auxiliary.Count));
             _block.Write(item.Key);
             if (item.IsLong) PutLast(item.ValueMemory);
             else _block.Write(item.Value);
             _element = collection is null ? default : collection.Elements.First;
-            if (!_element.IsFound) GoToKept();
+            if (!_element.IsFound) MoveToAuxiliary();
             _itemsWritten++;
         }
 
@@ -230,39 +230,39 @@ public sealed class SnapshotWriter(Capture capture)
     private void PutElements()
     {
         // Pages differ between replicas, so the element with which a block is full must not depend on them.
-        var rest = _element.InPage.AsSpan(_element.Start);
-        var isWhole = rest.Length < SnapshotFormat.BlockBytesTarget - _block.WrittenCount;
-        _block.Write(isWhole ? rest : rest[..(_element.End - _element.Start)]);
-        if (!(isWhole ? _element.MoveToNextPage() : _element.MoveNext())) GoToKept();
+        var rest = _element.CurrentPage.AsSpan(_element.Start);
+        var fitsInBlock = rest.Length < SnapshotFormat.BlockBytesTarget - _block.WrittenCount;
+        _block.Write(fitsInBlock ? rest : rest[..(_element.End - _element.Start)]);
+        if (!(fitsInBlock ? _element.MoveToNextPage() : _element.MoveNext())) MoveToAuxiliary();
     }
 
-    private void GoToKept()
+    private void MoveToAuxiliary()
     {
-        _element = _kept.IsEmpty ? default : _kept.First;
-        _kept = default;
+        _element = _auxiliary.IsEmpty ? default : _auxiliary.First;
+        _auxiliary = default;
     }
 
     private void WriteBlock(IBufferWriter<byte> output, SnapshotBlock kind)
     {
         var payload = _block.WrittenSpan;
         var length = payload.Length + _last.Length;
-        var head = output.GetSpan(SnapshotFormat.BlockHeadBytes);
-        head[0] = (byte)kind;
-        BinaryPrimitives.WriteInt32LittleEndian(head[1..], length);
-        BinaryPrimitives.WriteUInt32LittleEndian(head[5..], SnapshotFormat.Checksum(Length, head[..5]));
-        output.Advance(SnapshotFormat.BlockHeadBytes);
+        var header = output.GetSpan(SnapshotFormat.BlockHeaderBytes);
+        header[0] = (byte)kind;
+        BinaryPrimitives.WriteInt32LittleEndian(header[1..], length);
+        BinaryPrimitives.WriteUInt32LittleEndian(header[5..], SnapshotFormat.Checksum(Length, header[..5]));
+        output.Advance(SnapshotFormat.BlockHeaderBytes);
         output.Write(payload);
         output.Write(_last.Span);
         var checksum = Crc32C.Append(SnapshotFormat.Checksum(Length, payload), _last.Span);
         BinaryPrimitives.WriteUInt32LittleEndian(output.GetSpan(sizeof(uint)), checksum);
         output.Advance(sizeof(uint));
-        Length += SnapshotFormat.BlockHeadBytes + length + SnapshotFormat.BlockTailBytes;
+        Length += SnapshotFormat.BlockHeaderBytes + length + SnapshotFormat.BlockTrailerBytes;
         _blocks++;
         _block.ResetWrittenCount();
         _last = default;
     }
 
-    private void PutOctet(byte value)
+    private void PutByte(byte value)
     {
         _block.GetSpan(1)[0] = value;
         _block.Advance(1);

@@ -13,25 +13,25 @@ internal readonly record struct Usage(uint Bits)
     private const uint LevelMax = (1 << LevelBits) - 1;
 
     /// <summary>What is new has not had the time to be used often, and must not go for that.</summary>
-    private const uint LevelOfNew = 2;
-    private const int FadeBits = 14;
+    private const uint InitialLevel = 2;
+    private const int DecayBits = 14;
     private const uint ClockMask = uint.MaxValue >> LevelBits;
 
     /// <summary>A thread may still have the time of a moment ago.</summary>
-    private const uint Lateness = 1024;
+    private const uint StaleTicksMax = 1024;
 
     /// <summary>What the clock shows after so long.</summary>
     public static uint ClockAfter(TimeSpan running) => (uint)(running.Ticks >> TickBits) & ClockMask;
 
-    public static Usage New(uint clock) => new((clock << LevelBits) | LevelOfNew);
+    public static Usage New(uint clock) => new((clock << LevelBits) | InitialLevel);
 
     /// <summary>What it is after one more use.</summary>
     /// <param name="clock">The present.</param>
-    /// <param name="chance">Any number: the more often it was used, the seldomer the counter goes up.</param>
-    public Usage Used(uint clock, ulong chance)
+    /// <param name="random">Any number: the more often it was used, the seldomer the counter goes up.</param>
+    public Usage AfterAccess(uint clock, ulong random)
     {
         var level = LevelAt(clock);
-        if (level < LevelMax && (chance & ((1UL << (int)level) - 1)) == 0) level++;
+        if (level < LevelMax && (random & ((1UL << (int)level) - 1)) == 0) level++;
         return new Usage((clock << LevelBits) | level);
     }
 
@@ -44,13 +44,13 @@ internal readonly record struct Usage(uint Bits)
     /// <summary>The binary logarithm of how often it is used in a quarter of an hour.</summary>
     public uint LevelAt(uint clock)
     {
-        var (level, faded) = (Bits & LevelMax, TicksSince(clock) >> FadeBits);
-        return level > faded ? level - faded : 0;
+        var (level, decay) = (Bits & LevelMax, TicksSince(clock) >> DecayBits);
+        return level > decay ? level - decay : 0;
     }
 
     private uint TicksSince(uint clock)
     {
         var ticks = (clock - (Bits >> LevelBits)) & ClockMask;
-        return ticks > ClockMask - Lateness ? 0 : ticks;
+        return ticks > ClockMask - StaleTicksMax ? 0 : ticks;
     }
 }

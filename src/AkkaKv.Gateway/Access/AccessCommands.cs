@@ -76,7 +76,7 @@ internal static class AccessCommands
             {
                 if (token is not (['+' or '-', not '@', ..] or ['+' or '-']))
                     continue;
-                if (CommandRule.Read(token) is not { } known || !CommandTable.IsKnown(known))
+                if (CommandRule.Parse(token) is not { } known || !CommandTable.IsKnown(known))
                     return $"ERR Error in ACL SETUSER modifier '{token}': Unknown command or category name in ACL";
             }
         }
@@ -139,7 +139,7 @@ internal static class AccessCommands
         replies.Map(6);
         replies.Bulk("flags"u8);
         replies.Set(user.NeedsNoPassword ? 2 : 1);
-        replies.Bulk(user.IsOn ? "on"u8 : "off"u8);
+        replies.Bulk(user.IsEnabled ? "on"u8 : "off"u8);
         if (user.NeedsNoPassword)
             replies.Bulk("nopass"u8);
         replies.Bulk("passwords"u8);
@@ -235,7 +235,7 @@ internal static class AccessCommands
             session.Replies.Error($"ERR Command '{Errors.Quote(request[0])}' not found");
         else if (!command.Accepts(request.Count))
             session.Replies.Error(Errors.WrongNumberOfArguments(command.Name));
-        else if (user.Refusal(command, request) is { } denial)
+        else if (user.Authorize(command, request) is { } denial)
             session.Replies.Bulk(denial.ToText(user.Name));
         else
             session.Replies.Ok();

@@ -23,7 +23,7 @@ internal sealed class BackupDownload(long number) : IClientReadSink, IDisposable
     private readonly Lock _lock = new();
     private readonly ArrayBufferWriter<byte> _chunk = new();
     private long _lastRequestedAt = EventLoop.Clock;
-    private Capture? _view;
+    private PointInTimeView? _view;
     private SnapshotWriter? _writer;
     private ReplyStatus? _rejection;
     private bool _isDisposed;

@@ -116,7 +116,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
             client.Entries[client.AttemptKeyIndex].Next?.Value.Wake();
     }
 
-    public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what)
+    public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent)
     {
         if (Volatile.Read(ref _changeStreamReaders) > 0)
             return true;
@@ -137,7 +137,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
             lock (_lock)
             {
                 for (var queue = Find(change.Database, change.Key); queue is not null; queue = queue.NextQueue)
-                    queue.Wake(change.Holds);
+                    queue.Wake(change.Type);
             }
         }
 

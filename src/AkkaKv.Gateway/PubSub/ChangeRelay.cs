@@ -37,7 +37,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
 
     public abstract bool IsListening { get; }
 
-    public abstract bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what);
+    public abstract bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent);
 
     public void OnChanging() => Interlocked.Increment(ref _begun);
 

@@ -14,7 +14,8 @@ internal sealed class KeyspaceNotifier(GatewayContext gateway, IActorRef publish
         gateway.NotifiedEvents is { OfKeys: true } or { OfEvents: true }
         && gateway.Channels[ChannelKind.Channel].Names + gateway.Channels[ChannelKind.Pattern].Names > 0;
 
-    public override bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) => (what.Kind & gateway.NotifiedEvents.Kinds) != 0;
+    public override bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) =>
+        (keyEvent.Kind & gateway.NotifiedEvents.Kinds) != 0;
 
     /// <summary>Publishes a <c>keymiss</c> event. Callable from any thread.</summary>
     public void OnMissed(int database, ReadOnlySpan<byte> key)

@@ -25,7 +25,7 @@ internal sealed class PublicationActor : ReceiveActor
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        _gateway.KeyValue.Tell(new HearBroadcasts(), Self);
+        _gateway.KeyValue.Tell(new SubscribeToBroadcasts(), Self);
         _gateway.Publications.TryAdd(PublicationKind.RequestEvents, default, default);
     }
 
@@ -44,6 +44,6 @@ internal sealed class PublicationActor : ReceiveActor
                 _gateway.BroadcastNotifiedEvents();
         }
 
-        broadcast.OnTaken();
+        broadcast.OnSent();
     }
 }

@@ -9,11 +9,11 @@ namespace AkkaKv.Gateway.PubSub;
 /// </summary>
 /// <param name="channels">The subscriptions of this server's clients.</param>
 /// <param name="publisher">A <see cref="PublicationActor"/>.</param>
-internal sealed class ScriptMessages(Channels channels, IActorRef publisher) : IScriptAudience
+internal sealed class ScriptMessages(Channels channels, IActorRef publisher) : IScriptSubscribers
 {
     private readonly Publications _publications = new(publisher);
 
-    public bool Hears(bool isSharded, ReadOnlySpan<byte> channel) => isSharded
+    public bool HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => isSharded
         ? channels[ChannelKind.Shard].Find(channel) is not null
         : channels[ChannelKind.Pattern].Names > 0 || channels[ChannelKind.Channel].Find(channel) is not null;
 

@@ -42,8 +42,8 @@ internal sealed class Subscriptions(ClientSession session)
     public byte[][] Names(ChannelKind kind) => [.. _subscriberSets[(int)kind].Keys];
 
     /// <summary>Returns true if a user's permissions allow all of the subscriptions.</summary>
-    public bool AreAllowed(User user) => user.MayDoAll || Enum.GetValues<ChannelKind>().All(
-        kind => _subscriberSets[(int)kind].Keys.All(name => user.MayHear(name, isPattern: kind == ChannelKind.Pattern)));
+    public bool AreAllowed(User user) => user.IsUnrestricted || Enum.GetValues<ChannelKind>().All(
+        kind => _subscriberSets[(int)kind].Keys.All(name => user.MaySubscribe(name, isPattern: kind == ChannelKind.Pattern)));
 
     /// <summary>Subscribes to a name. Returns false if that would exceed <see cref="PatternsMax"/>.</summary>
     public bool TryAdd(ChannelKind kind, ReadOnlySpan<byte> name)

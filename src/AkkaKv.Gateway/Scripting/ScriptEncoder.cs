@@ -15,11 +15,11 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
     private const int MatchCostMax = 16 * Subscriptions.PatternsMax;
 
     private readonly Dictionary<string, byte[]> _configuredPermissions = gateway.Settings.Users.Users
-        .Where(static user => !user.MayDoAll)
+        .Where(static user => !user.IsUnrestricted)
         .ToDictionary(static user => user.Name, ScriptInContext.PermissionsOf, StringComparer.Ordinal);
 
     /// <summary>Returns true if the user's scripts currently need neither permissions nor subscriber counts.</summary>
-    public bool NeedsNoContext(User user) => user.MayDoAll && gateway.Channels.IsEmpty;
+    public bool NeedsNoContext(User user) => user.IsUnrestricted && gateway.Channels.IsEmpty;
 
     /// <summary>Encodes one script command.</summary>
     /// <param name="writer">Receives the command.</param>
@@ -28,7 +28,7 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
     public void Write(OperationWriter writer, in OperationFrame script, User user)
     {
         var state = gateway.View.State;
-        var name = user.MayDoAll ? null : user.Name;
+        var name = user.IsUnrestricted ? null : user.Name;
         if (state.Level >= FeatureLevel.V3)
         {
             var permissions = name is not null && state.Users is null ? _configuredPermissions.GetValueOrDefault(name) : null;

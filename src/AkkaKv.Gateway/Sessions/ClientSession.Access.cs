@@ -101,7 +101,7 @@ internal sealed partial class ClientSession
     {
         if (Client.User is not { } user)
             return command.Is(CommandFlags.NoAuth) ? null : "NOAUTH Authentication required.";
-        if (user.Refusal(command, arguments) is not { } denial)
+        if (user.Authorize(command, arguments) is not { } denial)
             return null;
         if (_batch.IsEmpty || Client.Transaction is { IsOpen: true }) // Otherwise it is checked again after the batch.
             Gateway.Denials.Add(denial, user.Name, this);
@@ -119,7 +119,7 @@ internal sealed partial class ClientSession
             return error;
         if (command is Operation { Level: > 1 } newer && newer.Level > Gateway.View.State.Level)
             return Errors.NotYetSupported(command.Name);
-        if (Client.User is not { MayDoAll: true } && CheckPermissions(command, arguments) is { } rejection)
+        if (Client.User is not { IsUnrestricted: true } && CheckPermissions(command, arguments) is { } rejection)
             return rejection;
         if (Client.IsSubscriber && !command.Is(CommandFlags.WhileSubscribed))
         {

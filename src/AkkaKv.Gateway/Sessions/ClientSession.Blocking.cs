@@ -266,5 +266,5 @@ internal sealed partial class ClientSession
         return true;
     }
 
-    private void PinItem(Item? item) => _found = item?.Keep();
+    private void PinItem(Item? item) => _found = item?.Pin();
 }

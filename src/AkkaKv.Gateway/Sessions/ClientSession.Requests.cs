@@ -186,7 +186,7 @@ internal sealed partial class ClientSession
     private bool GoesThroughLog(Operation operation, RequestArguments arguments) => operation.IsReadOnly(arguments)
         ? !_batch.IsEmpty && operation.Is(CommandFlags.Fast) && IsSingleKey(operation, arguments)
             && !NotifiesMisses && ActiveTracker is null
-        : operation is not ScriptOperation { IsTriedOutside: true } || _belongsInLog || !Client.User!.MayDoAll;
+        : operation is not ScriptOperation { IsTriedOutside: true } || _belongsInLog || !Client.User!.IsUnrestricted;
 
     /// <summary>Executes the current command on the thread pool.</summary>
     private SessionStep ExecuteOnThreadPool()

@@ -43,7 +43,7 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action onCompleted
     public void Submit(IActorRef keyValue, ReadOnlyMemory<byte> commands, int count, Memory<byte> frame)
     {
         Begin(isRead: false);
-        keyValue.Tell(new ClientRequest(commands, count, this) { GivesWay = _tookLong, Frame = frame }, ActorRefs.NoSender);
+        keyValue.Tell(new ClientRequest(commands, count, this) { IsLowPriority = _tookLong, Frame = frame }, ActorRefs.NoSender);
     }
 
     public void Read(IActorRef keyValue, ReadScope scope, ReadOnlyMemory<byte> key)
@@ -72,7 +72,7 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action onCompleted
             return;
 
         Results = reply.Results;
-        _tookLong = reply.TookLong;
+        _tookLong = reply.WasExpensive;
         if (reply.Times is { } times)
             Trace = (times, Stopwatch.GetTimestamp());
         Complete(reply.Status);

@@ -122,7 +122,7 @@ internal static class MonitoringCommands
         session.Replies.Map(found.Count);
         foreach (var (name, statistics) in found)
         {
-            var steps = statistics.Latencies.Doublings().ToList();
+            var steps = statistics.Latencies.GetCumulativeBuckets().ToList();
             session.Replies.Bulk(name);
             session.Replies.Map(2);
             session.Replies.Bulk("calls"u8);

@@ -87,8 +87,8 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
     }
 
     /// <summary>Selects one event per change. The new, overwritten and type-changed events always accompany another event.</summary>
-    public override bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) =>
-        (what.Kind & (KeyEvents.New | KeyEvents.Overwritten | KeyEvents.TypeChanged)) == 0
+    public override bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) =>
+        (keyEvent.Kind & (KeyEvents.New | KeyEvents.Overwritten | KeyEvents.TypeChanged)) == 0
         && (_prefixes.Names > 0 || _keys.Find(key) is not null);
 
     protected override void Publish(KeyChange[] changes)

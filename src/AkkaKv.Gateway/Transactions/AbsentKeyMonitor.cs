@@ -50,7 +50,8 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
         return state.RestoredIndex > watchedAt ? key.Seen : key.Seen with { UnchangedUpTo = LogIndex.Max(watchedAt, recorded) };
     }
 
-    public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) => what.Kind == KeyEvents.New && _keys.Find(key) is not null;
+    public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) =>
+        keyEvent.Kind == KeyEvents.New && _keys.Find(key) is not null;
 
     public void OnChanging() => _isChanging = true;
 

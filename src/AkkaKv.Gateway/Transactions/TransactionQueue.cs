@@ -151,13 +151,13 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     {
         var reader = new OperationReader();
         var commands = _commands.Written;
-        while (!user.MayDoAll && reader.TryRead(ref commands, out var command))
+        while (!user.IsUnrestricted && reader.TryRead(ref commands, out var command))
         {
-            if (user.Refusal(command.Operation, command.Arguments) is { } denial)
+            if (user.Authorize(command.Operation, command.Arguments) is { } denial)
                 return denial;
         }
 
-        return LocalCommands?.Select(local => user.Refusal(local.Command, local.Arguments))
+        return LocalCommands?.Select(local => user.Authorize(local.Command, local.Arguments))
             .FirstOrDefault(static denial => denial is not null);
     }
 

@@ -48,7 +48,7 @@ internal static class PrometheusWriter
         text.Append(CultureInfo.InvariantCulture, $"# HELP {name} {help}\n# TYPE {name} histogram\n");
         foreach (var (part, histogram) in parts)
         {
-            var buckets = histogram.Classes.ToList();
+            var buckets = histogram.Buckets.ToList();
             var total = buckets.Sum(static bucket => bucket.Count);
             for (var bound = 1L << 14; bound <= 1L << 34; bound <<= 1)
             {

@@ -36,7 +36,7 @@ internal static class ServerStatus
             ["dataMax"] = status.Memory.Max,
             ["process"] = process.WorkingSet64,
             ["processor"] = process.TotalProcessorTime.TotalSeconds,
-            ["disk"] = DescribeDisk(options.DataDirectory, isFull: status.Room <= DiskRoom.Short),
+            ["disk"] = DescribeDisk(options.DataDirectory, isFull: status.Room <= DiskSpace.Short),
             ["clients"] = statistics.Gateway.Clients,
             ["commands"] = statistics.Gateway.Commands,
             ["syncs"] = statistics.Disk.Syncs,
@@ -68,5 +68,5 @@ internal static class ServerStatus
     /// Flattens a histogram into pairs of nanoseconds and count. The page subtracts two samples to get the latencies of an interval.
     /// </summary>
     private static JsonArray Flatten(Histogram histogram) =>
-        new([.. histogram.Classes.SelectMany(static bucket => (JsonNode[])[bucket.Nanoseconds, bucket.Count])]);
+        new([.. histogram.Buckets.SelectMany(static bucket => (JsonNode[])[bucket.Nanoseconds, bucket.Count])]);
 }

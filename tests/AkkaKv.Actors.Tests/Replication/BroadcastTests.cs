@@ -14,7 +14,7 @@ public sealed class BroadcastTests
         foreach (var server in servers.All)
         {
             var gateway = server.System.ActorOf(Props.Create(() => new Gateway(heard[server.Id.Slot])));
-            server.KeyValue.Tell(new HearBroadcasts(), gateway);
+            server.KeyValue.Tell(new SubscribeToBroadcasts(), gateway);
         }
 
         // The first messages open the streams and may be lost.
@@ -48,7 +48,7 @@ public sealed class BroadcastTests
         public Gateway(ConcurrentQueue<byte> heard) => Receive<Broadcast>(broadcast =>
         {
             heard.Enqueue(broadcast.Bytes.Span[0]);
-            broadcast.OnTaken();
+            broadcast.OnSent();
         });
     }
 }

@@ -131,7 +131,7 @@ public sealed class SnapshotScheduleTests
     {
         var clock = new HandClock();
         var schedule = Alone(long.MaxValue, clock);
-        schedule.OnRoom(DiskRoom.Short);
+        schedule.OnRoom(DiskSpace.Short);
         Assert.False(schedule.IsDue);
 
         Log(schedule, 1);
@@ -145,7 +145,7 @@ public sealed class SnapshotScheduleTests
         clock.Now += TimeSpan.FromSeconds(1);
         Assert.True(schedule.IsDue);
 
-        schedule.OnRoom(DiskRoom.Enough);
+        schedule.OnRoom(DiskSpace.Enough);
         Assert.False(schedule.IsDue);
     }
 
@@ -155,7 +155,7 @@ public sealed class SnapshotScheduleTests
         var schedule = Alone(8 * EntryBytes);
         Log(schedule, 1);
         Assert.False(schedule.IsDue);
-        schedule.OnRoom(DiskRoom.Low);
+        schedule.OnRoom(DiskSpace.Low);
         Assert.True(schedule.IsDue);
     }
 

@@ -115,7 +115,7 @@ internal sealed class RollingUpgrade : IDisposable
         var backup = _cluster.PathOf("backup");
         File.Delete(backup);
         ServerBuild.Current.Run("backup", backup, "--servers", _cluster.Address(1));
-        var reader = new SnapshotReader(keepsItems: false);
+        var reader = new SnapshotReader(loadsItems: false);
         reader.Append(File.ReadAllBytes(backup));
         return reader.Complete().Level;
     }

@@ -23,7 +23,7 @@ public sealed class UserTests
     [InlineData("+get -@write +@all -get", "off resetchannels +@all -get")]
     [InlineData("%R~a %W~a", "off ~a resetchannels -@all")]
     [InlineData("on nopass ~* &* +@all reset", "off resetchannels -@all")]
-    public void Rules_say_what_they_say_in_Redis(string rules, string expected)
+    public void Rules_are_formatted_as_in_Redis(string rules, string expected)
     {
         Assert.Null(UserList.Join(rules.Split(' ', StringSplitOptions.RemoveEmptyEntries), out var joined));
         Assert.Null(new User("joe").Change(joined, out var user));
@@ -45,7 +45,7 @@ public sealed class UserTests
     [InlineData("%", "Syntax error")]
     [InlineData("+", "Unknown command or category name in ACL")]
     [InlineData("+@17", "Unknown command or category name in ACL")]
-    public void Wrong_rules_change_nothing(string rule, string problem)
+    public void Invalid_rules_change_nothing(string rule, string problem)
     {
         var user = new User("joe");
         Assert.Equal($"Error in ACL SETUSER modifier '{rule}': {problem}", user.Change(["on", rule], out var changed));
@@ -83,41 +83,41 @@ public sealed class UserTests
     [InlineData("~* +@all -@dangerous", "FLUSHALL", "Command flushall")]
     [InlineData("~* +@all -xgroup", "XGROUP DESTROY a g", "Command xgroup|destroy")]
     [InlineData("~* +xgroup|destroy", "XGROUP DESTROY a g", null)]
-    public void A_user_may_do_what_his_rules_allow(string rules, string request, string? denial)
+    public void Requests_are_authorized_by_the_rules_of_the_user(string rules, string request, string? denial)
     {
         Assert.Null(UserList.Read("user joe " + rules, out var list));
         var writer = new OperationWriter();
         writer.Add(request.Split(' '));
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
-        var refusal = list.Find("joe")!.Refusal(frame.Operation, frame.Arguments);
-        Assert.Equal(denial, refusal is null ? null : $"{refusal.Thing} {refusal.Name}");
+        var refusal = list.Find("joe")!.Authorize(frame.Operation, frame.Arguments);
+        Assert.Equal(denial, refusal is null ? null : $"{refusal.Kind} {refusal.Name}");
     }
 
     [Fact]
-    public void Who_may_do_everything_is_not_looked_at()
+    public void Only_a_user_with_all_permissions_is_unrestricted()
     {
-        Assert.True(UserList.Open.Find("default")!.MayDoAll);
+        Assert.True(UserList.Open.Find("default")!.IsUnrestricted);
         Assert.Null(UserList.Read("user joe on ~* &* +@all -get", out var list));
-        Assert.False(list.Find("joe")!.MayDoAll);
+        Assert.False(list.Find("joe")!.IsUnrestricted);
     }
 
     /// <summary>A long key and a pattern made for it must not keep others waiting.</summary>
     [Fact]
-    public void Devious_patterns_cost_little_and_allow_nothing()
+    public void Pathological_patterns_are_bounded_and_denied()
     {
-        var devious = string.Concat(Enumerable.Repeat("*a", 400)) + "b";
-        Assert.Null(new User("joe").Change([.. Enumerable.Range(0, 900).Select(i => $"~*{i}{devious}"), "+@all"], out var user));
+        var pathological = string.Concat(Enumerable.Repeat("*a", 400)) + "b";
+        Assert.Null(new User("joe").Change([.. Enumerable.Range(0, 900).Select(i => $"~*{i}{pathological}"), "+@all"], out var user));
         var key = new string('a', 60_000);
         var data = Encoding.Latin1.GetBytes("GET" + key);
         var get = OperationTable.All.Single(operation => operation.Name == "get");
         var clock = Environment.TickCount64;
-        Assert.NotNull(user.Refusal(get, new RequestArguments(data, [new(0, 3), new(3, key.Length)])));
+        Assert.NotNull(user.Authorize(get, new RequestArguments(data, [new(0, 3), new(3, key.Length)])));
         Assert.InRange(Environment.TickCount64 - clock, 0, 1_000);
     }
 
     [Fact]
-    public void Passwords_are_kept_as_hashes_and_several_may_be_right()
+    public void Passwords_are_stored_as_hashes_and_a_user_may_have_several()
     {
         Assert.Null(new User("joe").Change(["on", ">pw", ">other"], out var user));
         Assert.True(user.IsPassword("pw"u8));
@@ -138,7 +138,7 @@ public sealed class UserTests
         Assert.Equal(["ann", "default", "joe"], log.State.Users!.Users.Select(user => user.Name));
         var refusal = log.Do("ACL", "SETUSER", "", "joe", "off", "!" + Hash);
         Assert.StartsWith("-ERR Error in ACL SETUSER modifier", refusal, StringComparison.Ordinal);
-        Assert.True(log.State.Users.Find("joe")!.IsOn);
+        Assert.True(log.State.Users.Find("joe")!.IsEnabled);
         Assert.Equal("1", log.Do("ACL", "DELUSER", "", "ann", "nobody"));
         Assert.Equal("-ERR The 'default' user cannot be removed", log.Do("ACL", "DELUSER", "", "joe", "default"));
 
@@ -153,5 +153,5 @@ public sealed class UserTests
     [InlineData("# a\n\nuser a on\nuser a on", "line 4: the user 'a' comes twice")]
     [InlineData("user a (on", "line 1: Unmatched parenthesis in acl selector starting at '(on'.")]
     [InlineData("user a what", "line 1: Error in ACL SETUSER modifier 'what': Syntax error")]
-    public void A_wrong_file_says_where(string text, string problem) => Assert.Equal(problem, UserList.Read(text, out _));
+    public void Invalid_ACL_file_error_names_the_line(string text, string problem) => Assert.Equal(problem, UserList.Read(text, out _));
 }

@@ -112,7 +112,7 @@ public sealed class DumpTests
         var (one, other) = ((CollectionItem)_log.State.Find("k"u8)!, (CollectionItem)_log.State.Find("copy"u8)!);
         Assert.Equal(Elements(one.Elements), Elements(other.Elements));
         Assert.Equal(Elements(one.Times?.Times.Order ?? default), Elements(other.Times?.Times.Order ?? default));
-        Assert.Equal(_log.Stamp + 900, other.ExpireAt);
+        Assert.Equal(_log.Timestamp + 900, other.ExpireAt);
 
         static IEnumerable<string> Elements(Tree tree)
         {
@@ -127,9 +127,9 @@ public sealed class DumpTests
     {
         Conversation.Hold(_log, "HSET k a 1 b 2 c 3 = 3\nHPEXPIRE k 10 FIELDS 1 a = [1]\nHPEXPIRE k 20 FIELDS 1 b = [1]");
         var before = _log.Do("DUMP", "k")[1..^1];
-        _log.Stamp += 10;
+        _log.Timestamp += 10;
         var after = _log.Do("DUMP", "k")[1..^1];
-        _log.Stamp += 5;
+        _log.Timestamp += 5;
         _log.Do("RESTORE", "before", "0", before);
         _log.Do("RESTORE", "after", "0", after);
         Conversation.Hold(_log, "HGETALL before = ~[b, 2, c, 3]\nHGETALL after = ~[b, 2, c, 3]\nHPTTL after FIELDS 2 b c = [5, -1]");
@@ -142,10 +142,10 @@ public sealed class DumpTests
         var dump = _log.Do("DUMP", "a")[1..^1];
         Assert.Equal("nil", _log.Do("DUMP", "none"));
         Assert.Equal("OK", _log.Do("RESTORE", "b", "500", dump));
-        Assert.Equal(_log.Stamp + 500, _log.State.Find("b"u8)!.ExpireAt);
+        Assert.Equal(_log.Timestamp + 500, _log.State.Find("b"u8)!.ExpireAt);
         Assert.Equal("-BUSYKEY Target key name already exists.", _log.Do("RESTORE", "b", "0", dump));
-        Assert.Equal("OK", _log.Do("RESTORE", "b", $"{_log.Stamp + 7}", dump, "ABSTTL", "REPLACE", "IDLETIME", "5", "FREQ", "9"));
-        Assert.Equal(_log.Stamp + 7, _log.State.Find("b"u8)!.ExpireAt);
+        Assert.Equal("OK", _log.Do("RESTORE", "b", $"{_log.Timestamp + 7}", dump, "ABSTTL", "REPLACE", "IDLETIME", "5", "FREQ", "9"));
+        Assert.Equal(_log.Timestamp + 7, _log.State.Find("b"u8)!.ExpireAt);
         Assert.Equal("OK", _log.Do("RESTORE", "b", "5", dump, "ABSTTL", "REPLACE"));
         Assert.Null(_log.Get("b"));
     }

@@ -85,9 +85,9 @@ public sealed class FieldExpiryTests
             HPEXPIRE h 10 FIELDS 1 a = [1]
             HPEXPIRE h 20 FIELDS 1 b = [1]
             """);
-        _log.Stamp += 9;
+        _log.Timestamp += 9;
         Conversation.Hold(_log, "HLEN h = 3");
-        _log.Stamp += 1;
+        _log.Timestamp += 1;
         Conversation.Hold(_log, """
             HLEN h = 2
             HGET h a = nil
@@ -102,7 +102,7 @@ public sealed class FieldExpiryTests
             HPTTL h FIELDS 1 a = [-1]
             HDEL h c a = 2
             """);
-        _log.Stamp += 10;
+        _log.Timestamp += 10;
         Conversation.Hold(_log, "EXISTS h = 0\nHLEN h = 0\nHSET h d 1 = 1\nHGETALL h = [d, 1]");
     }
 
@@ -110,7 +110,7 @@ public sealed class FieldExpiryTests
     public void Readers_outside_the_log_see_the_same_and_wait_for_an_entry_that_may_end_a_field()
     {
         Conversation.Hold(_log, "HSET h a 1 b 2 = 2\nHPEXPIRE h 10 FIELDS 1 a = [1]\nHPEXPIRE h 20 FIELDS 1 b = [1]");
-        _log.Stamp += 10;
+        _log.Timestamp += 10;
         var entry = _log.NextEntry(_log.RequestBytes(_log.Session, 1_000, 1, writer => writer.Add("SET", "other", "1")));
         _log.State.MarkPending(entry);
         Assert.False(_log.State.TryReadOne(Bytes("h"), _ => { }, out var pending));
@@ -121,7 +121,7 @@ public sealed class FieldExpiryTests
         Assert.Equal("1", Read("HLEN", "h"));
         Assert.Equal("nil", Read("HGET", "h", "a"));
         Assert.Equal("\"2\"", Read("HGET", "h", "b"));
-        _log.Stamp += 10;
+        _log.Timestamp += 10;
         _log.Do("SET", "other", "2");
         Assert.Equal("0", Read("HLEN", "h"));
         Assert.Null(_log.State.Find(Bytes("h")));
@@ -133,7 +133,7 @@ public sealed class FieldExpiryTests
     {
         var write = _log.NextEntry(_log.RequestBytes(_log.Session, 1_000, 1, writer => writer.Add("SET", "k", "1", "PX", "10")));
         _log.State.MarkPending(write);
-        _log.Stamp += 10;
+        _log.Timestamp += 10;
         var end = _log.NextEntry(_log.RequestBytes(_log.Session, 1_001, 1, writer => writer.Add("SET", "other", "1")), ahead: 1);
         _log.State.MarkPending(end);
         Assert.Equal(end.Index, _log.State.PendingOf(Bytes("k")));
@@ -145,13 +145,13 @@ public sealed class FieldExpiryTests
         const int Fields = 10_000;
         for (var i = 0; i < Fields; i++) _log.Do("HSETEX", "h", "PX", "100", "FIELDS", "1", $"{i}", "1");
         _log.Do("HSET", "h", "stays", "1");
-        _log.Stamp += 100;
+        _log.Timestamp += 100;
         Assert.Equal("1", _log.Do("HLEN", "h"));
         var rounds = 0;
-        for (; _log.State.SoonestExpiry <= _log.Stamp; rounds++)
+        for (; _log.State.SoonestExpiry <= _log.Timestamp; rounds++)
         {
             var due = new List<Item>();
-            _log.State.CollectExpired(_log.Stamp, 10, due);
+            _log.State.CollectExpired(_log.Timestamp, 10, due);
             var item = Assert.Single(due);
             Assert.Equal("1", _log.RunInternal(writer => writer.Add("EXPIREIFUNCHANGED", "h", $"{item.Version.Value}")));
             Assert.Equal("1", _log.Do("HLEN", "h"));

@@ -65,7 +65,7 @@ public sealed class FormerRequestsTests
     {
         var log = new TestLog();
         var payload = Request(log.Session, 1, "[1][0][1]k[1]5", "[7][1]k[4]");
-        var entry = new Entry(log.NextEntry(default).Position, log.Stamp, EntryKind.UnboundedRequests, payload);
+        var entry = new Entry(log.NextEntry(default).Position, log.Timestamp, EntryKind.UnboundedRequests, payload);
         log.State.MarkPending(entry);
         Assert.Equal(entry.Index, log.State.PendingOf(Bytes("k")));
         log.State.Apply(entry, log);
@@ -78,7 +78,7 @@ public sealed class FormerRequestsTests
         var log = new TestLog();
         log.Run(static writer => writer.Set("k"u8, new byte[4 * 1024 * 1024]));
         var payload = Request(log.Session, 1_000, [.. Enumerable.Repeat("[6][16][1]k", 20), "[1][0][4]last[7]written"]);
-        var entry = new Entry(log.NextEntry(default).Position, log.Stamp, EntryKind.UnboundedRequests, payload);
+        var entry = new Entry(log.NextEntry(default).Position, log.Timestamp, EntryKind.UnboundedRequests, payload);
         log.State.MarkPending(entry);
         log.State.Apply(entry, log);
         Assert.Equal("written", log.Get("last"));

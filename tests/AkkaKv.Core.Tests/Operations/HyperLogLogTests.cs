@@ -73,7 +73,7 @@ public sealed class HyperLogLogTests
         {
         }
 
-        Assert.Equal(_log.Stamp + 500, _log.State.Find(Bytes("k"))!.ExpireAt);
+        Assert.Equal(_log.Timestamp + 500, _log.State.Find(Bytes("k"))!.ExpireAt);
     }
 
     [Theory]

@@ -228,7 +228,7 @@ public sealed class ListTests
 
     private void Restore(TreeBuilder elements)
     {
-        var head = new CollectionHead([.. "l"u8], ItemType.List, new LogIndex(1), Item.NoExpiry, (int)elements.Count, More: 0);
+        var head = new CollectionHeader([.. "l"u8], ItemType.List, new LogIndex(1), Item.NoExpiry, (int)elements.Count, AuxiliaryCount: 0);
         Assert.True(_log.State.OpenForRestore(0).TryRestore(head, elements.Complete(), index: null));
     }
 

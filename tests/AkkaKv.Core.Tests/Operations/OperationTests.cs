@@ -18,9 +18,9 @@ public sealed class OperationTests
     public void Set_answers_ok_and_forgets_an_expiry_unless_told_to_keep_it()
     {
         Assert.Equal("OK", _log.Do("SET", "k", "1", "PX", "500"));
-        Assert.Equal(_log.Stamp + 500, Item("k").ExpireAt);
+        Assert.Equal(_log.Timestamp + 500, Item("k").ExpireAt);
         Assert.Equal("OK", _log.Do("SET", "k", "2", "KEEPTTL"));
-        Assert.Equal(_log.Stamp + 500, Item("k").ExpireAt);
+        Assert.Equal(_log.Timestamp + 500, Item("k").ExpireAt);
         Assert.Equal("OK", _log.Do("SET", "k", "3"));
         Assert.Equal(AkkaKv.Core.State.Item.NoExpiry, Item("k").ExpireAt);
         Assert.Equal("3", _log.Get("k"));
@@ -55,7 +55,7 @@ public sealed class OperationTests
     public void Set_with_a_time_that_has_passed_removes_the_key()
     {
         _log.Do("SET", "k", "1");
-        Assert.Equal("OK", _log.Do("SET", "k", "2", "PXAT", $"{_log.Stamp}"));
+        Assert.Equal("OK", _log.Do("SET", "k", "2", "PXAT", $"{_log.Timestamp}"));
         Assert.Null(_log.Get("k"));
         Assert.Equal(0, _log.State.Count);
     }
@@ -109,7 +109,7 @@ public sealed class OperationTests
         _log.Do("SETRANGE", "k", "0", "3");
         _log.Do("INCRBYFLOAT", "k", "0.5");
         Assert.Equal("30.5", _log.Get("k"));
-        Assert.Equal(_log.Stamp + 500, Item("k").ExpireAt);
+        Assert.Equal(_log.Timestamp + 500, Item("k").ExpireAt);
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class OperationTests
         if (before is not null) _log.Do("PEXPIRE", "k", $"{before}");
         Assert.Equal(reply, _log.Do(
             ["PEXPIRE", "k", $"{milliseconds}", .. conditions.Split(' ', StringSplitOptions.RemoveEmptyEntries)]));
-        Assert.Equal(after is null ? AkkaKv.Core.State.Item.NoExpiry : _log.Stamp + after, Item("k").ExpireAt);
+        Assert.Equal(after is null ? AkkaKv.Core.State.Item.NoExpiry : _log.Timestamp + after, Item("k").ExpireAt);
     }
 
     [Fact]
@@ -175,9 +175,9 @@ public sealed class OperationTests
     public void An_entry_whose_stamp_reached_the_expiry_takes_the_key_as_absent_and_removes_it()
     {
         _log.Do("SET", "k", "v", "PX", "10");
-        _log.Stamp += 9;
+        _log.Timestamp += 9;
         Assert.Equal("nil", _log.Do("SET", "k", "w", "NX"));
-        _log.Stamp += 1;
+        _log.Timestamp += 1;
         Assert.Equal("v", _log.Get("k"));
         Assert.Equal("0", _log.Do("DEL", "k"));
         Assert.Equal(0, _log.State.Count);
@@ -190,19 +190,19 @@ public sealed class OperationTests
         _log.Do("SET", "a", "v", "PX", "10");
         _log.Do("SET", "b", "v", "PX", "20");
         var expired = new List<Item>();
-        _log.State.CollectExpired(_log.Stamp + 9, 10, expired);
+        _log.State.CollectExpired(_log.Timestamp + 9, 10, expired);
         Assert.Empty(expired);
-        _log.State.CollectExpired(_log.Stamp + 10, 10, expired);
+        _log.State.CollectExpired(_log.Timestamp + 10, 10, expired);
         var version = Assert.Single(expired).Version;
 
         Assert.Equal("0", ExpireIfUnchanged("a", version));
         Assert.NotNull(_log.Get("a"));
         _log.Do("PERSIST", "a");
-        _log.Stamp += 15;
+        _log.Timestamp += 15;
         Assert.Equal("0", ExpireIfUnchanged("a", version));
         Assert.NotNull(_log.Get("a"));
         _log.Do("PEXPIRE", "a", "1");
-        _log.Stamp += 1;
+        _log.Timestamp += 1;
         Assert.Equal("1", ExpireIfUnchanged("a", Item("a").Version));
         Assert.Null(_log.Get("a"));
         Assert.Equal("0", ExpireIfUnchanged("a", version));
@@ -242,7 +242,7 @@ public sealed class OperationTests
         Assert.Equal("0", _log.Do("MSETEX", "2", "c", "5", "e", "5", "XX"));
         Assert.Equal("1", _log.Do("MSETEX", "2", "c", "5", "d", "5", "XX", "PX", "7"));
         Assert.Equal("5", _log.Get("c"));
-        Assert.Equal(_log.Stamp + 7, Item("d").ExpireAt);
+        Assert.Equal(_log.Timestamp + 7, Item("d").ExpireAt);
     }
 
     [Fact]
@@ -252,9 +252,9 @@ public sealed class OperationTests
         Assert.Equal("nil", _log.Do("GETEX", "k", "PX", "5"));
         _log.Do("SET", "k", "v");
         Assert.Equal("\"v\"", _log.Do("GETEX", "k", "PX", "5"));
-        Assert.Equal(_log.Stamp + 5, Item("k").ExpireAt);
+        Assert.Equal(_log.Timestamp + 5, Item("k").ExpireAt);
         Assert.Equal("\"v\"", _log.Do("GETEX", "k"));
-        Assert.Equal(_log.Stamp + 5, Item("k").ExpireAt);
+        Assert.Equal(_log.Timestamp + 5, Item("k").ExpireAt);
         Assert.Equal("\"v\"", _log.Do("GETEX", "k", "PERSIST"));
         Assert.Equal(AkkaKv.Core.State.Item.NoExpiry, Item("k").ExpireAt);
         Assert.Equal("\"v\"", _log.Do("GET", "k"));
@@ -279,10 +279,10 @@ public sealed class OperationTests
         Assert.Equal("2", _log.Get("b"));
         Assert.Equal("1", _log.Do("COPY", "a", "b", "REPLACE"));
         Assert.Equal("1", _log.Get("b"));
-        Assert.Equal(_log.Stamp + 50, Item("b").ExpireAt);
+        Assert.Equal(_log.Timestamp + 50, Item("b").ExpireAt);
         Assert.Equal("OK", _log.Do("RENAME", "a", "c"));
         Assert.Null(_log.Get("a"));
-        Assert.Equal(_log.Stamp + 50, Item("c").ExpireAt);
+        Assert.Equal(_log.Timestamp + 50, Item("c").ExpireAt);
         Assert.Equal("1", _log.Do("RENAMENX", "c", "d"));
         Assert.Equal(2, _log.State.Count);
     }

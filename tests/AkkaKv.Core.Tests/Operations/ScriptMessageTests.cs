@@ -6,18 +6,18 @@ using static AkkaKv.Core.Tests.State.TestLog;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>What scripts publish is said once, when everybody can see what they did, and only if they did it.</summary>
-public sealed class ScriptMessageTests : IScriptAudience
+public sealed class ScriptMessageTests : IScriptSubscribers
 {
     private readonly TestLog _log = new();
     private readonly List<string> _heard = [];
     private string? _deafTo;
     private long _bytes;
 
-    public ScriptMessageTests() => _log.State.Feed = new ChangeFeed { Audience = this };
+    public ScriptMessageTests() => _log.State.Feed = new ChangeFeed { Subscribers = this };
 
-    bool IScriptAudience.Hears(bool isSharded, ReadOnlySpan<byte> channel) => Text(channel) != _deafTo;
+    bool IScriptSubscribers.HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => Text(channel) != _deafTo;
 
-    void IScriptAudience.OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages)
+    void IScriptSubscribers.OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages)
     {
         Assert.Equal(index, _log.State.AppliedIndex);
         foreach (var message in messages)

@@ -31,7 +31,7 @@ public sealed class StreamDumpTests
             + "0002673243ed0081ffffffffffffffff0000",
     };
 
-    private readonly TestLog _log = new() { Stamp = 1_797_846_795_000 };
+    private readonly TestLog _log = new() { Timestamp = 1_797_846_795_000 };
 
     [Theory]
     [InlineData(5, "3 2", 0)]
@@ -71,7 +71,7 @@ public sealed class StreamDumpTests
             """);
         foreach (var consumer in new[] { "one", "two", "three", "four" })
         {
-            _log.Stamp += 100;
+            _log.Timestamp += 100;
             _log.Do("XREADGROUP", "GROUP", "a", consumer, "COUNT", "50", "STREAMS", "k", ">");
         }
 

@@ -36,7 +36,7 @@ public sealed class TransactionTests
     {
         _log.Do("SET", "a", "1", "PX", "10");
         var version = VersionOf("a");
-        _log.Stamp += 10;
+        _log.Timestamp += 10;
         Assert.Equal("nil", Exec([("a", version)], "SET b 2"));
         Assert.Equal("[OK]", Exec([("a", 0)], "SET b 2"));
     }
@@ -57,7 +57,7 @@ public sealed class TransactionTests
 
         Assert.StartsWith("-ERR the transaction asks for more", Exec(commands), StringComparison.Ordinal);
         Assert.Equal(before, Describe(_log.State));
-        Assert.Equal(_log.Stamp + 1000, _log.State.SoonestExpiry);
+        Assert.Equal(_log.Timestamp + 1000, _log.State.SoonestExpiry);
         _log.Do("SET", "kept", "4");
         Assert.Equal(before, Describe(SnapshotTests.Copy(capture)));
         Assert.Equal("[nil, 4, 1]", Exec("GET new", "GET kept", "DEL soon"));
@@ -119,7 +119,7 @@ public sealed class TransactionTests
     {
         for (var i = 0; i < 40_000; i++) _log.Do("SET", $"key{i}", "1");
         for (var i = 0; i < 40_000; i += 3) _log.Do("DEL", $"key{i}");
-        var other = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture())) { Session = _log.Session, Stamp = _log.Stamp };
+        var other = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture())) { Session = _log.Session, Timestamp = _log.Timestamp };
         string[] commands = ["RANDOMKEY", "RANDOMKEY", "SCAN 0 COUNT 1000 MATCH *7*", "SCAN 50", "KEYS key1234*"];
 
         var here = _log.Request(_log.Session, 1_000_000, 1_000_000, writer => writer.Transaction([], commands));

@@ -31,7 +31,7 @@ public sealed class WatchConditionTests
         RunAndAdvanceTime(before);
         var condition = Watch("k");
         RunAndAdvanceTime(after);
-        var restored = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture())) { Stamp = _log.Stamp };
+        var restored = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture())) { Timestamp = _log.Timestamp };
 
         Assert.Equal(reply, Exec(_log, "k", condition));
         Assert.Equal(reply, ExecOutsideLog("k", condition));
@@ -122,7 +122,7 @@ public sealed class WatchConditionTests
     private void RunAndAdvanceTime(string commands)
     {
         foreach (var command in commands.Split("; ", StringSplitOptions.RemoveEmptyEntries)) _log.Do(command.Split(' '));
-        _log.Stamp += 10;
+        _log.Timestamp += 10;
         _log.Do("SET", "clock", "1");
     }
 }

@@ -71,13 +71,13 @@ public sealed class ChangesOfReplicaTests
         }
     }
 
-    private sealed class Audience : IScriptAudience
+    private sealed class Audience : IScriptSubscribers
     {
-        public Audience(ChangeFeed feed) => feed.Audience = this;
+        public Audience(ChangeFeed feed) => feed.Subscribers = this;
 
         public List<string> Heard { get; } = [];
 
-        public bool Hears(bool isSharded, ReadOnlySpan<byte> channel) => true;
+        public bool HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => true;
 
         public void OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages)
         {
@@ -95,7 +95,7 @@ public sealed class ChangesOfReplicaTests
 
         public int Replacements { get; private set; }
 
-        public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) => true;
+        public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) => true;
 
         public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes) => Heard.AddRange(changes);
 

@@ -148,7 +148,7 @@ public sealed class EvictionTests
     {
         var state = cluster.Servers[0].Replica!.State;
         if (state.Find(TestCluster.Bytes(key)) is { } item)
-            item.Usage = item.Usage.Used(state.UsageClock, (ulong)(chance * 2654435761) >> 13);
+            item.Usage = item.Usage.AfterAccess(state.UsageClock, (ulong)(chance * 2654435761) >> 13);
     }
 
     private static List<string> KeysOf(TestCluster cluster, int slot)

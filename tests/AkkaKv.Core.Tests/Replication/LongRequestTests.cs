@@ -134,10 +134,10 @@ public sealed class LongRequestTests
         forwarder.OnResult(0, 7, RequestOutcome.Executed, ":1\r\n"u8.ToArray(), 0);
         forwarder.Send(epoch, ready, now);
         forwarder.OnResult(1, 1, RequestOutcome.Executed, "+OK\r\n"u8.ToArray(), Limits.EntryWorkBytesMax);
-        Assert.True(greedy.Reply!.Value.TookLong);
+        Assert.True(greedy.Reply!.Value.WasExpensive);
 
         forwarder.PauseLargeRequests(now, took);
-        forwarder.Add(RequestOf(new TestReply(), greedy.Reply.Value.TookLong), now);
+        forwarder.Add(RequestOf(new TestReply(), greedy.Reply.Value.WasExpensive), now);
         forwarder.Add(RequestOf(new TestReply(), givesWay: false), now);
         ready.Clear();
         forwarder.Send(epoch, ready, now);
@@ -191,7 +191,7 @@ public sealed class LongRequestTests
     {
         var writer = new OperationWriter();
         writer.Set("k"u8, "v"u8);
-        return new ClientRequest(writer.Take(), 1, reply) { GivesWay = givesWay };
+        return new ClientRequest(writer.Take(), 1, reply) { IsLowPriority = givesWay };
     }
 
     private static TestCluster StartedCluster()

@@ -65,7 +65,7 @@ public sealed class ReplicaLogTests
         Assert.Equal(model.Count, log.Last.Index - log.Base.Index);
         if (model.Count == 0) return;
         Assert.Equal(model[^1].Position, log.Last);
-        Assert.Equal(model[^1].Stamp, log.LastTimestamp);
+        Assert.Equal(model[^1].Timestamp, log.LastTimestamp);
 
         var place = random.Below(model.Count);
         var expected = model[place];
@@ -87,7 +87,7 @@ public sealed class ReplicaLogTests
 
     private static void AssertSame(Entry expected, Entry actual)
     {
-        Assert.Equal((expected.Position, expected.Stamp, expected.Kind), (actual.Position, actual.Stamp, actual.Kind));
+        Assert.Equal((expected.Position, expected.Timestamp, expected.Kind), (actual.Position, actual.Timestamp, actual.Kind));
         Assert.True(expected.Payload.Span.SequenceEqual(actual.Payload.Span));
     }
 }

@@ -69,7 +69,7 @@ public sealed class TableTests
         Assert.Equal(OperationStatus.Done, EntryCodec.TryRead(bytes.AsSpan(), 1000, out var read, out var consumed));
         Assert.Equal(bytes.Length, consumed);
         Assert.Equal(entry.Position, read!.Position);
-        Assert.Equal(entry.Stamp, read.Stamp);
+        Assert.Equal(entry.Timestamp, read.Timestamp);
         Assert.Equal(entry.Payload.ToArray(), read.Payload.ToArray());
         Assert.Equal(OperationStatus.InvalidData, EntryCodec.TryRead(bytes.AsSpan(), 2, out _, out _));
     }

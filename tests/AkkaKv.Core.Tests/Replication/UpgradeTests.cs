@@ -70,7 +70,7 @@ public sealed class UpgradeTests
         var cluster = Start(leader: 0);
         var snapshot = TestStore.Encode(cluster.Servers[0].Replica!.State);
 
-        var reader = new SnapshotReader { Known = Next };
+        var reader = new SnapshotReader { SupportedOperations = Next };
         reader.Append(snapshot);
         Assert.Equal(Next.Level, reader.Complete().Level);
         Assert.Throws<SoftwareTooOldException>(() => new SnapshotReader().Append(snapshot));

@@ -10,12 +10,12 @@ namespace AkkaKv.Core.Tests.State;
 public sealed class ChangeFeedTests
 {
     private readonly TestLog _log = new();
-    private readonly Listener _listener;
+    private readonly RecordingListener _listener;
 
     public ChangeFeedTests()
     {
         _log.State.Feed = new ChangeFeed();
-        _listener = new Listener(_log.State);
+        _listener = new RecordingListener(_log.State);
         _log.State.Feed.Add(_listener);
     }
 
@@ -91,7 +91,7 @@ public sealed class ChangeFeedTests
     [InlineData("FLUSHDB", "*")]
     [InlineData("SWAPDB 0 2", "*, 2:*")]
     [InlineData("GET s", "")]
-    public void Each_change_has_the_name_that_Redis_gives_it(string command, string told)
+    public void Change_has_the_Redis_event_name(string command, string expected)
     {
         _log.Do("SET", "s", "6");
         _log.Do("SET", "timed", "5", "EX", "100");
@@ -103,7 +103,7 @@ public sealed class ChangeFeedTests
         _log.Do("XGROUP", "CREATE", "stream", "g", "0");
         _listener.Take();
         _log.Do(command.Split(' '));
-        Assert.Equal(told, _listener.Take());
+        Assert.Equal(expected, _listener.Take());
     }
 
     [Theory]
@@ -114,14 +114,14 @@ public sealed class ChangeFeedTests
     [InlineData("APPEND s 1", "append s")]
     [InlineData("SADD set 5", "sadd set")]
     [InlineData("SET new 1", "new new, set new")]
-    public void What_was_there_before_is_told_as_gone_when_all_of_it_is(string command, string told)
+    public void Overwrite_is_reported_when_the_whole_value_is_replaced(string command, string expected)
     {
-        _listener.KnowsLosses = true;
-        Each_change_has_the_name_that_Redis_gives_it(command, told);
+        _listener.WantsOverwrites = true;
+        Change_has_the_Redis_event_name(command, expected);
     }
 
     [Fact]
-    public void What_expires_or_makes_room_is_told_when_it_is_removed()
+    public void Expiry_and_eviction_are_reported_when_the_key_is_removed()
     {
         _log.Do("SET", "met", "1", "PX", "10");
         _log.Do("SET", "swept", "1", "PX", "10");
@@ -129,19 +129,19 @@ public sealed class ChangeFeedTests
         _log.Do("HPEXPIRE", "h", "10", "FIELDS", "1", "f");
         _log.Do("SET", "idle", "1");
         _listener.Take();
-        _log.Stamp += 10;
+        _log.Timestamp += 10;
         _log.Do("EXISTS", "swept");
         Assert.Equal("expired swept", _listener.Take());
 
         var due = new List<Item>();
-        _log.State.CollectExpired(_log.Stamp, 10, due);
+        _log.State.CollectExpired(_log.Timestamp, 10, due);
         foreach (var item in due.OrderByDescending(static item => Text(item.Key))) Remove<ExpireIfUnchanged>(item);
         Remove<EvictIfUnchanged>(_log.State.Find(Bytes("idle"))!);
         Assert.Equal("expired met, hexpired h, evicted idle", _listener.Take());
     }
 
     [Fact]
-    public void Nothing_is_told_of_a_transaction_that_was_taken_back()
+    public void Rolled_back_transaction_reports_no_changes()
     {
         _log.Do("SET", "a", "1");
         _listener.Take();
@@ -153,7 +153,7 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    public void Only_what_is_wanted_is_told_and_only_who_listens_is_asked()
+    public void Only_active_listeners_receive_the_changes_they_want()
     {
         _listener.Wanted = "a";
         _log.Do("MSET", "a", "1", "b", "2");
@@ -169,15 +169,16 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    public void Nobody_is_told_what_only_others_wanted()
+    public void Listener_does_not_receive_changes_wanted_only_by_others()
     {
-        var (choosy, absent) = (new Listener(_log.State) { Wanted = "b" }, new Listener(_log.State) { IsListening = false });
-        _log.State.Feed!.Add(choosy);
+        var (filtered, absent) =
+            (new RecordingListener(_log.State) { Wanted = "b" }, new RecordingListener(_log.State) { IsListening = false });
+        _log.State.Feed!.Add(filtered);
         _log.State.Feed.Add(absent);
         Exec("MSET a 1 b 2", "FLUSHDB");
 
         Assert.Equal("new a, set a, new b, set b, *", _listener.Take());
-        Assert.Equal("new b, set b, *", choosy.Take());
+        Assert.Equal("new b, set b, *", filtered.Take());
         Assert.Equal("", absent.Take());
     }
 
@@ -191,15 +192,15 @@ public sealed class ChangeFeedTests
         _log.Run(writer => Transaction.Begin(writer, queue, 0));
     }
 
-    private sealed class Listener(KeyValueState state) : IChangeListener
+    private sealed class RecordingListener(KeyValueState state) : IChangeListener
     {
-        private readonly List<string> _told = [];
+        private readonly List<string> _events = [];
 
         public bool IsListening { get; set; } = true;
 
         public string? Wanted { get; set; }
 
-        public bool KnowsLosses { get; set; }
+        public bool WantsOverwrites { get; set; }
 
         public bool IsExpecting { get; private set; }
 
@@ -209,8 +210,9 @@ public sealed class ChangeFeedTests
             IsExpecting = true;
         }
 
-        public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent what) =>
-            (KnowsLosses || what.Kind is not (KeyEvents.Overwritten or KeyEvents.TypeChanged)) && (Wanted is null || Text(key) == Wanted);
+        public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) =>
+            (WantsOverwrites || keyEvent.Kind is not (KeyEvents.Overwritten or KeyEvents.TypeChanged))
+                && (Wanted is null || Text(key) == Wanted);
 
         public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes)
         {
@@ -220,21 +222,21 @@ public sealed class ChangeFeedTests
             foreach (var change in changes)
             {
                 var key = change.Key is null ? "*" : Text(change.Key);
-                var place = change.Database == 0 ? key : $"{change.Database}:{key}";
-                _told.Add($"{change.Event.Name} {place}".Trim());
+                var qualifiedKey = change.Database == 0 ? key : $"{change.Database}:{key}";
+                _events.Add($"{change.Event.Name} {qualifiedKey}".Trim());
             }
 
             // What a key holds after the last of its changes is what readers find.
-            if (changes is [.., { Key: not null } last]) Assert.Equal(state.Find(last.Key, last.Database)?.Type, last.Holds);
+            if (changes is [.., { Key: not null } last]) Assert.Equal(state.Find(last.Key, last.Database)?.Type, last.Type);
         }
 
-        public void OnReplaced() => _told.Add("all");
+        public void OnReplaced() => _events.Add("all");
 
         public string Take()
         {
-            var told = string.Join(", ", _told);
-            _told.Clear();
-            return told;
+            var events = string.Join(", ", _events);
+            _events.Clear();
+            return events;
         }
     }
 }

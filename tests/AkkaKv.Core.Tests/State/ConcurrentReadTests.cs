@@ -12,7 +12,7 @@ public sealed class ConcurrentReadTests
     private const int Steps = 20_000;
 
     [Fact]
-    public void A_key_that_the_log_touches_is_not_read_before_the_entry_is_applied()
+    public void Key_with_a_pending_write_is_unreadable_until_the_entry_is_applied()
     {
         var log = new TestLog();
         log.Run(writer => writer.Set(Bytes("k"), Bytes("1")));
@@ -31,7 +31,7 @@ public sealed class ConcurrentReadTests
     }
 
     [Fact]
-    public void A_flush_in_the_log_hides_every_key_and_a_truncation_shows_them_again()
+    public void Pending_flush_blocks_all_reads_until_it_is_truncated()
     {
         var log = new TestLog();
         log.Run(writer => writer.Set(Bytes("k"), Bytes("1")));
@@ -43,7 +43,7 @@ public sealed class ConcurrentReadTests
         Assert.Equal(flush.Index, pending);
 
         // What the flush hid of the set is not forgotten.
-        log.State.TruncateAfter(set.Index, set.Stamp);
+        log.State.TruncateAfter(set.Index, set.Timestamp);
         Assert.Null(Read(log.State, "k", out pending));
         Assert.Equal(set.Index, pending);
         log.State.TruncateAfter(log.State.AppliedIndex, log.State.Stamp);
@@ -53,12 +53,12 @@ public sealed class ConcurrentReadTests
 
     /// <summary>Rule R14: the stamp of any entry ends the time of keys, whatever the entry touches.</summary>
     [Fact]
-    public void A_key_whose_time_the_log_ends_is_not_read_before_the_entry_is_applied_and_is_gone_then()
+    public void Key_expired_by_a_pending_entry_is_unreadable_until_the_entry_is_applied()
     {
         var log = new TestLog();
         log.Do("SET", "soon", "1", "PX", "10");
         log.Do("SET", "late", "1", "PX", "11");
-        log.Stamp += 10;
+        log.Timestamp += 10;
         var entry = log.NextEntry(log.RequestBytes(log.Session, 100, 1, writer => writer.Set(Bytes("other"), Bytes("2"))));
         log.State.MarkPending(entry);
         Assert.Null(Read(log.State, "soon", out var pending));
@@ -78,14 +78,14 @@ public sealed class ConcurrentReadTests
 
     /// <summary>The map does not have the key yet, and the log ends its time already.</summary>
     [Fact]
-    public void A_key_whose_time_ends_before_its_write_is_applied_is_not_read_in_between()
+    public void Key_that_expires_before_its_write_is_applied_waits_for_the_expiring_entry()
     {
         var log = new TestLog();
         var set = log.NextEntry(log.RequestBytes(log.Session, 100, 1, writer => writer.Add("SET", "soon", "1", "PX", "10")));
         log.State.MarkPending(set);
         Assert.Equal(set.Index, log.State.PendingOf(Bytes("soon")));
 
-        log.Stamp += 10;
+        log.Timestamp += 10;
         var other = log.NextEntry(log.RequestBytes(log.Session, 101, 1, writer => writer.Set(Bytes("other"), Bytes("2"))), ahead: 1);
         log.State.MarkPending(other);
         Assert.Equal(other.Index, log.State.PendingOf(Bytes("soon")));
@@ -179,7 +179,7 @@ public sealed class ConcurrentReadTests
     /// for as long as he looks.
     /// </summary>
     [Fact]
-    public async Task What_a_reader_keeps_is_one_value_and_stays_so()
+    public async Task Pinned_item_keeps_one_consistent_value()
     {
         const int length = 64 * 1024;
         var log = new TestLog();
@@ -188,15 +188,15 @@ public sealed class ConcurrentReadTests
         var started = new CountdownEvent(1);
         var reader = Task.Run(() =>
         {
-            var (kept, reads) = ((Item?)null, 0L);
+            var (pinned, reads) = ((Item?)null, 0L);
             for (; !stop.IsCancellationRequested; reads++)
             {
-                while (!log.State.TryReadOne("k"u8, item => kept = item!.Keep(), out _) && !stop.IsCancellationRequested)
+                while (!log.State.TryReadOne("k"u8, item => pinned = item!.Pin(), out _) && !stop.IsCancellationRequested)
                 {
                 }
 
                 if (reads == 0) started.Signal();
-                Assert.Equal(-1, kept!.Value.IndexOfAnyExcept(kept.Value[0]));
+                Assert.Equal(-1, pinned!.Value.IndexOfAnyExcept(pinned.Value[0]));
             }
 
             return reads;

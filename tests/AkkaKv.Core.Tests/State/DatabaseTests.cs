@@ -23,7 +23,7 @@ public sealed class DatabaseTests
     }
 
     [Fact]
-    public void Keys_go_from_one_to_another_with_their_expiry()
+    public void Move_and_copy_between_databases_keep_the_expiry()
     {
         Do(0, "SET a 1 PX 100", "OK");
         Do(0, "MOVE a 0", "-ERR source and destination objects are the same");
@@ -36,16 +36,16 @@ public sealed class DatabaseTests
         Do(3, "COPY a a DB 3", "-ERR source and destination objects are the same");
         Do(5, "MOVE a 3", "0");
 
-        Assert.Equal(_log.Stamp + 100, _log.State.SoonestExpiry);
-        _log.Stamp += 100;
+        Assert.Equal(_log.Timestamp + 100, _log.State.SoonestExpiry);
+        _log.Timestamp += 100;
         var expired = new List<Item>();
-        Assert.Equal(3, _log.State.CollectExpired(_log.Stamp, 10, expired));
+        Assert.Equal(3, _log.State.CollectExpired(_log.Timestamp, 10, expired));
         Do(3, "SET other 1", "OK");
         Assert.Empty(Keys(5));
     }
 
     [Fact]
-    public void Two_change_places_and_one_is_emptied_at_one_moment()
+    public void Views_are_unaffected_by_later_swaps_and_flushes()
     {
         Do(1, "SET a 1 PX 1000", "OK");
         Do(2, "SET b 2", "OK");
@@ -71,7 +71,7 @@ public sealed class DatabaseTests
     }
 
     [Fact]
-    public void A_transaction_that_asks_for_too_much_changes_no_database()
+    public void Transaction_over_budget_changes_no_database()
     {
         Do(1, "SET a 1 PX 1000", "OK");
         Do(2, "SET b 2", "OK");
@@ -87,14 +87,14 @@ public sealed class DatabaseTests
         Assert.StartsWith("-ERR", _log.Run(writer => Transaction.Begin(writer, queue, 0)), StringComparison.Ordinal);
 
         Assert.Equal(["a=1", "b=2"], Keys(1).Concat(Keys(2)));
-        Assert.Equal(_log.Stamp + 1000, _log.State.SoonestExpiry);
+        Assert.Equal(_log.Timestamp + 1000, _log.State.SoonestExpiry);
         Do(1, "SET a 6", "OK");
         Do(2, "APPEND b 6", "2");
         Assert.Equal(["a=6", "b=26"], Keys(1).Concat(Keys(2)));
     }
 
     [Fact]
-    public void A_database_that_does_not_exist_is_not_let_into_the_log()
+    public void Invalid_database_number_is_rejected_by_the_log_reader()
     {
         var writer = new OperationWriter();
         Add(writer, 16, "GET a");
@@ -104,9 +104,9 @@ public sealed class DatabaseTests
 
     private static void Add(OperationWriter writer, int database, string command)
     {
-        var words = command.Split(' ');
-        writer.Begin(TestCommands.Find(words[0]), words.Length - 1, database: database);
-        foreach (var word in words.AsSpan(1)) writer.Add(Bytes(word));
+        var arguments = command.Split(' ');
+        writer.Begin(TestCommands.Find(arguments[0]), arguments.Length - 1, database: database);
+        foreach (var argument in arguments.AsSpan(1)) writer.Add(Bytes(argument));
     }
 
     private void Do(int database, string command, string result) =>

@@ -11,7 +11,7 @@ public sealed class EntryBudgetTests
     private readonly TestLog _log = new();
 
     [Fact]
-    public void What_is_too_much_for_an_entry_is_left_for_the_next_one()
+    public void Commands_over_the_budget_are_deferred_to_the_next_entry()
     {
         _log.Run(static writer => writer.Set("k"u8, new byte[4 * Megabyte]));
 
@@ -32,7 +32,7 @@ public sealed class EntryBudgetTests
     }
 
     [Fact]
-    public void Whoever_removes_everything_again_and_again_takes_no_more()
+    public void Repeated_flushes_are_charged_to_the_budget()
     {
         var results = _log.Run(static writer =>
         {
@@ -47,18 +47,18 @@ public sealed class EntryBudgetTests
     }
 
     [Fact]
-    public void Results_that_may_be_asked_for_again_are_bounded_and_give_way_when_they_were_told()
+    public void Session_results_are_bounded_and_released_once_acknowledged()
     {
         _log.Run(static writer => writer.Set("k"u8, new byte[8 * Megabyte]));
         var session = _log.OpenSession(slot: 1, incarnation: 5);
-        var kept = 0;
-        while (Ask(++kept, low: 1) == 1)
-            Assert.InRange(kept, 1, 8);
+        var sent = 0;
+        while (Submit(++sent, low: 1) == 1)
+            Assert.InRange(sent, 1, 8);
 
-        Assert.Equal(0, Ask(++kept, low: 1));
-        Assert.Equal(1, Ask(++kept, low: kept));
+        Assert.Equal(0, Submit(++sent, low: 1));
+        Assert.Equal(1, Submit(++sent, low: sent));
 
-        int Ask(long sequence, long low) => Results(_log.Request(session, sequence, low, writer => Read(writer, "k", 1)).Results);
+        int Submit(long sequence, long low) => Results(_log.Request(session, sequence, low, writer => Read(writer, "k", 1)).Results);
     }
 
     /// <summary>A bit is set in place, but not where it may have to be taken back.</summary>
@@ -76,7 +76,7 @@ public sealed class EntryBudgetTests
     }
 
     [Fact]
-    public void What_is_only_looked_at_counts_beside_what_is_made()
+    public void Visited_elements_are_charged_in_addition_to_written_bytes()
     {
         var x = new Execution(new Databases(TestLog.Cluster), new SessionTable(), new LogIndex(1), 1, RecordedReplies.NewWriter());
         x.ChargeElements(1000);

@@ -38,13 +38,13 @@ public sealed class GlobPatternTests
     [InlineData("**?", "", false)]
     [InlineData("user:*:name", "user:1:2:name", true)]
     [InlineData("abc", "ABC", false)]
-    public void Patterns_mean_what_they_mean_to_Redis(string pattern, string key, bool matches)
+    public void Patterns_have_Redis_semantics(string pattern, string key, bool matches)
     {
         Assert.Equal(matches ? GlobMatch.Yes : GlobMatch.No, GlobPattern.Match(Bytes(pattern), Bytes(key)));
     }
 
     [Fact]
-    public void A_pattern_made_to_take_for_ever_ends_within_the_steps_allowed()
+    public void Pathological_pattern_stops_within_the_step_limit()
     {
         var pattern = Bytes(string.Concat(Enumerable.Repeat("*a", 30_000)) + "b");
         var key = Bytes(new string('a', 65_536));
@@ -55,19 +55,19 @@ public sealed class GlobPatternTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void It_agrees_with_a_plain_recursive_matcher(int seed)
+    public void Matcher_agrees_with_a_recursive_reference_implementation(int seed)
     {
         var random = new Prng((ulong)seed);
         for (var i = 0; i < 20_000; i++)
         {
-            var pattern = Word(random, "ab*?", 8);
-            var key = Word(random, "ab", 8);
+            var pattern = RandomString(random, "ab*?", 8);
+            var key = RandomString(random, "ab", 8);
             Assert.Equal(Recursive(pattern, key) ? GlobMatch.Yes : GlobMatch.No, GlobPattern.Match(Bytes(pattern), Bytes(key)));
         }
     }
 
-    private static string Word(Prng random, string letters, int lengthMax) =>
-        string.Concat(Enumerable.Range(0, random.Below(lengthMax + 1)).Select(_ => letters[random.Below(letters.Length)]));
+    private static string RandomString(Prng random, string alphabet, int lengthMax) =>
+        string.Concat(Enumerable.Range(0, random.Below(lengthMax + 1)).Select(_ => alphabet[random.Below(alphabet.Length)]));
 
     private static bool Recursive(string pattern, string key)
     {

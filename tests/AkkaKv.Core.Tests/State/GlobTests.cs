@@ -27,7 +27,7 @@ public sealed class GlobTests
         Assert.Equal(expected, Glob.IsMatch(Encoding.Latin1.GetBytes(pattern), Encoding.Latin1.GetBytes(text)));
 
     [Fact]
-    public void A_hostile_pattern_ends_soon()
+    public void Pathological_pattern_terminates()
     {
         var pattern = Encoding.Latin1.GetBytes(string.Concat(Enumerable.Repeat("*a", 500)) + "b");
         Assert.False(Glob.IsMatch(pattern, Encoding.Latin1.GetBytes(new string('a', 10_000))));

@@ -22,7 +22,7 @@ public sealed class ItemTests
 
     /// <summary>In place goes what needs an object of the same length: no key costs more memory for values that it had.</summary>
     [Fact]
-    public void An_item_takes_a_value_in_place_if_a_new_one_would_be_as_long()
+    public void Item_is_overwritten_in_place_when_the_new_value_needs_the_same_object_size()
     {
         var key = Filled(5, 1);
         for (var length = 0; length < SmallItem.BytesMax + 20; length += 3)
@@ -31,7 +31,7 @@ public sealed class ItemTests
             {
                 var (item, value) = (Create(key, Filled(length, 2), Item.NoExpiry), Filled(newLength, 3));
                 var asNew = Create(key, value, Item.NoExpiry);
-                var isOpen = item.TryOpen(newLength, asNew.Version, out var bytes);
+                var isOpen = item.TryOverwrite(newLength, asNew.Version, out var bytes);
                 Assert.Equal(item.GetType() == asNew.GetType() && (item is SmallItem || length == newLength), isOpen);
                 if (!isOpen) continue;
                 value.CopyTo(bytes);
@@ -41,7 +41,7 @@ public sealed class ItemTests
     }
 
     [Fact]
-    public void A_value_is_replaced_and_not_overwritten_while_a_capture_may_still_look_at_it()
+    public void Item_is_replaced_instead_of_overwritten_while_a_view_is_open()
     {
         var log = new TestLog();
         log.Run(writer => writer.Set([1], Filled(9, 2)));
@@ -50,15 +50,15 @@ public sealed class ItemTests
         Assert.Same(first, log.State.Find([1]));
         Assert.Equal(log.State.AppliedIndex, first.Version);
 
-        var capture = log.State.BeginCapture();
+        var view = log.State.BeginCapture();
         log.Run(writer => writer.Set([1], Filled(10, 4)));
         Assert.NotSame(first, log.State.Find([1]));
-        Assert.True(capture.TryNext(out var items));
+        Assert.True(view.TryNext(out var items));
         log.Run(writer => writer.Set([1], Filled(10, 5)));
         Assert.Same(first, items.Span[0]);
         Assert.True(first.Value.SequenceEqual(Filled(10, 3)));
 
-        Assert.False(capture.TryNext(out _));
+        Assert.False(view.TryNext(out _));
         log.Run(writer => writer.Set([1], Filled(10, 6)));
         var last = log.State.Find([1])!;
         log.Run(writer => writer.Set([1], Filled(10, 7)));
@@ -102,7 +102,7 @@ public sealed class ItemTests
 
     /// <summary>What one of them writes behind a value must not turn up in a gap that another one leaves there.</summary>
     [Fact]
-    public void Room_to_grow_is_shared_with_no_copy_no_capture_and_nothing_that_was_taken_back()
+    public void Spare_capacity_is_not_shared_with_copies_views_or_rolled_back_writes()
     {
         var log = new TestLog();
         log.Run(writer => writer.Set("a"u8, Filled(1000, (byte)'a')));
@@ -112,9 +112,9 @@ public sealed class ItemTests
         log.Do("SETRANGE", "b", "1002", "3");
         Assert.Equal(("12", "1\03"), (log.Get("a")![1000..], log.Get("b")![1000..]));
 
-        var capture = log.State.BeginCapture();
+        var view = log.State.BeginCapture();
         log.Do("SETRANGE", "a", "1001", "45");
-        Assert.Equal("12", new TestLog(SnapshotTests.Copy(capture)).Get("a")![1000..]);
+        Assert.Equal("12", new TestLog(SnapshotTests.Copy(view)).Get("a")![1000..]);
 
         Assert.StartsWith("-", log.Do("EVAL", "redis.call('append', 'a', '6') while true do end", "1", "a"), StringComparison.Ordinal);
         log.Do("SETRANGE", "a", "1004", "7");
@@ -134,23 +134,23 @@ public sealed class ItemTests
     }
 
     [Fact]
-    public void What_a_reader_keeps_never_changes()
+    public void Pinned_item_never_changes()
     {
         var log = new TestLog();
         foreach (var length in new[] { 10, 1000 })
         {
             log.Run(writer => writer.Set("k"u8, Filled(length, 2)));
-            var kept = log.State.Find("k"u8)!.Keep();
+            var pinned = log.State.Find("k"u8)!.Pin();
             log.Do("PEXPIRE", "k", "100");
             log.Do("SETRANGE", "k", "0", "x");
-            Assert.True(kept.Value.SequenceEqual(Filled(length, 2)));
+            Assert.True(pinned.Value.SequenceEqual(Filled(length, 2)));
             Assert.Equal('x', log.Get("k")![0]);
         }
     }
 
     /// <summary>The promise of <see cref="SmallItem"/>, which a field too many would break.</summary>
     [Fact]
-    public void A_small_item_is_one_object_of_36_bytes_more_than_it_can_hold()
+    public void Small_item_is_one_object_with_36_bytes_of_overhead()
     {
         var (key, value) = (Filled(24, 1), Filled(100, 2));
         Create(key, value, Item.NoExpiry);
@@ -171,10 +171,10 @@ public sealed class ItemTests
         Assert.Equal((5UL, new LogIndex(3), expireAt), (item.Hash, item.Version, item.ExpireAt));
     }
 
-    private static byte[] Filled(int length, byte octet)
+    private static byte[] Filled(int length, byte value)
     {
         var bytes = new byte[length];
-        Array.Fill(bytes, octet);
+        Array.Fill(bytes, value);
         return bytes;
     }
 }

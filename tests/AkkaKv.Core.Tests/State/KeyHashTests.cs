@@ -6,7 +6,7 @@ public sealed class KeyHashTests
 {
     /// <summary>Every server and every version must put a key into the same shard: SCAN cursors travel between them.</summary>
     [Fact]
-    public void Keys_of_all_lengths_spread_evenly_and_the_cluster_decides_where()
+    public void Hash_is_uniform_and_depends_on_the_cluster_id()
     {
         var (one, other) = (new KeyHash(new ClusterId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11))), new KeyHash(TestLog.Cluster));
         var seen = new HashSet<ulong>();
@@ -16,14 +16,14 @@ public sealed class KeyHashTests
             Assert.True(seen.Add(other.Compute(new byte[length])));
         }
 
-        var shards = new int[256];
-        for (var i = 0; i < 256_000; i++) shards[one.Compute(TestLog.Bytes($"key:{i:D12}")) >> 56]++;
-        Assert.All(shards, count => Assert.InRange(count, 800, 1_200));
+        var buckets = new int[256];
+        for (var i = 0; i < 256_000; i++) buckets[one.Compute(TestLog.Bytes($"key:{i:D12}")) >> 56]++;
+        Assert.All(buckets, count => Assert.InRange(count, 800, 1_200));
     }
 
     /// <summary>Of 00 01 02 .. under the key 00 01 .. 0f, against an implementation that gives the published SipHash-2-4 vectors.</summary>
     [Fact]
-    public void It_is_SipHash_1_3()
+    public void Hash_matches_SipHash_1_3_vectors()
     {
         var hash = new KeyHash(new ClusterId(new Guid([.. Enumerable.Range(0, 16).Select(i => (byte)i)], bigEndian: true)));
         byte[] data = [.. Enumerable.Range(0, 16).Select(i => (byte)i)];

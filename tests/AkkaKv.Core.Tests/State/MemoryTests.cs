@@ -18,10 +18,10 @@ public sealed class MemoryTests
     [InlineData(30_000, 600)]
     [InlineData(2_000, 10_000)]
     [InlineData(20, 1_000_000)]
-    public void What_the_state_says_that_it_takes_is_what_the_heap_has_more(int keys, int valueBytes)
+    public void Estimate_matches_the_heap_for_strings(int keys, int valueBytes)
     {
-        AssertTakesWhatItSays(() => Filled(keys, valueBytes, Item.NoExpiry));
-        AssertTakesWhatItSays(() => Filled(keys, valueBytes, 99));
+        AssertEstimateMatchesHeap(() => Filled(keys, valueBytes, Item.NoExpiry));
+        AssertEstimateMatchesHeap(() => Filled(keys, valueBytes, 99));
     }
 
     [Theory]
@@ -29,21 +29,21 @@ public sealed class MemoryTests
     [InlineData(500, 300, 10)]
     [InlineData(3, 60_000, 10)]
     [InlineData(100, 100, 3_000)]
-    public void The_same_holds_for_hashes(int keys, int fields, int valueBytes) =>
-        AssertTakesWhatItSays(() => Hashes(keys, fields, valueBytes));
+    public void Estimate_matches_the_heap_for_hashes(int keys, int fields, int valueBytes) =>
+        AssertEstimateMatchesHeap(() => Hashes(keys, fields, valueBytes));
 
     [Theory]
     [InlineData(20_000, 5)]
     [InlineData(500, 300)]
     [InlineData(3, 60_000)]
-    public void The_same_holds_for_sorted_sets(int keys, int members) =>
-        AssertTakesWhatItSays(() => SortedSets(keys, members));
+    public void Estimate_matches_the_heap_for_sorted_sets(int keys, int members) =>
+        AssertEstimateMatchesHeap(() => SortedSets(keys, members));
 
     [Theory]
     [InlineData(20_000, 5)]
     [InlineData(10, 30_000)]
-    public void The_same_holds_for_streams_and_what_is_pending_there(int keys, int entries) =>
-        AssertTakesWhatItSays(() => Streams(keys, entries));
+    public void Estimate_matches_the_heap_for_streams_with_pending_entries(int keys, int entries) =>
+        AssertEstimateMatchesHeap(() => Streams(keys, entries));
 
     /// <summary>Elements come in no order, some at a time, and every third goes again.</summary>
     [Theory]
@@ -56,12 +56,12 @@ public sealed class MemoryTests
     [InlineData("HSETEX", "HDEL", 10_000, 5)]
     [InlineData("HSETEX", "HDEL", 3, 40_000)]
     [InlineData("ZADD", "ZREM", 3, 40_000)]
-    public void The_same_holds_for_what_clients_have_changed(string add, string remove, int keys, int elements) =>
-        AssertTakesWhatItSays(() => Changed(add, remove, keys, elements));
+    public void Estimate_matches_the_heap_for_modified_collections(string add, string remove, int keys, int elements) =>
+        AssertEstimateMatchesHeap(() => Changed(add, remove, keys, elements));
 
     /// <summary>Whether a table grew, shrank or was restored from a snapshot must not matter: replicas go different ways.</summary>
     [Fact]
-    public void The_figure_follows_from_what_is_there_and_not_from_what_was()
+    public void Estimate_depends_on_contents_and_not_on_history()
     {
         var log = new TestLog();
         var empty = log.State.MemoryBytes;
@@ -85,25 +85,25 @@ public sealed class MemoryTests
     }
 
     /// <summary>The runtime's pools give back what nobody used for a minute: a measurement that saw that is repeated.</summary>
-    private static void AssertTakesWhatItSays(Func<KeyValueState> fill)
+    private static void AssertEstimateMatchesHeap(Func<KeyValueState> fill)
     {
         const int Attempts = 5;
         for (var attempt = 1; ; attempt++)
         {
-            var (said, taken) = Measure(fill);
-            if (attempt < Attempts && (said < taken * 0.9 || said > taken * 1.1)) continue;
-            Assert.InRange(said, taken * 0.9, taken * 1.1);
+            var (estimated, measured) = Measure(fill);
+            if (attempt < Attempts && (estimated < measured * 0.9 || estimated > measured * 1.1)) continue;
+            Assert.InRange(estimated, measured * 0.9, measured * 1.1);
             return;
         }
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)] // Or what the first call filled lives on in the second.
-    private static (long Said, long Taken) Measure(Func<KeyValueState> fill)
+    private static (long Estimated, long Measured) Measure(Func<KeyValueState> fill)
     {
         var before = GC.GetTotalMemory(forceFullCollection: true);
         var state = fill();
-        var taken = GC.GetTotalMemory(forceFullCollection: true) - before;
-        return (state.MemoryBytes, taken);
+        var measured = GC.GetTotalMemory(forceFullCollection: true) - before;
+        return (state.MemoryBytes, measured);
     }
 
     private static KeyValueState Filled(int keys, int valueBytes, long expireAt)
@@ -122,8 +122,8 @@ public sealed class MemoryTests
         {
             var hash = default(HashValue);
             for (var field = 0; field < fields; field++) hash = hash.Put(TestLog.Bytes($"field{field}"), value);
-            var head = new CollectionHead(BitConverter.GetBytes(key), ItemType.Hash, new LogIndex(key), Item.NoExpiry, fields, 0);
-            state.OpenForRestore(0).TryRestore(head, hash.Elements, null);
+            var header = new CollectionHeader(BitConverter.GetBytes(key), ItemType.Hash, new LogIndex(key), Item.NoExpiry, fields, 0);
+            state.OpenForRestore(0).TryRestore(header, hash.Elements, null);
         }
 
         return state;
@@ -136,8 +136,8 @@ public sealed class MemoryTests
         {
             var set = default(SortedSetValue);
             for (var member = 0; member < members; member++) set = set.Put(TestLog.Bytes($"member{member}"), member * 7919 % 1000);
-            var head = new CollectionHead(BitConverter.GetBytes(key), ItemType.SortedSet, new LogIndex(key), Item.NoExpiry, members, 0);
-            state.OpenForRestore(0).TryRestore(head, set.Elements, set.Index);
+            var header = new CollectionHeader(BitConverter.GetBytes(key), ItemType.SortedSet, new LogIndex(key), Item.NoExpiry, members, 0);
+            state.OpenForRestore(0).TryRestore(header, set.Elements, set.Index);
         }
 
         return state;
@@ -154,12 +154,13 @@ public sealed class MemoryTests
                 var count = Math.Min(AtOnce, elements - first);
                 var names = Enumerable.Range(first, count).Select(i => $"element{i * 7919L % elements}").ToArray();
                 string[] options = add == "HSETEX" ? ["EX", "1000", "FIELDS", $"{count}"] : [];
-                var words = names.SelectMany(name => add switch { "HSETEX" => [name, "v"], "ZADD" => ["1", name], _ => (string[])[name] });
-                log.Do([add, $"{key}", .. options, .. words]);
-                var gone = names.Where(static (_, i) => i % 3 == 1).ToArray();
-                if (remove is "HDEL" or "SREM" or "ZREM") log.Do([remove, $"{key}", .. gone]);
-                else if (remove == "LPOP") log.Do(remove, $"{key}", $"{gone.Length}");
-                else log.Do(remove, $"{key}", "1", gone[0]);
+                var arguments = names.SelectMany(
+                    name => add switch { "HSETEX" => [name, "v"], "ZADD" => ["1", name], _ => (string[])[name] });
+                log.Do([add, $"{key}", .. options, .. arguments]);
+                var removed = names.Where(static (_, i) => i % 3 == 1).ToArray();
+                if (remove is "HDEL" or "SREM" or "ZREM") log.Do([remove, $"{key}", .. removed]);
+                else if (remove == "LPOP") log.Do(remove, $"{key}", $"{removed.Length}");
+                else log.Do(remove, $"{key}", "1", removed[0]);
             }
         }
 
@@ -169,8 +170,8 @@ public sealed class MemoryTests
         for (long cursor = 0; items.Count < log.State.Count;) cursor = log.State.Scan(cursor, 100, items);
         foreach (var item in items.Cast<CollectionItem>())
         {
-            var head = new CollectionHead(item.KeyArray, item.Type, item.Version, item.ExpireAt, (int)item.ElementCount, 0);
-            state.OpenForRestore(0).TryRestore(head, item.Elements, item.Index);
+            var header = new CollectionHeader(item.KeyArray, item.Type, item.Version, item.ExpireAt, (int)item.ElementCount, 0);
+            state.OpenForRestore(0).TryRestore(header, item.Elements, item.Index);
         }
 
         return state;
@@ -192,8 +193,8 @@ public sealed class MemoryTests
             }
 
             stream = stream.WithGroups(group.Saved);
-            var head = new CollectionHead(BitConverter.GetBytes(key), ItemType.Stream, new LogIndex(key), Item.NoExpiry, entries, 0);
-            state.OpenForRestore(0).TryRestore(head, stream.Elements, stream.Index);
+            var header = new CollectionHeader(BitConverter.GetBytes(key), ItemType.Stream, new LogIndex(key), Item.NoExpiry, entries, 0);
+            state.OpenForRestore(0).TryRestore(header, stream.Elements, stream.Index);
         }
 
         return state;

@@ -19,10 +19,10 @@ public sealed class ModelTests
         var random = new Prng((ulong)seed);
         for (var step = 0; step < 10_000; step++)
         {
-            _log.Stamp += random.Below(4);
-            var (words, expect) = Draw(random);
+            _log.Timestamp += random.Below(4);
+            var (arguments, expect) = Draw(random);
             var version = _log.State.AppliedIndex.Next.Value;
-            var result = _log.Do(words);
+            var result = _log.Do(arguments);
             Assert.Equal($"{step}: {expect(version)}", $"{step}: {result}");
             if (step % 30 == 0) Assert.Equal(0, _log.State.Move(0, int.MaxValue, _log.State.AppliedIndex)); // Nobody can tell.
             if (step % 100 == 0) CheckAll();
@@ -31,7 +31,7 @@ public sealed class ModelTests
         CheckAll();
     }
 
-    private (string[] Words, Func<long, string> Expect) Draw(Prng random)
+    private (string[] Arguments, Func<long, string> Expect) Draw(Prng random)
     {
         var (a, b) = ($"k{random.Below(30)}", $"k{random.Below(30)}");
         var value = random.OneIn(2) ? $"{random.Below(5)}" : $"v{random.Below(5)}";
@@ -40,7 +40,7 @@ public sealed class ModelTests
         {
             case 0 or 1:
                 var condition = random.Pick("", "NX", "XX", "IFEQ 1", "IFNE 1");
-                var expiry = random.Pick("", "KEEPTTL", $"PX {Math.Max(1, ttl)}", $"PXAT {_log.Stamp + ttl}");
+                var expiry = random.Pick("", "KEEPTTL", $"PX {Math.Max(1, ttl)}", $"PXAT {_log.Timestamp + ttl}");
                 var old = random.OneIn(3) ? "GET" : "";
                 return (
                     ["SET", a, value, .. $"{condition} {expiry} {old}".Split(' ', StringSplitOptions.RemoveEmptyEntries)],
@@ -50,7 +50,7 @@ public sealed class ModelTests
             case 4:
                 return (["APPEND", a, value], version =>
                     $"{Put(a, (Live(a)?.Value ?? "") + value, version, Live(a)?.ExpireAt).Length}");
-            case 5: return (["PEXPIRE", a, $"{ttl}"], version => Touch(a, version, _log.Stamp + ttl));
+            case 5: return (["PEXPIRE", a, $"{ttl}"], version => Touch(a, version, _log.Timestamp + ttl));
             case 6:
                 return (["PERSIST", a], version =>
                     Live(a) is { } p && p.ExpireAt != Item.NoExpiry ? Touch(a, version, Item.NoExpiry) : "0");
@@ -58,7 +58,7 @@ public sealed class ModelTests
         }
     }
 
-    private (string[] Words, Func<long, string> Expect) DrawMore(Prng random, string a, string b, string value, int ttl)
+    private (string[] Arguments, Func<long, string> Expect) DrawMore(Prng random, string a, string b, string value, int ttl)
     {
         switch (7 + random.Below(8))
         {
@@ -83,7 +83,7 @@ public sealed class ModelTests
                 return (["GETEX", a, "PX", $"{ttl}"], version =>
                 {
                     var text = Quoted(a);
-                    Touch(a, version, _log.Stamp + ttl);
+                    Touch(a, version, _log.Timestamp + ttl);
                     return text;
                 }
                 );
@@ -122,7 +122,7 @@ public sealed class ModelTests
         long? expireAt = expiry.Split(' ') switch
         {
             ["KEEPTTL"] => Live(key)?.ExpireAt,
-            ["PX", var milliseconds] => _log.Stamp + long.Parse(milliseconds),
+            ["PX", var milliseconds] => _log.Timestamp + long.Parse(milliseconds),
             ["PXAT", var at] => long.Parse(at),
             _ => null,
         };
@@ -155,7 +155,7 @@ public sealed class ModelTests
 
     private string Put(string key, string value, long version, long? expireAt)
     {
-        if (expireAt <= _log.Stamp) _model.Remove(key);
+        if (expireAt <= _log.Timestamp) _model.Remove(key);
         else _model[key] = (value, version, expireAt ?? Item.NoExpiry);
         return value;
     }
@@ -167,7 +167,7 @@ public sealed class ModelTests
     private (string Value, long Version, long ExpireAt)? Live(string key)
     {
         if (!_model.TryGetValue(key, out var item)) return null;
-        if (item.ExpireAt > _log.Stamp) return item;
+        if (item.ExpireAt > _log.Timestamp) return item;
         _model.Remove(key);
         return null;
     }
@@ -178,12 +178,12 @@ public sealed class ModelTests
         Assert.Equal(0, _log.State.Scan(0, int.MaxValue / 2, items));
         var actual = items.Select(item => $"{Text(item.Key)}={Text(item.Value)} {item.Version} {item.ExpireAt}")
             .Order(StringComparer.Ordinal);
-        var expected = _model.Where(pair => pair.Value.ExpireAt > _log.Stamp)
+        var expected = _model.Where(pair => pair.Value.ExpireAt > _log.Timestamp)
             .Select(pair => $"{pair.Key}={pair.Value.Value} {pair.Value.Version} {pair.Value.ExpireAt}").Order(StringComparer.Ordinal);
         Assert.Equal(expected, actual);
 
         var expired = new List<Item>();
-        _log.State.CollectExpired(_log.Stamp, int.MaxValue, expired);
+        _log.State.CollectExpired(_log.Timestamp, int.MaxValue, expired);
         Assert.Equal(_log.State.Count, items.Count + expired.Count);
     }
 }

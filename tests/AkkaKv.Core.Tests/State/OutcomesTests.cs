@@ -9,23 +9,23 @@ public sealed class OutcomesTests
     private readonly TestLog _log = new();
 
     [Fact]
-    public void Requests_that_are_in_the_log_twice_or_too_late_have_changed_nothing()
+    public void Duplicate_and_stale_requests_are_recorded_as_no_ops()
     {
         Assert.Equal((RequestOutcome.Executed, "OK"), _log.Request(_log.Session, 1, 1, writer => writer.Add("SET", "a", "1")));
-        Assert.Equal("", Idle());
+        Assert.Equal("", NoOps());
         Assert.Equal((RequestOutcome.Repeated, "OK"), _log.Request(_log.Session, 1, 1, writer => writer.Add("SET", "a", "1")));
-        Assert.Equal("0..1", Idle());
+        Assert.Equal("0..1", NoOps());
         _log.Request(_log.Session, 5, 5, writer => writer.Add("SET", "a", "2"));
         _log.Request(_log.Session, 2, 1, writer =>
         {
             writer.Add("SET", "a", "3");
             writer.Transaction([], "SET a 4", "SET a 5");
         });
-        Assert.Equal("0..4", Idle());
+        Assert.Equal("0..4", NoOps());
     }
 
     [Fact]
-    public void What_is_known_survives_a_snapshot_and_goes_on_the_same()
+    public void Outcomes_survive_a_snapshot()
     {
         Mix(_log);
         var bytes = new ArrayBufferWriter<byte>();
@@ -45,22 +45,22 @@ public sealed class OutcomesTests
     }
 
     [Fact]
-    public void One_entry_alone_may_have_more_than_is_kept_otherwise()
+    public void Single_entry_may_exceed_the_retention_limit()
     {
         var outcomes = new Outcomes();
         for (var i = 0; i < 2 * Outcomes.RunsMax; i++)
         {
             outcomes.Enter();
-            if (i % 2 == 0) outcomes.Note();
+            if (i % 2 == 0) outcomes.RecordChange();
         }
 
         outcomes.End(new LogPosition(new Epoch(1, 0, 7), new LogIndex(1)));
-        Assert.Equal(Outcomes.RunsMax, Assert.Single(outcomes.ToImage().Idle).Runs.Length);
+        Assert.Equal(Outcomes.RunsMax, Assert.Single(outcomes.ToImage().NoOps).Runs.Length);
     }
 
     /// <summary>Whoever asks for nothing all the time takes history from followers, and no memory from anybody.</summary>
     [Fact]
-    public void Of_very_many_commands_that_change_nothing_the_oldest_are_forgotten()
+    public void Oldest_no_ops_are_discarded_beyond_the_retention_limit()
     {
         var outcomes = new Outcomes();
         for (var i = 1; i <= Outcomes.RunsMax; i++)
@@ -71,8 +71,8 @@ public sealed class OutcomesTests
 
         var image = outcomes.ToImage();
         Assert.True(image.First.Value > 1);
-        Assert.Equal(image.First, image.Idle[0].Index);
-        Assert.InRange(image.Idle.Count, Outcomes.RunsMax / 8, Outcomes.RunsMax / 2);
+        Assert.Equal(image.First, image.NoOps[0].Index);
+        Assert.InRange(image.NoOps.Count, Outcomes.RunsMax / 8, Outcomes.RunsMax / 2);
         Assert.False(outcomes.TryFind(new LogPosition(new Epoch(1, 0, 7), image.First.Previous), out _));
         Assert.False(outcomes.TryFind(new LogPosition(new Epoch(1, 0, 6), image.First), out _));
         Assert.True(outcomes.TryFind(new LogPosition(new Epoch(1, 0, 7), image.First), out _));
@@ -93,14 +93,14 @@ public sealed class OutcomesTests
 
     private static string Describe(KeyValueState state)
     {
-        var (first, last, epochs, idle) = state.Outcomes.ToImage();
-        var entries = idle.Select(entry => $"{entry.Index}: {string.Join(' ', entry.Runs)}");
+        var (first, last, epochs, noOps) = state.Outcomes.ToImage();
+        var entries = noOps.Select(entry => $"{entry.Index}: {string.Join(' ', entry.Runs)}");
         return $"{first} {last} {string.Join(' ', epochs)} {string.Join('\n', entries)}";
     }
 
-    private string Idle()
+    private string NoOps()
     {
-        Assert.True(_log.State.Outcomes.TryFind(_log.State.Applied, out var idle));
-        return string.Join(' ', idle.ToArray().Select(run => $"{run.Begin}..{run.End}"));
+        Assert.True(_log.State.Outcomes.TryFind(_log.State.Applied, out var noOps));
+        return string.Join(' ', noOps.ToArray().Select(run => $"{run.Begin}..{run.End}"));
     }
 }

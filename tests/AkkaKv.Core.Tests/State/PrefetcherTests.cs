@@ -27,7 +27,10 @@ public sealed class PrefetcherTests
         Fill();
         var tree = ((CollectionItem)_log.State.Find(Bytes(command.Split(' ')[1]))!).Elements;
 
-        for (var i = 0; i < Elements; i++) Assert.Same(new Names(tree).Find(Bytes($"{i}")).InPage, PageFor(WordsOf(command, i), tree));
+        for (var i = 0; i < Elements; i++)
+        {
+            Assert.Same(new NameTree(tree).Find(Bytes($"{i}")).CurrentPage, PageFor(ArgumentsOf(command, i), tree));
+        }
     }
 
     [Fact]
@@ -36,9 +39,9 @@ public sealed class PrefetcherTests
         Fill();
         var tree = ((CollectionItem)_log.State.Find("l"u8)!).Elements;
 
-        Assert.Same(tree.First.InPage, PageFor(["LPUSH", "l", "element"], tree));
-        Assert.Same(tree.First.InPage, PageFor(["LRANGE", "l", "0", "9"], tree));
-        Assert.Same(tree.End.InPage, PageFor(["RPOP", "l"], tree));
+        Assert.Same(tree.First.CurrentPage, PageFor(["LPUSH", "l", "element"], tree));
+        Assert.Same(tree.First.CurrentPage, PageFor(["LRANGE", "l", "0", "9"], tree));
+        Assert.Same(tree.End.CurrentPage, PageFor(["RPOP", "l"], tree));
     }
 
     [Fact]
@@ -46,24 +49,24 @@ public sealed class PrefetcherTests
     {
         for (var i = 0; i < Elements; i++) _log.Do("ZADD", "z", $"{i}", $"{i}");
         var item = (CollectionItem)_log.State.Find("z"u8)!;
-        var ranking = SortedSetValue.Of(item.Elements, item.Index, stamp: 0).Ranking;
+        var scoreIndex = SortedSetValue.Of(item.Elements, item.Index, timestamp: 0).ScoreIndex;
 
         for (var i = 0; i < Elements; i++)
         {
             var hint = TestCommands.Find("ZADD").ScoreIn(RequestOf(["ZADD", "z", $"{i}.5", "new"]).Arguments);
-            Assert.Same(ranking.Find("new"u8, SortedSetValue.NumberOf(i + 0.5)).InPage, PageFor(hint, ranking.Order));
+            Assert.Same(scoreIndex.Find("new"u8, SortedSetValue.NumberOf(i + 0.5)).CurrentPage, PageFor(hint, scoreIndex.Order));
         }
     }
 
     /// <summary>Its caller is the thread of many clients, and has checked nothing.</summary>
     [Fact]
-    public async Task Any_request_may_be_noted_while_the_writer_goes_on()
+    public async Task Any_request_can_be_prefetched_during_concurrent_writes()
     {
-        string[] words = ["h", "s", "z", "l", "x", "7", "2", "0", "-1", "9223372036854775807", "", "STREAMS", new string('k', 300)];
+        string[] arguments = ["h", "s", "z", "l", "x", "7", "2", "0", "-1", "9223372036854775807", "", "STREAMS", new string('k', 300)];
         Fill();
         var writing = Task.Run(() =>
         {
-            for (var i = 0; i < Elements; i++) _log.Do(WordsOf("HDEL h #", i));
+            for (var i = 0; i < Elements; i++) _log.Do(ArgumentsOf("HDEL h #", i));
             _log.Do("FLUSHALL");
             Fill();
         });
@@ -73,7 +76,7 @@ public sealed class PrefetcherTests
         {
             foreach (var operation in OperationTable.All)
             {
-                var request = RequestOf(["", .. Enumerable.Range(0, random.Below(7)).Select(_ => random.Pick(words))]);
+                var request = RequestOf(["", .. Enumerable.Range(0, random.Below(7)).Select(_ => random.Pick(arguments))]);
                 prefetcher.Add(_log.State, operation, request.Arguments, database: random.Below(2));
                 if (random.Below(100) == 0) prefetcher.Fetch(_log.State);
             }
@@ -82,26 +85,27 @@ public sealed class PrefetcherTests
         await writing;
     }
 
-    private static object PageFor(string[] words, Tree tree) =>
-        PageFor(TestCommands.Find(words[0]).OrderIn(RequestOf(words).Arguments), tree);
+    private static object PageFor(string[] arguments, Tree tree) =>
+        PageFor(TestCommands.Find(arguments[0]).OrderIn(RequestOf(arguments).Arguments), tree);
 
     private static object PageFor(ulong? order, Tree tree)
     {
         var node = tree.Root!;
-        while (Child.Below(node) is { } children) node = children[Child.Before(children, order!.Value)].Node;
+        while (Child.ChildrenOf(node) is { } children) node = children[Child.Before(children, order!.Value)].Node;
         return node;
     }
 
-    private static OwnedRequest RequestOf(string[] words) =>
-        new(words[0], [.. words[1..].Select(static word => (ReadOnlyMemory<byte>)Bytes(word))]);
+    private static OwnedRequest RequestOf(string[] arguments) =>
+        new(arguments[0], [.. arguments[1..].Select(static argument => (ReadOnlyMemory<byte>)Bytes(argument))]);
 
-    private static string[] WordsOf(string command, int number) => command.Replace("#", $"{number}", StringComparison.Ordinal).Split(' ');
+    private static string[] ArgumentsOf(string command, int number) =>
+        command.Replace("#", $"{number}", StringComparison.Ordinal).Split(' ');
 
     private void Fill()
     {
         for (var i = 0; i < Elements; i++)
         {
-            foreach (var write in Writes) _log.Do(WordsOf(write, i));
+            foreach (var write in Writes) _log.Do(ArgumentsOf(write, i));
         }
     }
 }

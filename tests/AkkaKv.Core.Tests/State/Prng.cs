@@ -17,7 +17,7 @@ internal sealed class Prng(ulong seed)
     /// <summary>A number from 0 to below <paramref name="bound"/>.</summary>
     public int Below(int bound) => (int)(Next() % (ulong)bound);
 
-    public bool OneIn(int chances) => Below(chances) == 0;
+    public bool OneIn(int odds) => Below(odds) == 0;
 
     public T Pick<T>(params ReadOnlySpan<T> choices) => choices[Below(choices.Length)];
 }

@@ -8,7 +8,7 @@ public sealed class ScanTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_key_that_stays_is_given_out_while_the_table_grows_and_shrinks(int seed)
+    public void Scan_returns_every_stable_key_while_the_table_grows_and_shrinks(int seed)
     {
         var random = new Prng((ulong)seed);
         var log = new TestLog();
@@ -39,7 +39,7 @@ public sealed class ScanTests
     }
 
     [Fact]
-    public void A_walk_over_a_quiet_table_gives_every_key_once_whatever_the_count()
+    public void Scan_of_an_unchanged_table_returns_each_key_once_for_any_count()
     {
         var log = new TestLog();
         for (var i = 0; i < 5_000; i++) Set(log, $"k{i}");
@@ -57,7 +57,7 @@ public sealed class ScanTests
     }
 
     [Fact]
-    public void A_table_that_is_emptied_and_filled_again_and_again_keeps_its_keys_apart()
+    public void Table_stays_consistent_when_repeatedly_filled_and_emptied()
     {
         var log = new TestLog();
         for (var round = 0; round < 5; round++)

@@ -9,7 +9,7 @@ public sealed class SessionTests
     private readonly TestLog _log = new();
 
     [Fact]
-    public void A_request_that_comes_again_gets_its_first_results_and_has_no_effect()
+    public void Duplicate_request_returns_its_original_results_and_has_no_effect()
     {
         Assert.Equal((RequestOutcome.Executed, "1"), Increment(_log.Session, 5, 5));
         Assert.Equal((RequestOutcome.Repeated, "1"), Increment(_log.Session, 5, 5));
@@ -19,7 +19,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void A_request_below_what_the_session_has_answers_for_is_stale_and_has_no_effect()
+    public void Request_below_the_low_watermark_is_stale_and_has_no_effect()
     {
         Increment(_log.Session, 5, 5);
         Increment(_log.Session, 9, 6);

@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Tests.State;
 public sealed class SnapshotTests
 {
     [Fact]
-    public void A_restored_state_goes_on_like_the_one_it_was_taken_of()
+    public void Restored_state_behaves_like_the_original()
     {
         var log = Small();
         log.Run(writer => writer.Set(Bytes("large"), new byte[300_000]));
@@ -26,9 +26,9 @@ public sealed class SnapshotTests
         }
 
         var bytes = Write(log.State);
-        foreach (var piece in new[] { 1_000, 64 * 1024, bytes.Length })
+        foreach (var chunkBytes in new[] { 1_000, 64 * 1024, bytes.Length })
         {
-            var restored = new TestLog(Read(bytes, piece)) { Session = log.Session, Stamp = log.Stamp };
+            var restored = new TestLog(Read(bytes, chunkBytes)) { Session = log.Session, Timestamp = log.Timestamp };
             Assert.Equal(log.State.Applied, restored.State.Applied);
             Assert.Equal(log.State.Stamp, restored.State.Stamp);
             Assert.Equal(log.State.Count, restored.State.Count);
@@ -53,13 +53,13 @@ public sealed class SnapshotTests
 
     /// <summary>Version 1 had strings alone, and no types in front of them.</summary>
     [Fact]
-    public void A_snapshot_of_the_version_before_is_read()
+    public void Version_1_snapshot_is_readable()
     {
         var log = new TestLog();
         log.Do("SET", "key", "value", "PX", "7");
         var bytes = Write(log.State).ToList();
         bytes[8] = 1;
-        var item = Encoding.Latin1.GetString([.. bytes]).IndexOf("keyvalue", StringComparison.Ordinal) - SnapshotFormat.ItemHeadBytes;
+        var item = Encoding.Latin1.GetString([.. bytes]).IndexOf("keyvalue", StringComparison.Ordinal) - SnapshotFormat.ItemHeaderBytes;
         bytes.RemoveAt(item);
         bytes[item - 8]--; // The length of the block.
         var former = bytes.ToArray();
@@ -68,7 +68,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_that_is_cut_anywhere_is_refused()
+    public void Snapshot_truncated_at_any_offset_is_rejected()
     {
         var bytes = Write(Small().State);
         for (var length = 0; length < bytes.Length; length++)
@@ -104,7 +104,7 @@ public sealed class SnapshotTests
 
     /// <summary>Checksums find accidents; here they are made to fit, as a faulty writer would.</summary>
     [Fact]
-    public void Changed_bytes_behind_good_checksums_are_refused_or_read_and_never_throw_anything_else()
+    public void Corruption_with_valid_checksums_throws_only_SnapshotDamagedException()
     {
         var random = new Prng(9);
         var bytes = Write(Small().State);
@@ -124,7 +124,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_written_while_the_writer_goes_on_is_the_state_at_its_index()
+    public void Snapshot_written_during_concurrent_writes_is_the_state_at_its_index()
     {
         var log = Small();
         var expected = Write(log.State);
@@ -141,13 +141,13 @@ public sealed class SnapshotTests
         Assert.Equal(expected.Length, writer.Length);
     }
 
-    internal static KeyValueState Copy(Capture capture) => Read(Write(capture), int.MaxValue / 2);
+    internal static KeyValueState Copy(PointInTimeView view) => Read(Write(view), int.MaxValue / 2);
 
     internal static byte[] Write(KeyValueState state) => Write(state.BeginCapture());
 
-    internal static byte[] Write(Capture capture)
+    internal static byte[] Write(PointInTimeView view)
     {
-        var writer = new SnapshotWriter(capture);
+        var writer = new SnapshotWriter(view);
         var output = new ArrayBufferWriter<byte>();
         while (writer.WriteNext(output))
         {
@@ -156,10 +156,14 @@ public sealed class SnapshotTests
         return output.WrittenSpan.ToArray();
     }
 
-    internal static KeyValueState Read(byte[] bytes, int piece)
+    internal static KeyValueState Read(byte[] bytes, int chunkBytes)
     {
         var reader = new SnapshotReader();
-        for (var start = 0; start < bytes.Length; start += piece) reader.Append(bytes.AsSpan(start, Math.Min(piece, bytes.Length - start)));
+        for (var start = 0; start < bytes.Length; start += chunkBytes)
+        {
+            reader.Append(bytes.AsSpan(start, Math.Min(chunkBytes, bytes.Length - start)));
+        }
+
         return reader.Complete();
     }
 
@@ -175,7 +179,7 @@ public sealed class SnapshotTests
         if (item is not CollectionItem collection) return Text(item.Value);
         var text = new StringBuilder($"{item.Type} ending {collection.DueAt} {collection.Times?.EndsAt} ");
         var order = (collection.Index as SortedOrder)?.Members ?? default;
-        foreach (var tree in new[] { collection.Elements, collection.Index?.Kept ?? default, order })
+        foreach (var tree in new[] { collection.Elements, collection.Index?.AuxiliaryElements ?? default, order })
         {
             for (var place = tree.First; place.IsFound; place.MoveNext()) text.Append($" {Text(place.Key)}:{Text(place.Value)}");
             text.Append(" |");
@@ -187,16 +191,16 @@ public sealed class SnapshotTests
     private static void FixChecksums(byte[] bytes)
     {
         var offset = SnapshotFormat.PreambleBytes;
-        while (offset + SnapshotFormat.BlockHeadBytes + SnapshotFormat.BlockTailBytes <= bytes.Length)
+        while (offset + SnapshotFormat.BlockHeaderBytes + SnapshotFormat.BlockTrailerBytes <= bytes.Length)
         {
             var block = bytes.AsSpan(offset);
             var length = BinaryPrimitives.ReadInt32LittleEndian(block[1..]);
             BinaryPrimitives.WriteUInt32LittleEndian(block[5..], SnapshotFormat.Checksum(offset, block[..5]));
-            if (length < 0 || length > block.Length - SnapshotFormat.BlockHeadBytes - SnapshotFormat.BlockTailBytes) return;
-            var payload = block.Slice(SnapshotFormat.BlockHeadBytes, length);
+            if (length < 0 || length > block.Length - SnapshotFormat.BlockHeaderBytes - SnapshotFormat.BlockTrailerBytes) return;
+            var payload = block.Slice(SnapshotFormat.BlockHeaderBytes, length);
             BinaryPrimitives.WriteUInt32LittleEndian(
-                block[(SnapshotFormat.BlockHeadBytes + length)..], SnapshotFormat.Checksum(offset, payload));
-            offset += SnapshotFormat.BlockHeadBytes + length + SnapshotFormat.BlockTailBytes;
+                block[(SnapshotFormat.BlockHeaderBytes + length)..], SnapshotFormat.Checksum(offset, payload));
+            offset += SnapshotFormat.BlockHeaderBytes + length + SnapshotFormat.BlockTrailerBytes;
         }
     }
 
@@ -205,7 +209,7 @@ public sealed class SnapshotTests
         var log = new TestLog();
         var stores = StoreRegistry.Empty.With(new ReplicaId(0), new StoreId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)));
         var barrier = new Entry(
-            new LogPosition(new Epoch(2, 1, 9), log.State.AppliedIndex.Next), log.Stamp, EntryKind.Barrier, stores.Encode());
+            new LogPosition(new Epoch(2, 1, 9), log.State.AppliedIndex.Next), log.Timestamp, EntryKind.Barrier, stores.Encode());
         log.State.MarkPending(barrier);
         log.State.Apply(barrier, log);
         log.Run(writer => writer.Set(Bytes("a"), Bytes("1")));

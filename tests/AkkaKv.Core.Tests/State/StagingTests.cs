@@ -129,11 +129,11 @@ public sealed class StagingTests
     public void An_area_that_is_not_renewed_is_dropped()
     {
         var stream = Stage();
-        _log.Stamp += StagingState.TimeoutMilliseconds - 1;
+        _log.Timestamp += StagingState.TimeoutMilliseconds - 1;
         Assert.Equal("OK", _log.Do("STAGE", "RENEW", "5"));
-        Assert.Equal(_log.Stamp + StagingState.TimeoutMilliseconds, _log.State.SoonestExpiry);
+        Assert.Equal(_log.Timestamp + StagingState.TimeoutMilliseconds, _log.State.SoonestExpiry);
 
-        _log.Stamp += StagingState.TimeoutMilliseconds;
+        _log.Timestamp += StagingState.TimeoutMilliseconds;
 
         Assert.StartsWith("-ERR no such staging area", Commit(stream), StringComparison.Ordinal);
         Assert.Equal(0, _log.State.StagedBytes);
@@ -151,12 +151,12 @@ public sealed class StagingTests
         Restart();
 
         var expired = new List<Item>();
-        _log.State.CollectExpired(_log.Stamp, 10, expired);
+        _log.State.CollectExpired(_log.Timestamp, 10, expired);
         Assert.Empty(expired);
         Assert.Equal(("1", "2", "1"), (_log.Get("due"), _log.Do("HLEN", "hash"), _log.Do("PERSIST", "renewed")));
 
         if (isEnded) _log.Do("STAGE", "END", "5");
-        else _log.Stamp += StagingState.TimeoutMilliseconds;
+        else _log.Timestamp += StagingState.TimeoutMilliseconds;
 
         Assert.Equal(("1", null, "1"), (_log.Do("HLEN", "hash"), _log.Get("due"), _log.Get("renewed")));
         Assert.StartsWith("-ERR no such staging area", _log.Do("STAGE", "RENEW", "5"), StringComparison.Ordinal);
@@ -224,9 +224,9 @@ public sealed class StagingTests
         var (withUsers, without) = (Request("STAGE COMMIT 5 0 0 USERS x"), Request("STAGE COMMIT 5 0 0"));
         var commit = OperationTable.Named("stage|commit");
         var users = _log.State.Users!;
-        Assert.Equal(new Denial(DeniedThing.Command, "acl|setuser"), users.Find("operator")!.Refusal(commit, withUsers.Arguments));
-        Assert.Null(users.Find("operator")!.Refusal(commit, without.Arguments));
-        Assert.NotNull(users.Find("app")!.Refusal(commit, without.Arguments));
+        Assert.Equal(new Denial(DenialKind.Command, "acl|setuser"), users.Find("operator")!.Authorize(commit, withUsers.Arguments));
+        Assert.Null(users.Find("operator")!.Authorize(commit, without.Arguments));
+        Assert.NotNull(users.Find("app")!.Authorize(commit, without.Arguments));
     }
 
     [Fact]
@@ -262,10 +262,10 @@ public sealed class StagingTests
 
     private static IEnumerable<(int Database, Item Item)> ItemsOf(KeyValueState state)
     {
-        using var capture = state.BeginCapture();
-        while (capture.TryNext(out var items))
+        using var view = state.BeginCapture();
+        while (view.TryNext(out var items))
         {
-            foreach (var item in items.ToArray()) yield return (capture.Database, item);
+            foreach (var item in items.ToArray()) yield return (view.Database, item);
         }
     }
 
@@ -278,7 +278,7 @@ public sealed class StagingTests
     }
 
     private static OwnedRequest Request(string line) =>
-        new(line.Split(' ')[0], [.. line.Split(' ').Skip(1).Select(static word => (ReadOnlyMemory<byte>)TestLog.Bytes(word))]);
+        new(line.Split(' ')[0], [.. line.Split(' ').Skip(1).Select(static argument => (ReadOnlyMemory<byte>)TestLog.Bytes(argument))]);
 
     private static byte[] Commands(params string[] lines)
     {
@@ -295,7 +295,7 @@ public sealed class StagingTests
         {
             var (item, collection) = (found.Item, found.Item as CollectionItem);
             var hash = Crc32C.Compute(item.Value);
-            foreach (var tree in new[] { collection?.Elements ?? default, collection?.Index?.Kept ?? default })
+            foreach (var tree in new[] { collection?.Elements ?? default, collection?.Index?.AuxiliaryElements ?? default })
             {
                 for (var cursor = tree.First; cursor.IsFound; cursor.MoveNext())
                     hash = Crc32C.Append(Crc32C.Append(hash, cursor.Key), cursor.Value);
@@ -329,7 +329,7 @@ public sealed class StagingTests
 
         reader.Append(snapshot.WrittenSpan);
         Assert.Equal(_log.State.MemoryBytes, reader.Complete().MemoryBytes);
-        _log = new TestLog(reader.Complete()) { Stamp = _log.Stamp };
+        _log = new TestLog(reader.Complete()) { Timestamp = _log.Timestamp };
         _log.Session = _log.OpenSession(slot: 0, incarnation: _log.State.AppliedIndex.Value);
     }
 }

@@ -65,36 +65,36 @@ public sealed class StateChecksumTests
         var random = new Prng((ulong)seed);
         var (plain, busy) = (TestLog.AtLevel(FeatureLevel.V3), TestLog.AtLevel(FeatureLevel.V3).State);
         var commands = OneOfEach.Operations.Select(static line => line.Split(' '))
-            .Where(static words => !TestCommands.FindFor(words).IsInternal).ToArray();
-        Capture? capture = null;
+            .Where(static arguments => !TestCommands.FindFor(arguments).IsInternal).ToArray();
+        PointInTimeView? view = null;
         for (var sequence = 1; sequence <= 2_000; sequence++)
         {
             if (random.OneIn(20)) busy = Reload(busy);
             if (random.OneIn(10)) busy.Move(0, int.MaxValue, busy.AppliedIndex);
-            if (random.OneIn(3)) capture?.Dispose();
-            if (random.OneIn(5)) capture = busy.BeginCapture();
-            if (random.OneIn(3)) busy.Find("key"u8)?.Keep();
+            if (random.OneIn(3)) view?.Dispose();
+            if (random.OneIn(5)) view = busy.BeginCapture();
+            if (random.OneIn(3)) busy.Find("key"u8)?.Pin();
             busy.SetTime(new Instant(sequence * 1_000_000_000L));
-            plain.Stamp += random.Below(3);
+            plain.Timestamp += random.Below(3);
 
-            var words = random.OneIn(3) ? NextWrite(random) : commands[random.Below(commands.Length)];
-            var entry = plain.NextEntry(plain.RequestBytes(plain.Session, sequence, sequence, writer => Write(writer, words, random)));
+            var arguments = random.OneIn(3) ? NextWrite(random) : commands[random.Below(commands.Length)];
+            var entry = plain.NextEntry(plain.RequestBytes(plain.Session, sequence, sequence, writer => Write(writer, arguments, random)));
             foreach (var state in (KeyValueState[])[plain.State, busy])
             {
                 state.MarkPending(entry);
                 state.Apply(entry, plain);
             }
 
-            Assert.True(plain.State.Checksum == busy.Checksum, $"request {sequence}: {string.Join(' ', words.Take(5))}");
+            Assert.True(plain.State.Checksum == busy.Checksum, $"request {sequence}: {string.Join(' ', arguments.Take(5))}");
         }
 
         Assert.Contains("inspected", TestLog.AtLevel(FeatureLevel.V3).Do("EVAL", Inspection, "0"), StringComparison.Ordinal);
     }
 
     /// <summary>Writes the command, and then a script whose reply shows whatever could differ between replicas.</summary>
-    private static void Write(OperationWriter writer, string[] words, Prng random)
+    private static void Write(OperationWriter writer, string[] arguments, Prng random)
     {
-        writer.Add(words);
+        writer.Add(arguments);
         if (!random.OneIn(2)) return;
         var script = new OperationWriter();
         script.Add("EVAL", Inspection, "0");

@@ -14,7 +14,7 @@ internal sealed class TestLog : IResultSink
     public static readonly ClusterId Cluster = new(new Guid("6f1c2a9e-2f57-4f0c-9a53-8a0f6d2b7c11"));
 
     /// <summary>The one command of a request is a script that must come once more.</summary>
-    public const string Again = "(again)";
+    public const string Deferred = "(again)";
 
     private readonly OperationWriter _writer = new();
     private readonly OperationReader _reader = new();
@@ -34,7 +34,7 @@ internal sealed class TestLog : IResultSink
 
     public long Session { get; set; }
 
-    public long Stamp { get; set; } = 1_000_000;
+    public long Timestamp { get; set; } = 1_000_000;
 
     /// <summary>Creates a log that has been raised to a feature level.</summary>
     public static TestLog AtLevel(int level)
@@ -55,7 +55,7 @@ internal sealed class TestLog : IResultSink
         using var writer = new ReplyWriter { IsResp3 = true };
         while (!results.IsEmpty)
         {
-            if (results.SequenceEqual(ScriptOnAnyKeys.Mark)) return Again;
+            if (results.SequenceEqual(ScriptOnAnyKeys.Mark)) return Deferred;
             writer.Clear();
             ReplyTranscoder.Copy(ref results, writer);
             Assert.Equal(OperationStatus.Done, reader.Read(writer.Written.Span, out var reply, out _));
@@ -73,14 +73,14 @@ internal sealed class TestLog : IResultSink
     {
         var (outcome, results) = Request(Session, ++_sequence, _sequence, write);
         Assert.Equal(RequestOutcome.Executed, outcome);
-        if (results != Again) return results;
+        if (results != Deferred) return results;
         var script = new OperationWriter();
         write(script);
         return Run(writer => ScriptOnAnyKeys.Write(writer, script.Written));
     }
 
     /// <summary>The same for one command of words; each letter is one byte.</summary>
-    public string Do(params string[] words) => Run(writer => writer.Add(words));
+    public string Do(params string[] arguments) => Run(writer => writer.Add(arguments));
 
     public long OpenSession(byte slot, long incarnation) =>
         long.Parse(Request(0, incarnation, 0, writer => writer.OpenSession(new ReplicaId(slot), incarnation)).Results);
@@ -119,7 +119,7 @@ internal sealed class TestLog : IResultSink
     }
 
     public Entry NextEntry(ReadOnlyMemory<byte> payload, long ahead = 0) =>
-        new(new LogPosition(new Epoch(1, 0, 7), State.AppliedIndex.Next + ahead), Stamp, EntryKind.Requests, payload);
+        new(new LogPosition(new Epoch(1, 0, 7), State.AppliedIndex.Next + ahead), Timestamp, EntryKind.Requests, payload);
 
     public string? Get(string key) => State.Find(Bytes(key)) is { } item ? Text(item.Value) : null;
 }

@@ -23,5 +23,5 @@ internal sealed class LogMatching
     }
 
     private static bool IsSame(Entry one, Entry other) =>
-        one == other || (one.Stamp == other.Stamp && one.Kind == other.Kind && one.Payload.Span.SequenceEqual(other.Payload.Span));
+        one == other || (one.Timestamp == other.Timestamp && one.Kind == other.Kind && one.Payload.Span.SequenceEqual(other.Payload.Span));
 }

@@ -27,7 +27,7 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
         {
             Budget = budget,
             Operations = Upgrades.Next,
-            Feed = new ChangeFeed { Audience = Said },
+            Feed = new ChangeFeed { Subscribers = Said },
         };
         State.MarkPending(entry);
         State.Apply(entry, this);
@@ -86,7 +86,7 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
     private static string Describe(Item item)
     {
         if (item is not CollectionItem collection) return System.Text.Encoding.ASCII.GetString(item.Value);
-        var index = (collection.Index as SortedOrder)?.Members ?? collection.Index?.Kept ?? default;
+        var index = (collection.Index as SortedOrder)?.Members ?? collection.Index?.AuxiliaryElements ?? default;
         return $"{item.Type} {Describe(collection.Elements)} index {Describe(index)}";
     }
 

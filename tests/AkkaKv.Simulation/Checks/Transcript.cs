@@ -7,14 +7,14 @@ namespace AkkaKv.Simulation.Checks;
 /// What scripts publish at one server: the same as in the visible log, and none of it twice, however often the server starts.
 /// </summary>
 /// <param name="visible">That of the visible log; null for itself.</param>
-internal sealed class Transcript(Transcript? visible) : IScriptAudience
+internal sealed class Transcript(Transcript? visible) : IScriptSubscribers
 {
     private readonly Dictionary<LogIndex, string> _said = [];
 
     /// <summary>Entries that have published something.</summary>
     public int Count => _said.Count;
 
-    public bool Hears(bool isSharded, ReadOnlySpan<byte> channel) => true;
+    public bool HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => true;
 
     public void OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages)
     {

@@ -121,7 +121,7 @@ internal static class Liars
         },
         new("one replica takes back what it has lent to a snapshot")
         {
-            Meddle = static server => (server.Replica is { } replica ? DatabasesOf(replica.State) : null)?.Writer.EndLoans(),
+            Meddle = static server => (server.Replica is { } replica ? DatabasesOf(replica.State) : null)?.Writer.EndBorrows(),
             Change = static plan => Hard(plan, Storm),
         },
         new("a step more for a function of scripts at one replica")
@@ -246,7 +246,7 @@ internal static class Liars
             if (server.Id.Slot != 1 || server.Replica?.State is not { } state) return;
             var items = new List<Item>();
             state.Scan(0, int.MaxValue, items);
-            foreach (var item in items.OfType<CollectionItem>()) item.Claim = new Claim(isKept: false);
+            foreach (var item in items.OfType<CollectionItem>()) item.Ownership = new TreeOwnership(isPinned: false);
         }
 
         /// <summary>Makes room now and then.</summary>

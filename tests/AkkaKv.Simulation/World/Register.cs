@@ -113,7 +113,7 @@ internal abstract class Register
         public override string? ValueOf(Item? item, string name)
         {
             if (item is not CollectionItem hash) return null;
-            var field = HashValue.Of(hash.Elements, hash.Index, stamp: 0).Find(Encoding.ASCII.GetBytes(name));
+            var field = HashValue.Of(hash.Elements, hash.Index, timestamp: 0).Find(Encoding.ASCII.GetBytes(name));
             return field.IsFound ? Text(field.Value) : null;
         }
 
@@ -138,7 +138,7 @@ internal abstract class Register
         public override string? ValueOf(Item? item, string name)
         {
             if (item is not CollectionItem collection) return null;
-            var set = SortedSetValue.Of(collection.Elements, collection.Index, stamp: 0);
+            var set = SortedSetValue.Of(collection.Elements, collection.Index, timestamp: 0);
             var member = Encoding.ASCII.GetBytes(name.PadRight(memberBytes, '.'));
             return set.TryGetScore(member, out var score) ? score.ToString(CultureInfo.InvariantCulture) : null;
         }

@@ -47,7 +47,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
     /// <summary>A plan in which there is room for scripts: they are twenty times as long as what others write.</summary>
     public static Plan Suit(Plan plan) => plan with
     {
-        Budget = plan.Budget with { WholeWorkBytes = WorkBytesMax },
+        Budget = plan.Budget with { AtomicWorkBytes = WorkBytesMax },
         LogTailBytes = Math.Max(plan.LogTailBytes, 20 * Plan.LogTailBytesToCrash),
         MessageBytes = 20 * plan.MessageBytes,
         SnapshotChunkBytes = 20 * plan.SnapshotChunkBytes,

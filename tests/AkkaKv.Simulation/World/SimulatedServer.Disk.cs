@@ -20,8 +20,8 @@ internal sealed partial class SimulatedServer
     private DurableStore? _store;
     private bool _isWriting;
     private bool _isFull;
-    private DiskRoom _kept = DiskRoom.Enough;
-    private DiskRoom _room = DiskRoom.Enough;
+    private DiskSpace _kept = DiskSpace.Enough;
+    private DiskSpace _room = DiskSpace.Enough;
     private bool _discards;
     private bool _failsNextSync;
     private int _discarded;
@@ -152,7 +152,7 @@ internal sealed partial class SimulatedServer
         if (reader is null) return new KeyValueState(_store?.Log.ClusterId ?? Durable!.Cluster);
         var bytes = new byte[reader.Length];
         reader.Read(0, bytes);
-        var content = new SnapshotReader { Known = Software };
+        var content = new SnapshotReader { SupportedOperations = Software };
         content.Append(bytes);
         return content.Complete();
     }
@@ -229,7 +229,7 @@ internal sealed partial class SimulatedServer
     {
         _kept = _store!.CleanUp();
         TellRoom();
-        if (_kept != DiskRoom.Enough) Later(() => Survives(Tidy));
+        if (_kept != DiskSpace.Enough) Later(() => Survives(Tidy));
     });
 
     private void SetFull(bool isFull)
@@ -251,7 +251,7 @@ internal sealed partial class SimulatedServer
     private void TellRoom()
     {
         var replica = Replica!;
-        var room = _isFull ? DiskRoom.None : _kept;
+        var room = _isFull ? DiskSpace.None : _kept;
         if (_room == room) return;
         _room = room;
         _cluster.Trace.Say($"{Id} has room on its disk: {room}");
@@ -262,7 +262,7 @@ internal sealed partial class SimulatedServer
     {
         _store = null;
         _isWriting = _isFull = _failsNextSync = false;
-        _kept = _room = DiskRoom.Enough;
+        _kept = _room = DiskSpace.Enough;
         _waiting.Clear();
         _capture?.Dispose();
         _capture = null;

@@ -12,7 +12,7 @@ internal sealed partial class SimulatedServer
 {
     private readonly Dictionary<SnapshotTransfer, SnapshotFileReader> _readers = [];
     private readonly Dictionary<SnapshotTransfer, MemoryStream> _received = [];
-    private Capture? _capture;
+    private PointInTimeView? _capture;
     private LogPosition? _checkpoint;
     private LogIndex _snapshotAt;
     private long _effectsUntil;
@@ -121,7 +121,7 @@ internal sealed partial class SimulatedServer
         KeyValueState state;
         try
         {
-            var reader = new SnapshotReader(keepsItems: false) { Known = Software };
+            var reader = new SnapshotReader(loadsItems: false) { SupportedOperations = Software };
             reader.Append(bytes);
             state = reader.Complete();
             During(FileWork.Installation, () =>
@@ -144,7 +144,7 @@ internal sealed partial class SimulatedServer
     {
         // In peace there are none, or who fell behind never catches up with the end of so short a log.
         if (_cluster.IsHealed && _cluster.Plan.Has(Faults.CrashInside)) return;
-        var isShort = _room <= DiskRoom.Short && replica.State.AppliedIndex > _snapshotAt;
+        var isShort = _room <= DiskSpace.Short && replica.State.AppliedIndex > _snapshotAt;
         if (isShort || replica.State.AppliedIndex - _snapshotAt >= _cluster.Plan.EntriesUntilSnapshot) BeginSnapshot(replica);
     }
 

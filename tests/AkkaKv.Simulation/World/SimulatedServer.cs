@@ -30,7 +30,7 @@ internal sealed partial class SimulatedServer
         Id = id;
         Clock = new SimulatedClock(cluster.Timeline, (1 + random.Next(1_000_000)) * 1_000_000_000L, (random.Next(5_000) - 2_500) / 50);
         Disk = new SimulatedFileSystem(random.NextBits());
-        Changes = new ChangeFeed { Audience = new Transcript(cluster.Checks.Reference.Said) };
+        Changes = new ChangeFeed { Subscribers = new Transcript(cluster.Checks.Reference.Said) };
     }
 
     public ReplicaId Id { get; }

@@ -37,7 +37,7 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
     {
         var state = server.Replica!.State;
         var store = Liars.DatabasesOf(state).First;
-        store.Write(store.Aim(Key, state.Stamp), "wrong"u8, null, state.AppliedIndex, Item.NoExpiry);
+        store.Write(store.LookupForWrite(Key, state.Stamp), "wrong"u8, null, state.AppliedIndex, Item.NoExpiry);
         _victims.Add(server);
         cluster.Trace.Say($"{server.Id} applies {state.Applied} differently");
     }

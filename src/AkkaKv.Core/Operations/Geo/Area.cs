@@ -25,7 +25,7 @@ internal readonly record struct Area(Coordinates Center, double Width, double He
     }
 
     /// <summary>Returns rank ranges that contain every member in the area and few others.</summary>
-    public List<Stretch> Find(SortedSetValue set)
+    public List<RankRange> Find(SortedSetValue set)
     {
         var latitudes = Sphere.LatitudesIn(Height) * Margin;
         var south = Math.Max(Center.Latitude - latitudes, -Coordinates.LatitudeMax);
@@ -44,11 +44,11 @@ internal readonly record struct Area(Coordinates Center, double Width, double He
         }
 
         // The scores in a cell share a unique bit prefix, so each cell is one rank range.
-        var ranges = new List<Stretch>();
+        var ranges = new List<RankRange>();
         foreach (var cell in cells)
         {
             var start = set.CountBelow(cell << (2 * shift), orEqual: false);
-            ranges.Add(new Stretch(start, set.CountBelow((cell + 1) << (2 * shift), orEqual: false)));
+            ranges.Add(new RankRange(start, set.CountBelow((cell + 1) << (2 * shift), orEqual: false)));
         }
 
         return ranges;

@@ -72,13 +72,13 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
 
     /// <summary>Returns the members in an area, sorted and limited as the options require.</summary>
     private static List<GeoMatch> Find(
-        ref Execution x, in GeoSearchOptions options, in Area area, SortedSetValue set, List<Stretch> ranges)
+        ref Execution x, in GeoSearchOptions options, in Area area, SortedSetValue set, List<RankRange> ranges)
     {
         var matches = new List<GeoMatch>();
         var matchesMax = options.IsAny ? options.Count : long.MaxValue;
         foreach (var range in ranges)
         {
-            var cursor = set.Ranking.Order.At(range.Start);
+            var cursor = set.ScoreIndex.Order.At(range.Start);
             for (var rank = range.Start; rank < range.End && matches.Count < matchesMax && !x.IsOverBudget; rank++, cursor.MoveNext())
             {
                 if (options.Target == 0) x.ChargeElements(WorkOfDistance);
@@ -103,9 +103,9 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
         {
             if (x.IsOverBudget) return;
             x.ChargeElements(ElementReplies.WorkOfLookup);
-            var cursor = set.Ranking.Order.At(rank);
+            var cursor = set.ScoreIndex.Order.At(rank);
             if (details > 0) x.Reply.Array(1 + details);
-            x.Reply.Bulk(Ranking.NameAt(cursor));
+            x.Reply.Bulk(ScoreIndex.NameAt(cursor));
             if (options.HasDistances) x.Reply.WriteDistance(distance / options.Unit);
             if (options.HasHashes) x.Reply.Integer((long)SortedSetValue.ScoreAt(cursor));
             if (options.HasCoordinates) x.WriteCoordinates(Coordinates.Of(SortedSetValue.ScoreAt(cursor)));
@@ -114,13 +114,13 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
 
     private static void StoreMatches(ref Execution x, in GeoSearchOptions options, SortedSetValue set, List<GeoMatch> matches)
     {
-        if (!x.TryChargeElements(Stretch.WorkOfWrite * (long)matches.Count)) return;
-        using var edit = new RankingEdit(default, matches.Count);
+        if (!x.TryChargeElements(RankRange.WriteCost * (long)matches.Count)) return;
+        using var edit = new ScoreIndexEdit(default, matches.Count);
         foreach (var (distance, rank) in matches)
         {
-            var cursor = set.Ranking.Order.At(rank);
+            var cursor = set.ScoreIndex.Order.At(rank);
             var score = options.StoresDistances ? distance / options.Unit : SortedSetValue.ScoreAt(cursor);
-            edit.Put(Ranking.NameAt(cursor), SortedSetValue.NumberOf(score));
+            edit.Put(ScoreIndex.NameAt(cursor), SortedSetValue.NumberOf(score));
         }
 
         x.Replace(x.LookupForWrite(x[options.Target]), new SortedSetValue(edit.Complete()));

@@ -6,5 +6,5 @@ internal sealed class HScan() : ElementScan<HashValue>(
     149, "hash", "HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES]", "Iterates over the fields of a hash with a cursor.",
     "NOVALUES")
 {
-    protected override bool IsLive(HashValue collection, in Place position) => collection.IsHere(position);
+    protected override bool IsLive(HashValue collection, in TreeCursor position) => collection.IsLive(position);
 }

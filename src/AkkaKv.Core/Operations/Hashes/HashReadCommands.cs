@@ -67,9 +67,9 @@ internal sealed class HGetAll() : Operation(
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
         x.ChargeElements(hash.Elements.Count);
         x.Reply.Map((int)hash.Count);
-        for (var fields = hash.Walk(); fields.IsFound && !x.IsOverBudget; fields.MoveNext())
+        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.IsOverBudget; fields.MoveNext())
         {
-            x.Reply.Bulk(Names.At(fields.Field));
+            x.Reply.Bulk(NameTree.At(fields.Field));
             x.Reply.Bulk(fields.Field.Value);
         }
     }
@@ -83,7 +83,10 @@ internal sealed class HKeys() : Operation(
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
         x.ChargeElements(hash.Elements.Count);
         x.Reply.Array((int)hash.Count);
-        for (var fields = hash.Walk(); fields.IsFound && !x.IsOverBudget; fields.MoveNext()) x.Reply.Bulk(Names.At(fields.Field));
+        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.IsOverBudget; fields.MoveNext())
+        {
+            x.Reply.Bulk(NameTree.At(fields.Field));
+        }
     }
 }
 
@@ -95,6 +98,6 @@ internal sealed class HVals() : Operation(
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
         x.ChargeElements(hash.Elements.Count);
         x.Reply.Array((int)hash.Count);
-        for (var fields = hash.Walk(); fields.IsFound && !x.IsOverBudget; fields.MoveNext()) x.Reply.Bulk(fields.Field.Value);
+        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.IsOverBudget; fields.MoveNext()) x.Reply.Bulk(fields.Field.Value);
     }
 }

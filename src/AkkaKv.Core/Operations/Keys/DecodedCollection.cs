@@ -10,10 +10,12 @@ namespace AkkaKv.Core.Operations.Keys;
 /// <param name="Work">What RESTORE charges to its budget, in list elements.</param>
 internal readonly record struct DecodedCollection(string? Error, long Work = 0, Tree Elements = default, ICollectionIndex? Index = null)
 {
-    /// <summary>The most bytes of a set, sorted set or hash: <see cref="NamesBuilder"/> holds them in one array that it doubles.</summary>
+    /// <summary>
+    /// The most bytes of a set, sorted set or hash: <see cref="NameTreeBuilder"/> holds them in one array that it doubles.
+    /// </summary>
     private const long NamesBytesMax = 1_000_000_000;
 
-    /// <summary>An upper bound for the hash and the lengths that <see cref="NamesBuilder"/> stores with each name.</summary>
+    /// <summary>An upper bound for the hash and the lengths that <see cref="NameTreeBuilder"/> stores with each name.</summary>
     private const int NameOverheadBytes = 16;
 
     /// <summary>True if a stream had records of idempotent producers (XADD IDMP), which the store does not keep.</summary>
@@ -50,7 +52,7 @@ internal readonly record struct DecodedCollection(string? Error, long Work = 0, 
 
     private static DecodedCollection DecodeNames(DumpedElements elements, ItemType type, DumpRules rules, long now)
     {
-        var (names, times, bytes) = (new NamesBuilder(), new NamesBuilder(), 0L);
+        var (names, times, bytes) = (new NameTreeBuilder(), new NameTreeBuilder(), 0L);
         Span<byte> time = stackalloc byte[sizeof(long)];
         while (elements.MoveNext())
         {
@@ -69,8 +71,8 @@ internal readonly record struct DecodedCollection(string? Error, long Work = 0, 
         if (!areUnique) return new(DumpedElements.BadFormat, elements.Work);
         return new(null, elements.Work, tree, type switch
         {
-            ItemType.SortedSet => new SortedSetValue(Ranking.Of(tree)).Index,
-            ItemType.Hash => new HashValue(tree, Ranking.Of(members), now).Index,
+            ItemType.SortedSet => new SortedSetValue(ScoreIndex.Of(tree)).Index,
+            ItemType.Hash => new HashValue(tree, ScoreIndex.Of(members), now).Index,
             _ => null,
         });
     }

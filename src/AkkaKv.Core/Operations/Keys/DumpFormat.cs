@@ -67,7 +67,7 @@ internal static class DumpFormat
     }
 
     /// <summary>Stores the value of a validated payload. Returns the error reply if that still fails, otherwise null.</summary>
-    public static string? Restore(ref Execution x, scoped in Target target, scoped ReadOnlySpan<byte> dump, long expireAt)
+    public static string? Restore(ref Execution x, scoped in WriteTarget target, scoped ReadOnlySpan<byte> dump, long expireAt)
     {
         if (TypeOf(dump) is not { } type)
         {
@@ -121,7 +121,7 @@ internal static class DumpFormat
         var writer = NewWriter(type);
         writer.WriteNumber(elements.Count);
         for (var cursor = elements.First; cursor.IsFound && !x.WouldExceedBudget(writer.Length); cursor.MoveNext())
-            writer.WriteString(hasNames ? Names.At(cursor) : cursor.Value);
+            writer.WriteString(hasNames ? NameTree.At(cursor) : cursor.Value);
         return writer;
     }
 
@@ -131,7 +131,7 @@ internal static class DumpFormat
         writer.WriteNumber(scores.Count);
         for (var cursor = scores.First; cursor.IsFound && !x.WouldExceedBudget(writer.Length); cursor.MoveNext())
         {
-            writer.WriteString(Names.At(cursor));
+            writer.WriteString(NameTree.At(cursor));
             writer.WriteInt64(BitConverter.DoubleToInt64Bits(SortedSetValue.ScoreOfElement(cursor)));
         }
 
@@ -140,20 +140,20 @@ internal static class DumpFormat
 
     private static (DumpWriter Writer, ushort Version) Write(ref Execution x, HashValue hash)
     {
-        var first = hash.Times.IsEmpty ? default : hash.Times.From((ulong)hash.Stamp + 1);
+        var first = hash.Times.IsEmpty ? default : hash.Times.From((ulong)hash.Timestamp + 1);
         var hasTimes = first.IsFound;
-        var earliest = hasTimes ? (long)Ranking.NumberAt(first) : 0;
+        var earliest = hasTimes ? (long)ScoreIndex.NumberAt(first) : 0;
         var writer = NewWriter(hasTimes ? DumpType.TimesAndHash : DumpType.Hash);
         if (hasTimes) writer.WriteInt64(earliest);
         writer.WriteNumber(hash.Count);
-        for (var fields = hash.Walk(); fields.IsFound && !x.WouldExceedBudget(writer.Length); fields.MoveNext())
+        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.WouldExceedBudget(writer.Length); fields.MoveNext())
         {
             if (hasTimes)
             {
-                writer.WriteNumber(hash.ExpiryOf(Names.At(fields.Field)) is < Item.NoExpiry and var time ? time - earliest + 1 : 0);
+                writer.WriteNumber(hash.ExpiryOf(NameTree.At(fields.Field)) is < Item.NoExpiry and var time ? time - earliest + 1 : 0);
             }
 
-            writer.WriteString(Names.At(fields.Field));
+            writer.WriteString(NameTree.At(fields.Field));
             writer.WriteString(fields.Field.Value);
         }
 

@@ -72,14 +72,14 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         var collection = item as CollectionItem;
         type = item?.Type ?? ItemType.List;
         elements = collection?.Elements ?? default;
-        if (type == ItemType.SortedSet) elements = SortedSetValue.Of(elements, collection!.Index, x.Now).Ranking.Order;
+        if (type == ItemType.SortedSet) elements = SortedSetValue.Of(elements, collection!.Index, x.Now).ScoreIndex.Order;
         if (type is ItemType.List or ItemType.Set or ItemType.SortedSet) return true;
         x.Reply.Error(Errors.WrongType);
         return false;
     }
 
-    private static ReadOnlySpan<byte> NameAt(ItemType type, in Place cursor) =>
-        type == ItemType.Set ? Names.At(cursor) : Ranking.NameAt(cursor);
+    private static ReadOnlySpan<byte> NameAt(ItemType type, in TreeCursor cursor) =>
+        type == ItemType.Set ? NameTree.At(cursor) : ScoreIndex.NameAt(cursor);
 
     /// <summary>
     /// Computes the sort key of each element. Returns false after writing an error reply if a key is not a required number, or if comparing

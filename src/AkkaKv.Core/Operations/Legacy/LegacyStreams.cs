@@ -10,8 +10,8 @@ internal static class LegacyStreams
     /// <summary>DELREF of XTRIM and XADD removes everything pending before the first entry that remains.</summary>
     public static StreamValue RemoveReferences(StreamValue stream, long trimmed)
     {
-        var end = trimmed == stream.Count ? stream.Record.Last.Next : StreamValue.IdAt(stream.Elements.At(trimmed));
-        var groups = stream.Record.Groups;
+        var end = trimmed == stream.Count ? stream.Metadata.Last.Next : StreamValue.IdAt(stream.Elements.At(trimmed));
+        var groups = stream.Metadata.Groups;
         foreach (var group in StreamGroup.In(groups)) groups = (group with { All = groups }).RemovePending(StreamId.Zero, end).All;
         return stream.WithGroups(groups);
     }
@@ -23,7 +23,7 @@ internal static class LegacyStreams
     public static void Claim(
         Delivery delivery, StreamValue stream, ref StreamGroup group, long idleMin, long countMax, long now, ref DeliveryBudget budget)
     {
-        var cursor = default(Place);
+        var cursor = default(TreeCursor);
         using var edit = Delivery.EditOf(group, group.PendingCount);
         foreach (var (id, entry) in group.ListPending(StreamId.Zero))
         {

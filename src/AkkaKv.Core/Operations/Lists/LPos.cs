@@ -98,7 +98,7 @@ internal sealed class LPos() : Operation(
 internal ref struct ListSearch(ListValue list, ReadOnlySpan<byte> element, bool isBackward, long workMax = long.MaxValue)
 {
     private readonly ReadOnlySpan<byte> _element = element;
-    private Place _next = list.Elements.At(isBackward ? list.Count - 1 : 0);
+    private TreeCursor _next = list.Elements.At(isBackward ? list.Count - 1 : 0);
     private long _nextIndex = isBackward ? list.Count - 1 : 0;
     private long _work;
 

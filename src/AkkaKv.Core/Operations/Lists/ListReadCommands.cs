@@ -56,7 +56,7 @@ internal static class ListIndex
         RespNumber.TryParse(arguments[at], out _) ? null : Errors.NotAnInteger;
 
     /// <summary>Returns a cursor at <paramref name="index"/>. The cursor has no element if the index is out of range.</summary>
-    public static Place At(this ListValue list, long index)
+    public static TreeCursor At(this ListValue list, long index)
     {
         if (index < 0) index += list.Count;
         return index < 0 ? default : list.Elements.At(index);

@@ -60,19 +60,19 @@ internal sealed class FunctionList() : Operation(
         var libraries = x.GetScriptTable(Libraries.All).Elements;
         var count = 0;
         for (var cursor = libraries.First; cursor.IsFound; cursor.MoveNext())
-            if (options.Pattern == 0 || x.Matches(x[options.Pattern], Names.At(cursor))) count++;
+            if (options.Pattern == 0 || x.Matches(x[options.Pattern], NameTree.At(cursor))) count++;
 
         x.Reply.Array(count);
         for (var cursor = libraries.First; cursor.IsFound && !x.IsOverBudget; cursor.MoveNext())
-            if (options.Pattern == 0 || x.Matches(x[options.Pattern], Names.At(cursor))) Write(x.Reply, cursor, options.HasCode);
+            if (options.Pattern == 0 || x.Matches(x[options.Pattern], NameTree.At(cursor))) Write(x.Reply, cursor, options.HasCode);
     }
 
-    private static void Write(ReplyWriter reply, in Place cursor, bool hasCode)
+    private static void Write(ReplyWriter reply, in TreeCursor cursor, bool hasCode)
     {
         var library = LibraryRecord.Read(cursor.Value);
         reply.Map(hasCode ? 4 : 3);
         reply.Bulk("library_name"u8);
-        reply.Bulk(Names.At(cursor));
+        reply.Bulk(NameTree.At(cursor));
         reply.Bulk("engine"u8);
         reply.Bulk("LUA"u8);
         reply.Bulk("functions"u8);

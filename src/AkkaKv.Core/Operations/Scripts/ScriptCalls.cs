@@ -70,7 +70,7 @@ internal sealed class ScriptCalls
         var arguments = new RequestArguments(_data, _ranges.AsSpan(0, call.Count));
         var command = Find(arguments);
         var work = 0L;
-        if (Context.Caller is { } caller) call.Work((long)length / 16 * caller.KeyPatterns);
+        if (Context.Caller is { } caller) call.Work((long)length / 16 * caller.KeyPatternCount);
         if (Validate(command, arguments) is { } error)
         {
             _reply.Error(error);
@@ -106,8 +106,8 @@ internal sealed class ScriptCalls
         var arguments = new RequestArguments(_data, _ranges.AsSpan(0, call.Count));
         if (Find(arguments) is not { } command || (command is ConnectionCommand && command.Is(CommandFlags.NoScript))) return null;
         if (Context.Caller is not { } caller) return true;
-        call.Work((long)length / 16 * caller.KeyPatterns);
-        return caller.Refusal(command, arguments) is null;
+        call.Work((long)length / 16 * caller.KeyPatternCount);
+        return caller.Authorize(command, arguments) is null;
     }
 
     /// <summary>Finds a command. One above the cluster's feature level is unknown on every server (rule R22).</summary>
@@ -120,7 +120,7 @@ internal sealed class ScriptCalls
         if (command.Is(CommandFlags.Internal | CommandFlags.Composed | CommandFlags.NoScript))
             return "ERR This Redis command is not allowed from script";
         if (!command.Accepts(arguments.Count)) return WrongNumberOfArguments;
-        if (Context.Caller is { } caller && caller.Refusal(command, arguments) is { } denial) return denial.ToError(caller.Name);
+        if (Context.Caller is { } caller && caller.Authorize(command, arguments) is { } denial) return denial.ToError(caller.Name);
         if (_onlyReads && command.Is(CommandFlags.Write | CommandFlags.PubSub))
             return "ERR Write commands are not allowed from read-only scripts.";
         if (command is not Operation operation) return ((ConnectionCommand)command).Validate(arguments);

@@ -12,7 +12,7 @@ internal sealed class ScriptContext
     /// <summary>The state to read outside the log, where <see cref="Databases"/> is null.</summary>
     public KeyValueState? State { get; set; }
 
-    public ChangeNotes? Events { get; set; }
+    public ChangeNotifier? Events { get; set; }
 
     public LogIndex Index { get; set; }
 

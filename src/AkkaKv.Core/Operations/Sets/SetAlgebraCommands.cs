@@ -92,7 +92,7 @@ file static class SetCombiner
         // An intersection only needs to iterate over the smallest set.
         if (operation == SetOperator.Intersection) Array.Sort(sets, static (left, right) => left.Count.CompareTo(right.Count));
         var work = operation == SetOperator.Union ? 0 : SetAlgebra.WorkOf(sets[0], sets.AsSpan(1));
-        for (var i = 0; i < sets.Length && operation == SetOperator.Union; i++) work += SetAlgebra.WorkOfMerge * sets[i].Count;
+        for (var i = 0; i < sets.Length && operation == SetOperator.Union; i++) work += SetAlgebra.MergeCost * sets[i].Count;
         if (operation == SetOperator.Union) work *= BitOperations.Log2((uint)Math.Max(1, sets.Length - 1)) + 1; // Sets merge in pairs.
         if (!x.TryChargeElements(work)) return false;
         result = operation == SetOperator.Union

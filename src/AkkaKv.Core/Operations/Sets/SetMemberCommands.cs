@@ -113,6 +113,6 @@ internal static class SetReplies
     {
         x.ChargeElements(set.Count);
         x.Reply.Set((int)set.Count);
-        x.Bulks(set.Elements.First, set.Count, Names.HashBytes);
+        x.Bulks(set.Elements.First, set.Count, NameTree.HashBytes);
     }
 }

@@ -55,7 +55,7 @@ internal sealed class SPop() : Operation(
         {
             if (number - position > ElementReplies.WorkOfLookup) (member, position) = (set.Elements.At(number), number);
             for (; position < number; position++) member.MoveNext();
-            x.Reply.Bulk(Names.At(member));
+            x.Reply.Bulk(NameTree.At(member));
         }
 
         x.Write(target, new SetValue(set.Elements.Without(chosen)), 1);

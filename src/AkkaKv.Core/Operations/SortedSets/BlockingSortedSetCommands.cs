@@ -29,13 +29,13 @@ internal abstract class BlockingSortedSetPopOperation(int code, string name, str
         {
             if (!x.TryLookupForWrite<SortedSetValue>(x[i], out var target, out var set)) return;
             if (set.IsEmpty) continue;
-            var range = new Stretch(0, set.Count).Limit(0, 1, isMax);
-            var cursor = set.Ranking.Order.At(range.Start);
+            var range = new RankRange(0, set.Count).Limit(0, 1, isMax);
+            var cursor = set.ScoreIndex.Order.At(range.Start);
             x.Event = isMax ? "zpopmax" : "zpopmin";
             if (!x.TryRemove(target, set, range)) return;
             x.Reply.Array(3);
             x.Reply.Bulk(x[i]);
-            x.Reply.Bulk(Ranking.NameAt(cursor));
+            x.Reply.Bulk(ScoreIndex.NameAt(cursor));
             x.Score(SortedSetValue.ScoreAt(cursor));
             return;
         }

@@ -31,24 +31,24 @@ internal static class RangeBounds
 
     /// <summary>Returns the rank range between two bounds, which is empty if they are invalid.</summary>
     /// <param name="isReversed">Whether rank bounds count from the highest score.</param>
-    public static Stretch Find(
+    public static RankRange Find(
         this SortedSetValue set, RangeKind kind, ReadOnlySpan<byte> min, ReadOnlySpan<byte> max, bool isReversed = false) => kind switch
         {
-            RangeKind.Lex => new Stretch(CountBefore(set, min, isEnd: false), CountBefore(set, max, isEnd: true)),
+            RangeKind.Lex => new RankRange(CountBefore(set, min, isEnd: false), CountBefore(set, max, isEnd: true)),
             RangeKind.Score when TryReadScore(min, out var from, out var excludesMin)
                 && TryReadScore(max, out var to, out var excludesMax) =>
-                new Stretch(set.CountBelow(from, orEqual: excludesMin), set.CountBelow(to, orEqual: !excludesMax)),
+                new RankRange(set.CountBelow(from, orEqual: excludesMin), set.CountBelow(to, orEqual: !excludesMax)),
             RangeKind.Rank when RespNumber.TryParse(min, out var first) && RespNumber.TryParse(max, out var last) =>
                 Between(first, last, set.Count, isReversed),
             _ => default,
         };
 
-    private static Stretch Between(long first, long last, long size, bool isReversed)
+    private static RankRange Between(long first, long last, long size, bool isReversed)
     {
         first = Math.Max(0, first < 0 ? first + size : first);
         last = Math.Min(size - 1, last < 0 ? last + size : last);
         if (first > last) return default;
-        return isReversed ? new Stretch(size - 1 - last, size - first) : new Stretch(first, last + 1);
+        return isReversed ? new RankRange(size - 1 - last, size - first) : new RankRange(first, last + 1);
     }
 
     private static long CountBefore(SortedSetValue set, ReadOnlySpan<byte> bound, bool isEnd) => bound[0] switch

@@ -51,7 +51,7 @@ internal struct RangeOptions
         return options;
     }
 
-    public readonly Stretch Find(SortedSetValue set, RequestArguments arguments)
+    public readonly RankRange Find(SortedSetValue set, RequestArguments arguments)
     {
         var range = set.Find(Kind, arguments[_min], arguments[_max], IsReversed);
         return Kind == RangeKind.Rank ? range : range.Limit(_offset, _count, IsReversed);

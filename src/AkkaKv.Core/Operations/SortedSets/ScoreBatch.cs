@@ -12,7 +12,7 @@ internal ref struct ScoreBatch
 {
     private static readonly KeyHash Hash = new(default);
 
-    private readonly RankingEdit? _edit;
+    private readonly ScoreIndexEdit? _edit;
     private readonly TreeWriter? _writer;
     private SortedSetValue _set;
 
@@ -22,7 +22,10 @@ internal ref struct ScoreBatch
     {
         _set = set;
         _writer = writer;
-        if (members.Count > step && AreDistinct(members, step)) _edit = new RankingEdit(set.Ranking, (members.Count + step - 1) / step);
+        if (members.Count > step && AreDistinct(members, step))
+        {
+            _edit = new ScoreIndexEdit(set.ScoreIndex, (members.Count + step - 1) / step);
+        }
     }
 
     /// <summary>The number of members added or updated.</summary>
@@ -34,7 +37,7 @@ internal ref struct ScoreBatch
     /// <summary>Sets a member's score if the options allow it; see <see cref="ZAddOptions.TryDecide"/>.</summary>
     public bool TryPut(ref Execution x, in ZAddOptions options, ReadOnlySpan<byte> member, ref double score, out bool isPut)
     {
-        var cursor = _set.Ranking.PlaceOf(member);
+        var cursor = _set.ScoreIndex.FindMember(member);
         if (!options.TryDecide(ref x, cursor, ref score, out isPut, out var isChange)) return false;
         if (!isChange) return true;
         Changes++;

@@ -39,8 +39,8 @@ internal abstract class SortedSetAlgebraOperation(int code, string name, string 
     {
         var options = Read(x.Arguments);
         if (!x.TryCombine(options, combination, out var members)) return;
-        var result = new SortedSetValue(Ranking.Of(members));
-        x.WriteMembers(result, new Stretch(0, result.Count), isReversed: false, options.HasScores);
+        var result = new SortedSetValue(ScoreIndex.Of(members));
+        x.WriteMembers(result, new RankRange(0, result.Count), isReversed: false, options.HasScores);
     }
 
     private SortedSetAlgebraOptions Read(RequestArguments arguments) =>
@@ -58,7 +58,7 @@ internal abstract class SortedSetAlgebraStoreOperation(int code, string name, st
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryCombine(Read(x.Arguments), combination, out var members)) return;
-        x.Replace(x.LookupForWrite(x[1]), new SortedSetValue(Ranking.Of(members)));
+        x.Replace(x.LookupForWrite(x[1]), new SortedSetValue(ScoreIndex.Of(members)));
         x.Reply.Integer(members.Count);
     }
 
@@ -129,6 +129,6 @@ file static class SortedSetCombiner
         if (combination == SortedSetOperator.Count) return SetAlgebra.WorkOf(first, others);
         if (combination != SortedSetOperator.Union) return SetAlgebra.WorkOf(first, others) + (WorkOfOrder * first.Count);
         var rounds = BitOperations.Log2((uint)sets.Length) + 1;
-        return sets.Sum(static set => set.Elements.Count) * ((SetAlgebra.WorkOfMerge * rounds) + WorkOfOrder);
+        return sets.Sum(static set => set.Elements.Count) * ((SetAlgebra.MergeCost * rounds) + WorkOfOrder);
     }
 }

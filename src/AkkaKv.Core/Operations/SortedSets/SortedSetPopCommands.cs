@@ -21,13 +21,13 @@ internal abstract class SortedSetPopOperation(int code, string name, string summ
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set)) return;
-        var range = new Stretch(0, set.Count).Limit(0, x.Count == 2 ? 1 : x.Integer(2), isMax);
+        var range = new RankRange(0, set.Count).Limit(0, x.Count == 2 ? 1 : x.Integer(2), isMax);
         if (!x.TryRemove(target, set, range)) return;
         if (x.Count == 2 && range.Count == 1)
         {
-            var cursor = set.Ranking.Order.At(range.Start);
+            var cursor = set.ScoreIndex.Order.At(range.Start);
             x.Reply.Array(2);
-            x.Reply.Bulk(Ranking.NameAt(cursor));
+            x.Reply.Bulk(ScoreIndex.NameAt(cursor));
             x.Score(SortedSetValue.ScoreAt(cursor));
         }
         else
@@ -68,7 +68,7 @@ internal abstract class SortedSetMultiPopOperation(int code, string syntax, stri
         {
             if (!x.TryLookupForWrite<SortedSetValue>(x[i], out var target, out var set)) return;
             if (set.IsEmpty) continue;
-            var range = new Stretch(0, set.Count).Limit(0, x.Count == end + 1 ? 1 : x.Integer(end + 2), isMax);
+            var range = new RankRange(0, set.Count).Limit(0, x.Count == end + 1 ? 1 : x.Integer(end + 2), isMax);
             x.Event = isMax ? "zpopmax" : "zpopmin";
             if (!x.TryRemove(target, set, range)) return;
             x.Reply.Array(2);
@@ -86,9 +86,9 @@ internal static class RankRangeRemoval
     /// <summary>
     /// Removes a rank range from a sorted set. Returns false after writing an error reply if that exceeds the command's budget.
     /// </summary>
-    public static bool TryRemove(this ref Execution x, scoped in Target target, SortedSetValue set, Stretch range)
+    public static bool TryRemove(this ref Execution x, scoped in WriteTarget target, SortedSetValue set, RankRange range)
     {
-        if (!x.TryChargeElements(range.WorkOfParting(set.Count))) return false;
+        if (!x.TryChargeElements(range.SplitCost(set.Count))) return false;
         if (range.Count > 0) x.Write(target, set.Without(range), 1);
         return true;
     }

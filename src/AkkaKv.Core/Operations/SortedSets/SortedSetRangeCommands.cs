@@ -37,7 +37,7 @@ internal abstract class SortedSetRangeOperation(int code, string syntax, string 
     internal sealed override long ElementsIn(RequestArguments arguments, CollectionItem collection)
     {
         if (collection.Type != ItemType.SortedSet) return 0;
-        var set = SortedSetValue.Of(collection.Elements, collection.Index, stamp: 0);
+        var set = SortedSetValue.Of(collection.Elements, collection.Index, timestamp: 0);
         return RangeOptions.Read(arguments, 2, kind, isReversed).Find(set, arguments).Count;
     }
 
@@ -60,8 +60,8 @@ internal sealed class ZRangeStore() : Operation(
     {
         if (!x.TryFind<SortedSetValue>(x[2], out var set)) return;
         var range = Read(x.Arguments).Find(set, x.Arguments);
-        if (!x.TryChargeElements(range.WorkOfParting(set.Count))) return;
-        x.Replace(x.LookupForWrite(x[1]), set.Part(range));
+        if (!x.TryChargeElements(range.SplitCost(set.Count))) return;
+        x.Replace(x.LookupForWrite(x[1]), set.Slice(range));
         x.Reply.Integer(range.Count);
     }
 

@@ -83,7 +83,7 @@ internal sealed class ZScan() : ElementScan<SortedSetValue>(
     "NOSCORES")
 {
     /// <summary>Writes the score as a bulk string, in RESP3 as well as RESP2.</summary>
-    protected override void WriteValue(ref Execution x, in Place position)
+    protected override void WriteValue(ref Execution x, in TreeCursor position)
     {
         Span<byte> text = stackalloc byte[RespDouble.CharsMax];
         x.Reply.Bulk(DoubleText.Format(SortedSetValue.ScoreOfElement(position), x.RulesLevel, text));
@@ -101,20 +101,20 @@ internal static class SortedSetReplies
     }
 
     /// <summary>Writes the score of the member at a cursor into the set's elements.</summary>
-    public static void WriteScoreAt(ref Execution x, in Place cursor) => x.Score(SortedSetValue.ScoreOfElement(cursor));
+    public static void WriteScoreAt(ref Execution x, in TreeCursor cursor) => x.Score(SortedSetValue.ScoreOfElement(cursor));
 
     /// <summary>Writes the members of a rank range in ascending or descending order.</summary>
     /// <param name="isNested">Whether each member and its score form their own array, even in RESP2.</param>
     public static void WriteMembers(
-        this ref Execution x, SortedSetValue set, Stretch range, bool isReversed, bool hasScores, bool isNested = false)
+        this ref Execution x, SortedSetValue set, RankRange range, bool isReversed, bool hasScores, bool isNested = false)
     {
         x.ChargeElements(range.Count);
         if (hasScores && !isNested) x.Reply.Pairs((int)range.Count);
         else x.Reply.Array((int)range.Count);
-        var cursor = set.Ranking.Order.At(isReversed ? range.End - 1 : range.Start);
+        var cursor = set.ScoreIndex.Order.At(isReversed ? range.End - 1 : range.Start);
         if (!isReversed && !hasScores && !isNested)
         {
-            x.Bulks(cursor, range.Count, Ranking.NumberBytes);
+            x.Bulks(cursor, range.Count, ScoreIndex.NumberBytes);
             return;
         }
 
@@ -122,7 +122,7 @@ internal static class SortedSetReplies
         {
             if (isNested) x.Reply.Array(2);
             else if (hasScores) x.Reply.Pair();
-            x.Reply.Bulk(Ranking.NameAt(cursor));
+            x.Reply.Bulk(ScoreIndex.NameAt(cursor));
             if (hasScores) x.Score(SortedSetValue.ScoreAt(cursor));
             if (isReversed) cursor.MovePrevious();
             else cursor.MoveNext();

@@ -67,7 +67,7 @@ internal sealed class ZIncrBy() : Operation(
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
         var score = FloatText.Read(x[2]);
-        var member = set.Ranking.PlaceOf(x[3]);
+        var member = set.ScoreIndex.FindMember(x[3]);
         if (!ZAddOptions.Increment.TryDecide(ref x, member, ref score, out _, out var isChange)) return;
         if (isChange) x.Write(target, set.Put(ref member, x[3], score, writer), 1);
         x.Score(score);
@@ -83,7 +83,7 @@ internal sealed class ZRem() : Operation(
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
         var before = set.Count;
-        var remaining = x.Count == 3 ? set.Remove(x[2], writer) : new SortedSetValue(set.Ranking.Remove(x.Arguments.From(2), 1));
+        var remaining = x.Count == 3 ? set.Remove(x[2], writer) : new SortedSetValue(set.ScoreIndex.Remove(x.Arguments.From(2), 1));
         x.Write(target, remaining, before - remaining.Count);
         x.Reply.Integer(before - remaining.Count);
     }
@@ -131,7 +131,7 @@ internal struct ZAddOptions
     /// <param name="isPut">Whether the options allow the write.</param>
     /// <param name="isChange">Whether the member is added or its score changes.</param>
     /// <returns>False after writing an error reply, if the resulting score is NaN.</returns>
-    public readonly bool TryDecide(ref Execution x, in Place member, ref double score, out bool isPut, out bool isChange)
+    public readonly bool TryDecide(ref Execution x, in TreeCursor member, ref double score, out bool isPut, out bool isChange)
     {
         var exists = member.IsFound;
         var old = exists ? SortedSetValue.ScoreOfElement(member) : 0;

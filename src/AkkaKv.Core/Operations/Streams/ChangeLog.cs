@@ -139,9 +139,9 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
         CultureInfo.InvariantCulture,
         $"GONE not all changes behind this id are in this server's log any more: it begins at {FirstId.Time}-0; read the data anew");
 
-    private static StreamId IdOf(Change change) => new((ulong)change.Index.Value, (ulong)change.Number);
+    private static StreamId IdOf(CommandPosition change) => new((ulong)change.Index.Value, (ulong)change.Number);
 
-    private void Collect(Entry entry, ReadOnlySpan<Run> idle, StreamId after, StreamId last, long countMax)
+    private void Collect(Entry entry, ReadOnlySpan<CommandRange> idle, StreamId after, StreamId last, long countMax)
     {
         if (entry.Kind == EntryKind.Barrier) return;
         var payload = KeyValueState.RequestsOf(entry);
@@ -169,7 +169,8 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
     }
 
     private void Collect(
-        Entry entry, ReadOnlyMemory<byte> payload, ReadOnlySpan<byte> command, ref int number, ref ReadOnlySpan<Run> idle, StreamId after,
+        Entry entry, ReadOnlyMemory<byte> payload, ReadOnlySpan<byte> command, ref int number, ref ReadOnlySpan<CommandRange> idle,
+        StreamId after,
         StreamId last, long countMax)
     {
         var id = new StreamId((ulong)entry.Index.Value, (ulong)number++);
@@ -177,7 +178,7 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
         var isIdle = !idle.IsEmpty && idle[0].Begin < number;
         if (isIdle || id <= after || id > last || IsEnough(countMax)) return;
         var offset = (int)Unsafe.ByteOffset(ref MemoryMarshal.GetReference(payload.Span), ref MemoryMarshal.GetReference(command));
-        _found.Add(new ChangeRecord(id, entry.Stamp, payload.Slice(offset, command.Length)));
+        _found.Add(new ChangeRecord(id, entry.Timestamp, payload.Slice(offset, command.Length)));
         _bytes += command.Length;
     }
 

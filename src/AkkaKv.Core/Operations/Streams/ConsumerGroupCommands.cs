@@ -18,20 +18,20 @@ internal sealed class XGroupCreate() : Operation(
     {
         GroupOptions.Read(x.Arguments, isCreate: true, out var options);
         if (!x.TryLookupForWrite<StreamValue>(x[2], out var target, out var stream)) return;
-        if (!stream.IsThere && !options.CreatesStream)
+        if (!stream.Exists && !options.CreatesStream)
         {
             x.Reply.Error(GroupLookup.NeedsStream);
             return;
         }
 
-        if (StreamGroup.TryFind(stream.Record.Groups, x[3], out _))
+        if (StreamGroup.TryFind(stream.Metadata.Groups, x[3], out _))
         {
             x.Reply.Error("BUSYGROUP Consumer Group name already exists");
             return;
         }
 
-        var last = x.Arguments.Is(4, "$"u8) ? stream.Record.Last : x.Id(4);
-        x.Write(target, stream.WithGroups(StreamGroup.Create(stream.Record.Groups, x[3], last, options.ReadOf(stream))), 2);
+        var last = x.Arguments.Is(4, "$"u8) ? stream.Metadata.Last : x.Id(4);
+        x.Write(target, stream.WithGroups(StreamGroup.Create(stream.Metadata.Groups, x[3], last, options.ReadOf(stream))), 2);
         x.Reply.Ok();
     }
 }
@@ -51,7 +51,7 @@ internal sealed class XGroupSetId() : Operation(
         GroupOptions.Read(x.Arguments, isCreate: false, out var options);
         if (!x.TryLookupGroupForWrite(out var target, out var stream, out var group)) return;
         IdRange.Read(x[4], "+"u8, out var range);
-        group = group with { Last = x.Arguments.Is(4, "$"u8) ? stream.Record.Last : range.First, Read = options.ReadOf(stream) };
+        group = group with { Last = x.Arguments.Is(4, "$"u8) ? stream.Metadata.Last : range.First, Read = options.ReadOf(stream) };
         x.Write(target, stream.WithGroups(group.Saved), 1);
         x.Reply.Ok();
     }
@@ -65,13 +65,13 @@ internal sealed class XGroupDestroy() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<StreamValue>(x[2], out var target, out var stream)) return;
-        if (!stream.IsThere)
+        if (!stream.Exists)
         {
             x.Reply.Error(GroupLookup.NeedsStream);
             return;
         }
 
-        var exists = StreamGroup.TryFind(stream.Record.Groups, x[3], out var group);
+        var exists = StreamGroup.TryFind(stream.Metadata.Groups, x[3], out var group);
         if (exists) x.Write(target, stream.WithGroups(group.Destroyed()), 2);
         x.Reply.Integer(exists ? 1 : 0);
     }
@@ -110,7 +110,7 @@ internal sealed class XGroupDelConsumer() : Operation(
 internal readonly record struct GroupOptions(bool CreatesStream, long EntriesRead)
 {
     /// <summary>Returns the group's entries-read counter, capped at the number of entries ever added, or -1 if it is unknown.</summary>
-    public long ReadOf(StreamValue stream) => Math.Min(EntriesRead, stream.Record.Added);
+    public long ReadOf(StreamValue stream) => Math.Min(EntriesRead, stream.Metadata.Added);
 
     public static string? Read(RequestArguments arguments, bool isCreate, out GroupOptions options)
     {
@@ -145,12 +145,13 @@ internal static class GroupLookup
         + "empty stream automatically.";
 
     /// <summary>Looks up the group of an XGROUP subcommand for writing. Returns false after writing an error reply.</summary>
-    public static bool TryLookupGroupForWrite(this scoped ref Execution x, out Target target, out StreamValue stream, out StreamGroup group)
+    public static bool TryLookupGroupForWrite(
+        this scoped ref Execution x, out WriteTarget target, out StreamValue stream, out StreamGroup group)
     {
         group = default;
         if (!x.TryLookupForWrite(x[2], out target, out stream)) return false;
-        if (stream.IsThere && StreamGroup.TryFind(stream.Record.Groups, x[3], out group)) return true;
-        x.Reply.Error(stream.IsThere ? NoSuchGroup(x[3], x[2]) : NeedsStream);
+        if (stream.Exists && StreamGroup.TryFind(stream.Metadata.Groups, x[3], out group)) return true;
+        x.Reply.Error(stream.Exists ? NoSuchGroup(x[3], x[2]) : NeedsStream);
         return false;
     }
 
@@ -159,7 +160,7 @@ internal static class GroupLookup
     /// <param name="name">The argument index of the group name.</param>
     /// <param name="errorSuffix">Text to append to the error.</param>
     public static bool TryLookupGroupForWrite(
-        this scoped ref Execution x, int key, int name, out Target target, out StreamValue stream, out StreamGroup group,
+        this scoped ref Execution x, int key, int name, out WriteTarget target, out StreamValue stream, out StreamGroup group,
         string errorSuffix = "")
     {
         group = default;
@@ -170,7 +171,7 @@ internal static class GroupLookup
     public static bool TryFindGroup(
         this ref Execution x, in StreamValue stream, int key, int name, out StreamGroup group, string errorSuffix = "")
     {
-        if (StreamGroup.TryFind(stream.Record.Groups, x[name], out group)) return true;
+        if (StreamGroup.TryFind(stream.Metadata.Groups, x[name], out group)) return true;
         x.Reply.Error($"NOGROUP No such key '{Text(x[key])}' or consumer group '{Text(x[name])}'{errorSuffix}");
         return false;
     }
@@ -187,7 +188,7 @@ internal static class GroupLookup
     /// <param name="elements">The number of elements written or removed.</param>
     /// <param name="hasNewConsumer">Whether a consumer was created, the only such change for which Redis sends a notification.</param>
     public static void WriteGroup(
-        this ref Execution x, scoped in Target target, StreamValue stream, in StreamGroup group, long elements, bool hasNewConsumer)
+        this ref Execution x, scoped in WriteTarget target, StreamValue stream, in StreamGroup group, long elements, bool hasNewConsumer)
     {
         x.Write(target, stream.WithGroups(group.Saved), elements);
         if (!hasNewConsumer) return;

@@ -34,7 +34,7 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
     {
         if (after == StreamId.Max) return;
         using var edit = EditOf(group, Math.Min(group.CountOf(consumer.Number), countMax));
-        var cursor = default(Place);
+        var cursor = default(TreeCursor);
         foreach (var (id, entry) in group.ListPending(after.Next, consumer.Number))
         {
             stream.Find(id, ref cursor);
@@ -66,7 +66,7 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
     public void Claim(ref StreamGroup group, long idleMin, long countMax, long now, ref DeliveryBudget budget)
     {
         var idle = FindIdle(group, idleMin, now, ref budget);
-        var cursor = default(Place);
+        var cursor = default(TreeCursor);
         using var edit = EditOf(group, Math.Min(idle.Count, countMax));
         foreach (var (id, entry) in idle)
         {
@@ -91,7 +91,7 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
     public void WriteTo(ReplyWriter reply)
     {
         reply.Array(Count);
-        var cursor = default(Place);
+        var cursor = default(TreeCursor);
         foreach (var (id, idle, deliveries) in _entries)
         {
             stream.Find(id, ref cursor);
@@ -130,7 +130,7 @@ internal struct DeliveryBudget
     /// <summary>
     /// Charges for delivering one entry, which may overdraw the byte limit. Returns false if the budget is already exhausted.
     /// </summary>
-    public bool TryTake(in Place cursor)
+    public bool TryTake(in TreeCursor cursor)
     {
         if (_entries <= 0 || _bytes <= 0) return false;
         _entries--;

@@ -124,11 +124,11 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
 
     private bool TryReadRecord(out StreamValue stream)
     {
-        stream = new StreamValue(_entries.Complete(), StreamRecord.None);
+        stream = new StreamValue(_entries.Complete(), StreamMetadata.None);
         if (!TryReadCount(out var count) || count != stream.Count || !TryReadId(out var last)) return false;
         var (deleted, added) = (StreamId.Zero, count);
         if (type != DumpType.UncountedStream && !(TryReadId(out _) && TryReadId(out deleted) && TryReadCount(out added))) return false;
-        stream = stream with { Record = new StreamRecord(last, deleted, added, default) };
+        stream = stream with { Metadata = new StreamMetadata(last, deleted, added, default) };
         return last >= _last && last >= deleted && added >= count;
     }
 
@@ -141,7 +141,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
             var read = type == DumpType.UncountedStream ? stream.AddedUpTo(last) : -1;
             if (type != DumpType.UncountedStream && !TryReadNumber(out read)) return false;
             if (read < -1 || StreamGroup.TryFind(groups, name, out _) || !TryCharge(WorkOfName)) return false;
-            groups = StreamGroup.Create(groups, name, last, Math.Min(read, stream.Record.Added));
+            groups = StreamGroup.Create(groups, name, last, Math.Min(read, stream.Metadata.Added));
             StreamGroup.TryFind(groups, name, out var group);
             if (!TryReadPending(out var ids, out var pending) || !TryReadConsumers(ref group, ids, pending)) return false;
             groups = group.All;

@@ -29,7 +29,7 @@ internal static class EntryFields
     public static void WriteId(this ReplyWriter reply, StreamId id) => reply.Bulk(id.Format(stackalloc byte[StreamId.TextMax]));
 
     /// <summary>Writes the entry at a cursor.</summary>
-    public static void WriteEntry(this ReplyWriter reply, in Place cursor)
+    public static void WriteEntry(this ReplyWriter reply, in TreeCursor cursor)
     {
         reply.Array(2);
         reply.WriteId(StreamValue.IdAt(cursor));
@@ -37,7 +37,7 @@ internal static class EntryFields
     }
 
     /// <summary>Writes the fields of an entry, or a null array if it has been deleted.</summary>
-    public static void WriteFields(this ReplyWriter reply, in Place cursor)
+    public static void WriteFields(this ReplyWriter reply, in TreeCursor cursor)
     {
         if (!cursor.IsFound)
         {
@@ -52,7 +52,7 @@ internal static class EntryFields
     }
 
     /// <summary>Writes <paramref name="count"/> entries, starting at a cursor and moving forwards or backwards.</summary>
-    public static void WriteEntries(this ref Execution x, Place cursor, long count, bool isReverse = false)
+    public static void WriteEntries(this ref Execution x, TreeCursor cursor, long count, bool isReverse = false)
     {
         x.Reply.Array((int)count);
         for (; count > 0 && !x.IsOverBudget; count--)

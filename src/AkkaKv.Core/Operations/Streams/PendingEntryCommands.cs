@@ -22,7 +22,7 @@ internal sealed class XAck() : Operation(
     {
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         var acknowledged = 0L;
-        if (StreamGroup.TryFind(stream.Record.Groups, x[2], out var group))
+        if (StreamGroup.TryFind(stream.Metadata.Groups, x[2], out var group))
         {
             using var edit = new PendingEdit(group, x.Count - 3);
             for (var i = 3; i < x.Count; i++)

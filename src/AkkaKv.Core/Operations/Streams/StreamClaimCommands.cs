@@ -154,7 +154,7 @@ internal sealed class XAutoClaim() : ClaimOperation(
         var (claimed, deleted, budget) = (new List<StreamId>(), new List<StreamId>(), DeliveryBudget.Full);
         var (next, scansLeft) = (StreamId.Zero, ScansPerClaim * Math.Min(options.Count, Limits.DeliveriesMax));
         using var edit = new PendingEdit(group, Math.Min(group.PendingCount, Math.Min(options.Count, Limits.DeliveriesMax)));
-        var cursor = default(Place);
+        var cursor = default(TreeCursor);
         foreach (var (id, entry) in group.ListPending(options.First))
         {
             stream.Find(id, ref cursor);
@@ -227,7 +227,7 @@ internal abstract class ClaimOperation(int code, string syntax, string summary) 
     protected static void WriteEntries(ReplyWriter reply, StreamValue stream, List<StreamId> ids, bool isJustId)
     {
         reply.Array(ids.Count);
-        var cursor = default(Place);
+        var cursor = default(TreeCursor);
         foreach (var id in ids)
         {
             if (!isJustId) stream.Find(id, ref cursor);

@@ -38,7 +38,7 @@ internal sealed class XDelEx() : StreamDeleteOperation(
         var cursor = stream.Find(id);
         if (references == ReferencePolicy.Acked && IsReferenced(x, stream, id)) return 2;
         if (cursor.IsFound) stream = stream.Delete(cursor);
-        if (references == ReferencePolicy.Delete) stream = stream.Forget(id);
+        if (references == ReferencePolicy.Delete) stream = stream.RemovePending(id);
         written++;
         return cursor.IsFound ? 1 : -1;
     }
@@ -53,13 +53,13 @@ internal sealed class XAckDel() : StreamDeleteOperation(
 {
     protected override int Delete(ref StreamValue stream, ref long written, in Execution x, StreamId id, ReferencePolicy references)
     {
-        if (!StreamGroup.TryFind(stream.Record.Groups, x[2], out var group) || !group.TryFindPending(id, out var entry)) return -1;
+        if (!StreamGroup.TryFind(stream.Metadata.Groups, x[2], out var group) || !group.TryFindPending(id, out var entry)) return -1;
         stream = stream.WithGroups(group.Remove(id, entry).All);
         written += 3;
         var cursor = stream.Find(id);
         if (references == ReferencePolicy.Acked && IsReferenced(x, stream, id)) return 2;
         if (cursor.IsFound) stream = stream.Delete(cursor);
-        if (references == ReferencePolicy.Delete) stream = stream.Forget(id);
+        if (references == ReferencePolicy.Delete) stream = stream.RemovePending(id);
         return 1;
     }
 }
@@ -78,12 +78,12 @@ internal abstract class StreamDeleteOperation(int code, string syntax, int optio
     {
         Read(x.Arguments, out var references, out var first, out var count);
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
-        var groups = references == ReferencePolicy.Keep ? 1 : 1 + StreamGroup.CountIn(stream.Record.Groups);
+        var groups = references == ReferencePolicy.Keep ? 1 : 1 + StreamGroup.CountIn(stream.Metadata.Groups);
         if (!x.TryChargeElements(ElementReplies.WorkOfLookup * groups * count)) return;
         var written = 0L;
         x.Reply.Array(count);
         for (var i = first; i < first + count; i++)
-            x.Reply.Integer(stream.IsThere ? Delete(ref stream, ref written, x, x.Id(i), references) : -1);
+            x.Reply.Integer(stream.Exists ? Delete(ref stream, ref written, x, x.Id(i), references) : -1);
         x.Write(target, stream, written);
     }
 

@@ -29,12 +29,12 @@ internal static class StreamDump
         writer.WriteNumber(count);
         writer.WriteBytes(nodes.Written);
         writer.WriteNumber(stream.Count);
-        writer.WriteId(stream.Record.Last);
+        writer.WriteId(stream.Metadata.Last);
         writer.WriteId(stream.FirstId);
-        writer.WriteId(stream.Record.Deleted);
-        writer.WriteNumber(stream.Record.Added);
-        writer.WriteNumber(StreamGroup.CountIn(stream.Record.Groups));
-        foreach (var group in StreamGroup.In(stream.Record.Groups))
+        writer.WriteId(stream.Metadata.Deleted);
+        writer.WriteNumber(stream.Metadata.Added);
+        writer.WriteNumber(StreamGroup.CountIn(stream.Metadata.Groups));
+        foreach (var group in StreamGroup.In(stream.Metadata.Groups))
         {
             if (x.WouldExceedBudget(writer.Length)) break;
             WriteGroup(ref x, writer, group);
@@ -44,7 +44,7 @@ internal static class StreamDump
     }
 
     /// <summary>Packs one node starting at the cursor, and advances the cursor past it.</summary>
-    private static void AddNode(ListPackWriter pack, ref Place cursor)
+    private static void AddNode(ListPackWriter pack, ref TreeCursor cursor)
     {
         var first = StreamValue.IdAt(cursor);
         var names = cursor.Value;

@@ -23,19 +23,19 @@ internal sealed class XAdd() : Operation(
     {
         var options = TrimOptions.Read(x.Arguments, isAdd: true);
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream, out var writer)) return;
-        if (options.NeedsStream && !stream.IsThere)
+        if (options.NeedsStream && !stream.Exists)
         {
             x.Reply.Null();
             return;
         }
 
-        if (stream.Record.Last == StreamId.Max)
+        if (stream.Metadata.Last == StreamId.Max)
         {
             x.Reply.Error("ERR The stream has exhausted the last possible ID, unable to add more items");
             return;
         }
 
-        if (!TryChooseId(x[options.End], stream.Record.Last, (ulong)x.Now, out var id))
+        if (!TryChooseId(x[options.End], stream.Metadata.Last, (ulong)x.Now, out var id))
         {
             x.Reply.Error("ERR The ID specified in XADD is equal or smaller than the target stream top item");
             return;
@@ -100,7 +100,7 @@ internal sealed class XDel() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
-        var last = stream.Record.Deleted;
+        var last = stream.Metadata.Deleted;
         using var edit = new TreeEdit(x.Count - 2);
         for (var i = 2; i < x.Count; i++)
         {
@@ -110,7 +110,7 @@ internal sealed class XDel() : Operation(
             if (x.Id(i) > last) last = x.Id(i);
         }
 
-        var remaining = new StreamValue(edit.ApplyTo(stream.Elements), stream.Record with { Deleted = last });
+        var remaining = new StreamValue(edit.ApplyTo(stream.Elements), stream.Metadata with { Deleted = last });
         var deleted = stream.Count - remaining.Count;
         x.Write(target, remaining, deleted);
         x.Reply.Integer(deleted);
@@ -139,8 +139,8 @@ internal sealed class XSetId() : Operation(
     {
         XSetIdOptions.Read(x.Arguments, out var options);
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
-        var error = !stream.IsThere ? Errors.NoSuchKey
-            : options.Last < stream.Record.Deleted ? "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id"
+        var error = !stream.Exists ? Errors.NoSuchKey
+            : options.Last < stream.Metadata.Deleted ? "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id"
             : options.Last < stream.LastId ? "ERR The ID specified in XSETID is smaller than the target stream top item"
             : options.Added < stream.Count ? "ERR The entries_added specified in XSETID is smaller than the target stream length"
             : null;
@@ -150,13 +150,13 @@ internal sealed class XSetId() : Operation(
             return;
         }
 
-        var record = stream.Record with
+        var record = stream.Metadata with
         {
             Last = options.Last,
-            Added = options.Added ?? stream.Record.Added,
-            Deleted = options.Deleted == StreamId.Zero ? stream.Record.Deleted : options.Deleted,
+            Added = options.Added ?? stream.Metadata.Added,
+            Deleted = options.Deleted == StreamId.Zero ? stream.Metadata.Deleted : options.Deleted,
         };
-        x.Write(target, stream with { Record = record }, 1);
+        x.Write(target, stream with { Metadata = record }, 1);
         x.Reply.Ok();
     }
 

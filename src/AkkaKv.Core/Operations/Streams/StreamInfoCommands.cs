@@ -46,9 +46,9 @@ internal sealed class XInfoStream() : Operation(
         var nodes = (stream.Count + EntriesOfNode - 1) / EntriesOfNode;
         x.Reply.WriteField("radix-tree-keys"u8, nodes);
         x.Reply.WriteField("radix-tree-nodes"u8, nodes + 1);
-        x.Reply.WriteField("last-generated-id"u8, stream.Record.Last);
-        x.Reply.WriteField("max-deleted-entry-id"u8, stream.Record.Deleted);
-        x.Reply.WriteField("entries-added"u8, stream.Record.Added);
+        x.Reply.WriteField("last-generated-id"u8, stream.Metadata.Last);
+        x.Reply.WriteField("max-deleted-entry-id"u8, stream.Metadata.Deleted);
+        x.Reply.WriteField("entries-added"u8, stream.Metadata.Added);
         x.Reply.WriteField("recorded-first-entry-id"u8, stream.FirstId);
         if (isFull)
         {
@@ -59,7 +59,7 @@ internal sealed class XInfoStream() : Operation(
             return;
         }
 
-        x.Reply.WriteField("groups"u8, StreamGroup.CountIn(stream.Record.Groups));
+        x.Reply.WriteField("groups"u8, StreamGroup.CountIn(stream.Metadata.Groups));
         x.Reply.Bulk("first-entry"u8);
         WriteEntry(x.Reply, stream, 0);
         x.Reply.Bulk("last-entry"u8);
@@ -75,8 +75,8 @@ internal sealed class XInfoStream() : Operation(
     private static void WriteGroups(ref Execution x, StreamValue stream, long countMax)
     {
         x.Reply.Bulk("groups"u8);
-        x.Reply.Array((int)StreamGroup.CountIn(stream.Record.Groups));
-        foreach (var group in StreamGroup.In(stream.Record.Groups))
+        x.Reply.Array((int)StreamGroup.CountIn(stream.Metadata.Groups));
+        foreach (var group in StreamGroup.In(stream.Metadata.Groups))
         {
             if (x.IsOverBudget) return;
             x.ChargeElements(ElementReplies.WorkOfLookup);
@@ -129,8 +129,8 @@ internal sealed class XInfoGroups() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryFindStream(out var stream)) return;
-        x.Reply.Array((int)StreamGroup.CountIn(stream.Record.Groups));
-        foreach (var group in StreamGroup.In(stream.Record.Groups))
+        x.Reply.Array((int)StreamGroup.CountIn(stream.Metadata.Groups));
+        foreach (var group in StreamGroup.In(stream.Metadata.Groups))
         {
             if (x.IsOverBudget) return;
             x.ChargeElements(ElementReplies.WorkOfLookup);
@@ -151,7 +151,7 @@ internal sealed class XInfoConsumers() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryFindStream(out var stream)) return;
-        if (!StreamGroup.TryFind(stream.Record.Groups, x[3], out var group))
+        if (!StreamGroup.TryFind(stream.Metadata.Groups, x[3], out var group))
         {
             x.Reply.Error(GroupLookup.NoSuchGroup(x[3], x[2]));
             return;
@@ -178,8 +178,8 @@ file static class StreamInfoReplies
     public static bool TryFindStream(this ref Execution x, out StreamValue stream)
     {
         if (!x.TryFind(x[2], out stream)) return false;
-        if (!stream.IsThere) x.Reply.Error(Errors.NoSuchKey);
-        return stream.IsThere;
+        if (!stream.Exists) x.Reply.Error(Errors.NoSuchKey);
+        return stream.Exists;
     }
 
     public static void WriteField(this ReplyWriter reply, ReadOnlySpan<byte> name, long value)

@@ -39,13 +39,13 @@ internal abstract class StreamRangeOperation(int code, string syntax, string sum
     }
 
     internal sealed override long ElementsIn(RequestArguments arguments, CollectionItem collection) =>
-        collection.Type == ItemType.Stream ? Find(arguments, StreamValue.Of(collection.Elements, collection.Index, stamp: 0)).Count : 0;
+        collection.Type == ItemType.Stream ? Find(arguments, StreamValue.Of(collection.Elements, collection.Index, timestamp: 0)).Count : 0;
 
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryFind<StreamValue>(x[1], out var stream)) return;
         var (first, count) = Find(x.Arguments, stream);
-        if (stream.IsThere && count < 0) x.Reply.NullArray();
+        if (stream.Exists && count < 0) x.Reply.NullArray();
         else x.WriteEntries(stream.Elements.At(first), Math.Max(0, count), isReverse);
     }
 

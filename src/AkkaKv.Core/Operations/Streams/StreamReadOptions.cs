@@ -44,7 +44,7 @@ internal struct StreamReadOptions
 
     /// <summary>Returns the stream in an item, or null if the item is missing or has another type.</summary>
     public static StreamValue? StreamIn(Item? item) =>
-        item is CollectionItem { Type: ItemType.Stream } stream ? StreamValue.Of(stream.Elements, stream.Index, stamp: 0) : null;
+        item is CollectionItem { Type: ItemType.Stream } stream ? StreamValue.Of(stream.Elements, stream.Index, timestamp: 0) : null;
 
     public static string? Check(RequestArguments arguments, bool isGroupRead, out StreamReadOptions options) =>
         Parse(arguments, isGroupRead, out options) ?? options.CheckStreams(arguments, isGroupRead);

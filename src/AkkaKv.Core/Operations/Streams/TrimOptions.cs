@@ -86,13 +86,13 @@ internal struct TrimOptions
     private static StreamValue RemoveReferences(ref Execution x, StreamValue stream, long count)
     {
         var (first, last) = (stream.FirstId, StreamValue.IdAt(stream.Elements.At(count - 1)));
-        var groups = stream.Record.Groups;
+        var groups = stream.Metadata.Groups;
         foreach (var group in StreamGroup.In(groups))
         {
             // One range removal is much cheaper than many single ones, and few of the entries in the range have been deleted.
             var remaining = (group with { All = groups }).RemovePending(first, last);
             if (remaining.TryFindPending(last, out var lastEntry)) remaining = remaining.Remove(last, lastEntry);
-            var cursor = default(Place);
+            var cursor = default(TreeCursor);
             foreach (var (id, entry) in group.ListPending(first))
             {
                 if (id >= last) break;
@@ -111,7 +111,7 @@ internal struct TrimOptions
     private readonly long RemoveUnreferenced(ref Execution x, ref StreamValue stream, long count)
     {
         var scansLeft = _first is null ? stream.Count : count;
-        scansLeft = Math.Min(scansLeft, Limits.DeliveriesMax / (1 + StreamGroup.CountIn(stream.Record.Groups)));
+        scansLeft = Math.Min(scansLeft, Limits.DeliveriesMax / (1 + StreamGroup.CountIn(stream.Metadata.Groups)));
         x.ChargeElements(ElementReplies.WorkOfLookup * scansLeft);
         var removed = 0;
         for (var cursor = stream.Elements.First; cursor.IsFound && removed < count && scansLeft-- > 0; cursor.MoveNext())

@@ -60,7 +60,7 @@ internal sealed class XRead() : Operation(
             var isSymbolic = i >= ids && (IsNow(arguments[i]) || IsLast(arguments[i]));
             var stream = isSymbolic ? StreamReadOptions.StreamIn(state.Find(arguments[i - (arguments.Count - ids)], database)) : null;
             var stays = !isSymbolic || (IsLast(arguments[i]) && stream?.Count > 0);
-            resolved.Add(stays ? arguments[i] : (stream?.Record ?? StreamRecord.None).Last.Format(text));
+            resolved.Add(stays ? arguments[i] : (stream?.Metadata ?? StreamMetadata.None).Last.Format(text));
         }
 
         return resolved;

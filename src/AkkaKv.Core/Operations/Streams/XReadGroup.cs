@@ -51,7 +51,7 @@ internal sealed class XReadGroup() : Operation(
     {
         if (StreamReadOptions.StreamIn(item) is not { } stream) return long.MaxValue;
         var options = StreamReadOptions.Of(arguments, isGroupRead: true);
-        if (!StreamGroup.TryFind(stream.Record.Groups, arguments[options.Group], out var group)) return long.MaxValue;
+        if (!StreamGroup.TryFind(stream.Metadata.Groups, arguments[options.Group], out var group)) return long.MaxValue;
         if (!group.TryFindConsumer(arguments[options.Group + 1], out _)) return long.MaxValue;
         return stream.CountAfter(group.Last) + (options.Claim is null ? 0 : group.PendingCount);
     }

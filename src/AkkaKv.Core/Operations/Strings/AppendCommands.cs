@@ -36,7 +36,7 @@ internal sealed class SetRange() : Operation(
 file static class StringPatch
 {
     /// <summary>Writes <paramref name="bytes"/> into a string at <paramref name="offset"/>, and replies with the new length.</summary>
-    public static void Overwrite(this ref Execution x, in Target target, long offset, ReadOnlySpan<byte> bytes)
+    public static void Overwrite(this ref Execution x, in WriteTarget target, long offset, ReadOnlySpan<byte> bytes)
     {
         if (offset > x.ValueBytesMax - bytes.Length)
         {

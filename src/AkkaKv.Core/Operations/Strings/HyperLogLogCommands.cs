@@ -40,7 +40,7 @@ internal sealed class PfAdd() : Operation(
     }
 
     /// <summary>Adds the elements to a dense value. Most elements change no register, so the key is only modified once one does.</summary>
-    private static bool AddToDense(ref Execution x, scoped in Target target, scoped ReadOnlySpan<byte> value)
+    private static bool AddToDense(ref Execution x, scoped in WriteTarget target, scoped ReadOnlySpan<byte> value)
     {
         Span<byte> changed = default;
         for (var i = 2; i < x.Count; i++)

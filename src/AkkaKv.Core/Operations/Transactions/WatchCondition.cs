@@ -29,8 +29,8 @@ public readonly record struct WatchCondition(long Version, LogIndex? UnchangedUp
         var version = item?.Version.Value ?? Transaction.Absent;
         if (level < FeatureLevel.V3) return new WatchCondition(version);
         if (item is not CollectionItem { Times: { } times }) return new WatchCondition(version, applied);
-        var next = times.Times.From((ulong)times.Stamp + 1);
-        return new WatchCondition(version, applied, next.IsFound ? (long)Ranking.NumberAt(next) : Item.NoExpiry);
+        var next = times.Times.From((ulong)times.Timestamp + 1);
+        return new WatchCondition(version, applied, next.IsFound ? (long)ScoreIndex.NumberAt(next) : Item.NoExpiry);
     }
 
     internal static bool TryParse(ReadOnlySpan<byte> text, out WatchCondition condition)

@@ -14,11 +14,11 @@ internal struct Child
     /// <summary>As much of that key as tells it from the one in front; null if <see cref="_order"/> does.</summary>
     private readonly byte[]? _key;
 
-    private Child(object node, long count, long made, ulong order, byte[]? key)
+    private Child(object node, long count, long generation, ulong order, byte[]? key)
     {
         Node = node;
         Count = count;
-        Made = made;
+        Generation = generation;
         _order = order;
         _key = key;
     }
@@ -30,7 +30,7 @@ internal struct Child
     public long Count { get; private set; }
 
     /// <summary>The moment in which the <see cref="TreeWriter"/> made the page or the node; 0 if somebody else did.</summary>
-    public long Made { get; private set; }
+    public long Generation { get; private set; }
 
     public static Child Of(byte[] page) => Of(page, Page.Count(page));
 
@@ -40,7 +40,7 @@ internal struct Child
     public static Child Of(Child[] children) => new(children, Sum(children), 0, 0, null);
 
     /// <summary>The children of a node; null for a page, or for nothing. Unlike <c>as</c> it is no call into the runtime.</summary>
-    public static Child[]? Below(object? node) => node is not null && node.GetType() == typeof(Child[]) ? (Child[])node : null;
+    public static Child[]? ChildrenOf(object? node) => node is not null && node.GetType() == typeof(Child[]) ? (Child[])node : null;
 
     /// <summary>Elements below all of them.</summary>
     public static long Sum(ReadOnlySpan<Child> children)
@@ -82,28 +82,28 @@ internal struct Child
     {
         if (key.Length >= sizeof(ulong)) return BinaryPrimitives.ReadUInt64BigEndian(key);
         var order = 0UL;
-        foreach (var octet in key) order = (order << 8) | octet;
+        foreach (var keyByte in key) order = (order << 8) | keyByte;
         return key.IsEmpty ? 0 : order << (8 * (sizeof(ulong) - key.Length));
     }
 
     /// <summary>The same child with a copy of what is below it.</summary>
-    public readonly Child With(object copy) => new(copy, Count, Made, _order, _key);
+    public readonly Child With(object copy) => new(copy, Count, Generation, _order, _key);
 
     /// <summary>Takes a copy that nobody else has in place of what is below it.</summary>
-    public void Own(object copy, long made) => (Node, Made) = (copy, made);
+    public void ReplaceNode(object copy, long generation) => (Node, Generation) = (copy, generation);
 
     /// <summary>There are so many elements more below it, or fewer.</summary>
     public void Grow(long elements) => Count += elements;
 
     /// <summary>The same child where another one stood.</summary>
-    public readonly Child At(in Child other) => new(Node, Count, Made, other._order, other._key);
+    public readonly Child At(in Child other) => new(Node, Count, Generation, other._order, other._key);
 
     /// <summary>The same child between two keys: it begins behind the left one, and not behind the right one.</summary>
     public readonly Child Between(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
         var order = OrderOf(right);
-        var isClear = OrderOf(left) < order || right.IsEmpty;
-        return new Child(Node, Count, Made, order, isClear ? null : right[..(left.CommonPrefixLength(right) + 1)].ToArray());
+        var prefixSuffices = OrderOf(left) < order || right.IsEmpty;
+        return new Child(Node, Count, Generation, order, prefixSuffices ? null : right[..(left.CommonPrefixLength(right) + 1)].ToArray());
     }
 
     /// <summary>True if a key belongs here or further on.</summary>

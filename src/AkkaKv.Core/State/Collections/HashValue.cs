@@ -8,47 +8,47 @@ namespace AkkaKv.Core.State.Collections;
 /// </summary>
 /// <param name="Elements">The fields and their values, those included that are gone and still to be removed.</param>
 /// <param name="Times">When fields expire; not all of them do.</param>
-/// <param name="Stamp">The time at which one looks.</param>
-internal readonly record struct HashValue(Tree Elements, Ranking Times, long Stamp) : ICollectionValue<HashValue>
+/// <param name="Timestamp">The time at which one looks.</param>
+internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long Timestamp) : ICollectionValue<HashValue>
 {
     public static ItemType Type => ItemType.Hash;
 
-    public Names Fields => new(Elements);
+    public NameTree Fields => new(Elements);
 
-    public long Count => Elements.Count - Gone;
+    public long Count => Elements.Count - ExpiredCount;
 
     public bool IsEmpty => Elements.IsEmpty || (!Times.IsEmpty && Count == 0);
 
-    public ICollectionIndex? Index => Times.IsEmpty ? null : new FieldTimes(Times, Elements.Count);
+    public ICollectionIndex? Index => Times.IsEmpty ? null : new FieldExpiryIndex(Times, Elements.Count);
 
-    private long Gone => Times.IsEmpty ? 0 : Times.From((ulong)Stamp + 1).Index;
+    private long ExpiredCount => Times.IsEmpty ? 0 : Times.From((ulong)Timestamp + 1).Index;
 
-    public static HashValue Of(Tree elements, ICollectionIndex? index, long stamp) =>
-        index is FieldTimes times
-            ? new HashValue(elements, times.Times, Math.Max(stamp, times.Stamp))
-            : new HashValue(elements, default, stamp);
+    public static HashValue Of(Tree elements, ICollectionIndex? index, long timestamp) =>
+        index is FieldExpiryIndex times
+            ? new HashValue(elements, times.Times, Math.Max(timestamp, times.Timestamp))
+            : new HashValue(elements, default, timestamp);
 
     /// <summary>Where a field stands; a place without an element when it is not there.</summary>
-    public Place Find(ReadOnlySpan<byte> field)
+    public TreeCursor Find(ReadOnlySpan<byte> field)
     {
-        var place = Fields.Find(field);
-        return IsHere(place) ? place : default;
+        var cursor = Fields.Find(field);
+        return IsLive(cursor) ? cursor : default;
     }
 
     /// <summary>The places in <see cref="Elements"/> of the fields that are there; null when all of them are.</summary>
-    public long[]? PlacesHere()
+    public long[]? FindLiveIndexes()
     {
-        if (Gone == 0) return null;
-        var (places, found) = (new long[Count], 0);
-        for (var fields = Walk(); fields.IsFound; fields.MoveNext()) places[found++] = fields.Index;
-        return places;
+        if (ExpiredCount == 0) return null;
+        var (indexes, found) = (new long[Count], 0);
+        for (var fields = EnumerateFields(); fields.IsFound; fields.MoveNext()) indexes[found++] = fields.Index;
+        return indexes;
     }
 
     /// <summary>Begins with the first field.</summary>
-    public FieldWalk Walk() => new(this);
+    public FieldCursor EnumerateFields() => new(this);
 
     /// <summary>True if a field stands at a place, and is not gone.</summary>
-    public bool IsHere(in Place place) => place.IsFound && (Times.IsEmpty || ExpiryOf(Names.At(place)) > Stamp);
+    public bool IsLive(in TreeCursor cursor) => cursor.IsFound && (Times.IsEmpty || ExpiryOf(NameTree.At(cursor)) > Timestamp);
 
     /// <summary>Unix milliseconds; <see cref="Item.NoExpiry"/> for a field that has no time, or is not there.</summary>
     public long ExpiryOf(ReadOnlySpan<byte> field) => Times.TryGet(field, out var time) ? (long)time : Item.NoExpiry;
@@ -61,21 +61,21 @@ internal readonly record struct HashValue(Tree Elements, Ranking Times, long Sta
     public HashValue Put(RequestArguments pairs)
     {
         using var edit = new TreeEdit(pairs.Count / 2);
-        var areGone = new bool[Gone == 0 ? 0 : pairs.Count];
+        var areExpired = new bool[ExpiredCount == 0 ? 0 : pairs.Count];
         for (var i = 0; i < pairs.Count; i += 2)
         {
-            Names.Put(edit, pairs[i], pairs[i + 1]);
-            if (areGone.Length > 0) areGone[i] = ExpiryOf(pairs[i]) <= Stamp;
+            NameTree.Put(edit, pairs[i], pairs[i + 1]);
+            if (areExpired.Length > 0) areExpired[i] = ExpiryOf(pairs[i]) <= Timestamp;
         }
 
-        var times = areGone.Length > 0 ? Times.Remove(pairs.Where(areGone), step: 1) : Times;
+        var times = areExpired.Length > 0 ? Times.Remove(pairs.Where(areExpired), step: 1) : Times;
         return this with { Elements = edit.ApplyTo(Elements), Times = times };
     }
 
     /// <summary>With another time for a field that is there: none, a later one, or one that has passed, which removes it.</summary>
     public HashValue Expire(ReadOnlySpan<byte> field, long expireAt) =>
         expireAt == Item.NoExpiry ? this with { Times = Times.Remove(field) }
-        : expireAt <= Stamp ? Remove(field)
+        : expireAt <= Timestamp ? Remove(field)
         : this with { Times = Times.Put(field, (ulong)expireAt) };
 
     /// <summary>Without a field that is there.</summary>
@@ -87,7 +87,7 @@ internal readonly record struct HashValue(Tree Elements, Ranking Times, long Sta
     /// <param name="expireAt">Of all of them.</param>
     public HashValue Expire(RequestArguments fields, int step, long expireAt) =>
         expireAt == Item.NoExpiry ? this with { Times = Times.Remove(fields, step) }
-        : expireAt <= Stamp ? Remove(fields, step)
+        : expireAt <= Timestamp ? Remove(fields, step)
         : this with { Times = Times.Put(fields, step, (ulong)expireAt) };
 
     /// <summary>Without any of these fields, as far as they are there.</summary>
@@ -101,8 +101,8 @@ internal readonly record struct HashValue(Tree Elements, Ranking Times, long Sta
         for (removed = 0; removed < max && !hash.Times.IsEmpty; removed++)
         {
             var soonest = hash.Times.Order.First;
-            if (Ranking.NumberAt(soonest) > (ulong)Stamp) break;
-            hash = hash.Remove(Ranking.NameAt(soonest));
+            if (ScoreIndex.NumberAt(soonest) > (ulong)Timestamp) break;
+            hash = hash.Remove(ScoreIndex.NameAt(soonest));
         }
 
         return hash;

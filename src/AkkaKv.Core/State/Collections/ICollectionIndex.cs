@@ -4,7 +4,7 @@ namespace AkkaKv.Core.State.Collections;
 internal interface ICollectionIndex
 {
     /// <summary>What of it a snapshot has to carry, in an order; empty when it follows from the elements of the collection.</summary>
-    Tree Kept { get; }
+    Tree AuxiliaryElements { get; }
 
     /// <summary>Bytes that it takes on the heap: the same on all replicas.</summary>
     long MemoryBytes { get; }

@@ -18,6 +18,6 @@ internal interface ICollectionValue<TSelf>
     bool IsEmpty { get; }
 
     /// <summary>The collection of an item.</summary>
-    /// <param name="stamp">The time at which one looks at it, Unix milliseconds.</param>
-    static abstract TSelf Of(Tree elements, ICollectionIndex? index, long stamp);
+    /// <param name="timestamp">The time at which one looks at it, Unix milliseconds.</param>
+    static abstract TSelf Of(Tree elements, ICollectionIndex? index, long timestamp);
 }

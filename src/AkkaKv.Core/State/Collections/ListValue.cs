@@ -11,13 +11,13 @@ internal readonly record struct ListValue(Tree Elements) : ICollectionValue<List
 
     public ICollectionIndex? Index => null;
 
-    public static ListValue Of(Tree elements, ICollectionIndex? index, long stamp) => new(elements);
+    public static ListValue Of(Tree elements, ICollectionIndex? index, long timestamp) => new(elements);
 
     /// <summary>With another element at one of its ends.</summary>
     public ListValue Push(ReadOnlySpan<byte> element, bool isLeft, TreeWriter? writer = null)
     {
-        var place = isLeft ? Elements.First : Elements.End;
-        return new(writer?.Insert(ref place, [], element) ?? place.Insert([], element));
+        var cursor = isLeft ? Elements.First : Elements.End;
+        return new(writer?.Insert(ref cursor, [], element) ?? cursor.Insert([], element));
     }
 
     /// <summary>What is left from one place up to another, which is not part of it.</summary>

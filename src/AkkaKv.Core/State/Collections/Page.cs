@@ -13,7 +13,7 @@ internal static class Page
 {
     /// <summary>
     /// A page of a tree is cut when it grows beyond this. Smaller ones take more memory for each element, larger ones more time for each
-    /// write. Lists of long elements have larger ones, see <see cref="Splicing"/>.
+    /// write. Lists of long elements have larger ones, see <see cref="TreeSplicer"/>.
     /// </summary>
     public const int BytesMax = 1024;
 
@@ -80,14 +80,14 @@ internal static class Page
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static (int At, int Before) SkipLess(ReadOnlySpan<byte> page, int at, int before, ulong order)
     {
-        const int HeadBytes = 2 + sizeof(ulong);
-        for (; at <= page.Length - HeadBytes; before++)
+        const int PrefixBytes = 2 + sizeof(ulong);
+        for (; at <= page.Length - PrefixBytes; before++)
         {
-            var head = page.Slice(at, HeadBytes);
-            int key = head[0], value = head[1];
+            var prefix = page.Slice(at, PrefixBytes);
+            int key = prefix[0], value = prefix[1];
 
             // What stands behind a key of less than eight bytes can only make it seem greater.
-            if ((key | value) >= 0x80 || BinaryPrimitives.ReadUInt64BigEndian(head[2..]) >= order) break;
+            if ((key | value) >= 0x80 || BinaryPrimitives.ReadUInt64BigEndian(prefix[2..]) >= order) break;
             at += 2 + key + value;
         }
 
@@ -95,15 +95,19 @@ internal static class Page
     }
 
     /// <summary>Where the last element in front of a place stands.</summary>
-    public static int Before(ReadOnlySpan<byte> page, int place) => Before(page, place, out _);
+    public static int Before(ReadOnlySpan<byte> page, int offset) => Before(page, offset, out _);
 
     /// <param name="lengths">
     /// Of up to eight elements in front of that one, the nearest in the lowest byte; they end at one whose length does not fit.
     /// </param>
-    public static int Before(ReadOnlySpan<byte> page, int place, out ulong lengths)
+    public static int Before(ReadOnlySpan<byte> page, int offset, out ulong lengths)
     {
         var (at, hops) = (0, 0UL);
-        for (; Read(page, at).End is var end && end < place; at = end) hops = end - at > byte.MaxValue ? 0 : (hops << 8) | (byte)(end - at);
+        for (; Read(page, at).End is var end && end < offset; at = end)
+        {
+            hops = end - at > byte.MaxValue ? 0 : (hops << 8) | (byte)(end - at);
+        }
+
         lengths = hops;
         return at;
     }

@@ -6,9 +6,9 @@ namespace AkkaKv.Core.State.Collections;
 internal sealed class PendingEdit(StreamGroup group, long entriesMax) : IDisposable
 {
     /// <summary>An entry is an element, and stands with its consumer: with the one before, and with the next one.</summary>
-    private const int ElementsOfEntry = 3;
+    private const int ElementsPerEntry = 3;
 
-    private readonly TreeEdit _edit = new(checked(ElementsOfEntry * (int)entriesMax));
+    private readonly TreeEdit _edit = new(checked(ElementsPerEntry * (int)entriesMax));
 
     /// <summary>An entry is pending for a consumer, and for nobody else.</summary>
     public void Put(StreamId id, in PendingEntry entry) => group.Put(_edit, id, entry);

@@ -22,9 +22,9 @@ internal readonly record struct WeightedSet(Tree Elements, double Weight)
     public bool IgnoresScores { get; init; }
 
     /// <summary>What the element at a place counts for: nothing where infinity is multiplied by nothing.</summary>
-    public double ScoreAt(in Place place)
+    public double ScoreAt(in TreeCursor cursor)
     {
-        var score = IgnoresScores ? Weight : Weight * SortedSetValue.ScoreOfElement(place);
+        var score = IgnoresScores ? Weight : Weight * SortedSetValue.ScoreOfElement(cursor);
         return double.IsNaN(score) ? 0 : score;
     }
 }
@@ -38,25 +38,25 @@ internal static class ScoreAlgebra
     /// <summary>What is in any of them.</summary>
     public static Tree Union(ReadOnlySpan<WeightedSet> sets, Aggregate aggregate)
     {
-        var places = new Place[sets.Length];
-        var next = new PriorityQueue<int, int>(sets.Length, Comparer<int>.Create((left, right) => Compare(places, left, right)));
+        var cursors = new TreeCursor[sets.Length];
+        var next = new PriorityQueue<int, int>(sets.Length, Comparer<int>.Create((left, right) => Compare(cursors, left, right)));
         for (var i = 0; i < sets.Length; i++)
         {
-            places[i] = sets[i].Elements.First;
-            if (places[i].IsFound) next.Enqueue(i, i);
+            cursors[i] = sets[i].Elements.First;
+            if (cursors[i].IsFound) next.Enqueue(i, i);
         }
 
         var union = new TreeBuilder();
         while (next.TryDequeue(out var i, out _))
         {
-            var key = places[i].Key;
-            var score = sets[i].ScoreAt(places[i]);
-            if (places[i].MoveNext()) next.Enqueue(i, i);
-            while (next.TryPeek(out i, out _) && places[i].Key.SequenceEqual(key))
+            var key = cursors[i].Key;
+            var score = sets[i].ScoreAt(cursors[i]);
+            if (cursors[i].MoveNext()) next.Enqueue(i, i);
+            while (next.TryPeek(out i, out _) && cursors[i].Key.SequenceEqual(key))
             {
                 next.Dequeue();
-                score = Combine(score, sets[i].ScoreAt(places[i]), aggregate);
-                if (places[i].MoveNext()) next.Enqueue(i, i);
+                score = Combine(score, sets[i].ScoreAt(cursors[i]), aggregate);
+                if (cursors[i].MoveNext()) next.Enqueue(i, i);
             }
 
             Add(union, key, score);
@@ -69,14 +69,14 @@ internal static class ScoreAlgebra
     public static Tree Intersection(ReadOnlySpan<WeightedSet> sets, Aggregate aggregate)
     {
         var first = sets[0];
-        var finders = new SetAlgebra.Finder[sets.Length];
-        for (var i = 1; i < sets.Length; i++) finders[i] = new SetAlgebra.Finder(sets[i].Elements, first.Elements.Count);
+        var finders = new SetAlgebra.MemberFinder[sets.Length];
+        for (var i = 1; i < sets.Length; i++) finders[i] = new SetAlgebra.MemberFinder(sets[i].Elements, first.Elements.Count);
         var intersection = new TreeBuilder();
-        for (var place = first.Elements.First; place.IsFound; place.MoveNext())
+        for (var cursor = first.Elements.First; cursor.IsFound; cursor.MoveNext())
         {
-            var (score, i) = (first.ScoreAt(place), 1);
-            for (; i < sets.Length && finders[i].Has(place.Key); i++) score = Combine(score, sets[i].ScoreAt(finders[i].Found), aggregate);
-            if (i == sets.Length) Add(intersection, place.Key, score);
+            var (score, i) = (first.ScoreAt(cursor), 1);
+            for (; i < sets.Length && finders[i].Has(cursor.Key); i++) score = Combine(score, sets[i].ScoreAt(finders[i].Found), aggregate);
+            if (i == sets.Length) Add(intersection, cursor.Key, score);
         }
 
         return intersection.Complete();
@@ -96,9 +96,9 @@ internal static class ScoreAlgebra
         _ => double.IsNaN(one + other) ? 0 : one + other, // Opposite infinities, as in Redis.
     };
 
-    private static int Compare(Place[] places, int left, int right)
+    private static int Compare(TreeCursor[] cursors, int left, int right)
     {
-        var order = places[left].Key.SequenceCompareTo(places[right].Key);
+        var order = cursors[left].Key.SequenceCompareTo(cursors[right].Key);
         return order != 0 ? order : left.CompareTo(right);
     }
 }

@@ -9,26 +9,26 @@ namespace AkkaKv.Core.State.Collections;
 internal static class SetAlgebra
 {
     /// <summary>Steps of a walk that take as long as one look into a large set.</summary>
-    private const int StepsOfLookup = 16;
+    private const int StepsPerLookup = 16;
 
     /// <summary>Looks at an element that take as long as merging one.</summary>
-    public const int WorkOfMerge = 4;
+    public const int MergeCost = 4;
 
     /// <summary>Elements looked at to find out which of <paramref name="first"/> are in the others, at most.</summary>
     public static long WorkOf(SetValue first, ReadOnlySpan<SetValue> others)
     {
         var work = first.Count;
-        foreach (var other in others) work += Math.Min(other.Count, StepsOfLookup * first.Count) + first.Count;
+        foreach (var other in others) work += Math.Min(other.Count, StepsPerLookup * first.Count) + first.Count;
         return work;
     }
 
     /// <summary>What is in any of them.</summary>
     public static SetValue Union(ReadOnlySpan<SetValue> sets)
     {
-        var open = new Queue<Tree>();
-        foreach (var set in sets) open.Enqueue(set.Elements);
-        while (open.Count > 1) open.Enqueue(Merge(open.Dequeue(), open.Dequeue()));
-        return new SetValue(open.Count == 0 ? default : open.Dequeue());
+        var queue = new Queue<Tree>();
+        foreach (var set in sets) queue.Enqueue(set.Elements);
+        while (queue.Count > 1) queue.Enqueue(Merge(queue.Dequeue(), queue.Dequeue()));
+        return new SetValue(queue.Count == 0 ? default : queue.Dequeue());
     }
 
     /// <summary>The members of a set that all others have, or that none of them has.</summary>
@@ -36,13 +36,13 @@ internal static class SetAlgebra
     public static SetValue Choose(SetValue first, ReadOnlySpan<SetValue> others, bool areInOthers, long limit = long.MaxValue)
     {
         var chosen = new TreeBuilder();
-        var finders = new Finder[others.Length];
-        for (var i = 0; i < others.Length; i++) finders[i] = new Finder(others[i].Elements, first.Count);
-        for (var place = first.Elements.First; place.IsFound && chosen.Count < limit; place.MoveNext())
+        var finders = new MemberFinder[others.Length];
+        for (var i = 0; i < others.Length; i++) finders[i] = new MemberFinder(others[i].Elements, first.Count);
+        for (var cursor = first.Elements.First; cursor.IsFound && chosen.Count < limit; cursor.MoveNext())
         {
             var isChosen = true;
-            for (var i = 0; i < finders.Length && isChosen; i++) isChosen = finders[i].Has(place.Key) == areInOthers;
-            if (isChosen) chosen.TryAdd(place.Key, place.Value, isOrdered: true);
+            for (var i = 0; i < finders.Length && isChosen; i++) isChosen = finders[i].Has(cursor.Key) == areInOthers;
+            if (isChosen) chosen.TryAdd(cursor.Key, cursor.Value, isOrdered: true);
         }
 
         return new SetValue(chosen.Complete());
@@ -66,20 +66,20 @@ internal static class SetAlgebra
 
     /// <summary>Says of keys that come in their order whether a set has them.</summary>
     /// <param name="keys">How many will come.</param>
-    internal struct Finder(Tree set, long keys)
+    internal struct MemberFinder(Tree set, long keys)
     {
-        private readonly bool _walks = set.Count <= StepsOfLookup * keys;
-        private Place _place = set.First;
+        private readonly bool _scans = set.Count <= StepsPerLookup * keys;
+        private TreeCursor _cursor = set.First;
 
         /// <summary>Where the key stands that it has just found.</summary>
         [UnscopedRef]
-        public readonly ref readonly Place Found => ref _place;
+        public readonly ref readonly TreeCursor Found => ref _cursor;
 
         public bool Has(ReadOnlySpan<byte> key)
         {
-            if (!_walks) _place = set.Find(key);
-            while (_walks && _place.IsFound && _place.Key.SequenceCompareTo(key) < 0) _place.MoveNext();
-            return _place.IsFound && _place.Key.SequenceEqual(key);
+            if (!_scans) _cursor = set.Find(key);
+            while (_scans && _cursor.IsFound && _cursor.Key.SequenceCompareTo(key) < 0) _cursor.MoveNext();
+            return _cursor.IsFound && _cursor.Key.SequenceEqual(key);
         }
     }
 }

@@ -7,7 +7,7 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
 {
     public static ItemType Type => ItemType.Set;
 
-    public Names Members => new(Elements);
+    public NameTree Members => new(Elements);
 
     public long Count => Elements.Count;
 
@@ -15,16 +15,17 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
 
     public ICollectionIndex? Index => null;
 
-    public static SetValue Of(Tree elements, ICollectionIndex? index, long stamp) => new(elements);
+    public static SetValue Of(Tree elements, ICollectionIndex? index, long timestamp) => new(elements);
 
-    public bool Has(ReadOnlySpan<byte> member) => Elements.TryGet(Names.KeyOf(member, stackalloc byte[Names.RoomBytes]), out _);
+    public bool Has(ReadOnlySpan<byte> member) =>
+        Elements.TryGet(NameTree.KeyOf(member, stackalloc byte[NameTree.StackBufferBytes]), out _);
 
     /// <summary>With a member, unless it is there.</summary>
     public SetValue Add(ReadOnlySpan<byte> member, TreeWriter? writer = null)
     {
-        var key = Names.KeyOf(member, stackalloc byte[Names.RoomBytes]);
-        var place = Elements.Find(key);
-        return place.IsFound ? this : new SetValue(writer?.Put(ref place, key, []) ?? place.Put(key, []));
+        var key = NameTree.KeyOf(member, stackalloc byte[NameTree.StackBufferBytes]);
+        var cursor = Elements.Find(key);
+        return cursor.IsFound ? this : new SetValue(writer?.Put(ref cursor, key, []) ?? cursor.Put(key, []));
     }
 
     /// <summary>With all of these members, whichever of them are there already.</summary>
@@ -32,7 +33,7 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
     {
         if (members.Count == 1) return Add(members[0], writer);
         using var edit = new TreeEdit(members.Count);
-        for (var i = 0; i < members.Count; i++) Names.Put(edit, members[i], []);
+        for (var i = 0; i < members.Count; i++) NameTree.Put(edit, members[i], []);
         return new SetValue(edit.ApplyTo(Elements));
     }
 

@@ -15,34 +15,34 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
     private const int RecordBytes = StreamId.Bytes + sizeof(long);
 
     /// <summary>Elements that can be copied in the time that it takes to remove one.</summary>
-    private const int CopiesOfRemoval = 8;
+    private const int CopiesPerRemoval = 8;
 
     /// <summary>The groups by name. What belongs to one of them has the next number as its owner.</summary>
-    private static readonly Roster Names = new(0, RecordBytes);
+    private static readonly NameTable Names = new(0, RecordBytes);
 
     private uint Owner => Number + 1;
 
-    private Roster Consumers => new(Owner, StreamConsumer.RecordBytes);
+    private NameTable Consumers => new(Owner, StreamConsumer.RecordBytes);
 
     /// <summary>What is pending, by id.</summary>
-    private Shelf Pending => new(Owner, 2);
+    private TreeSection Pending => new(Owner, 2);
 
     /// <summary>The ids that are pending, by consumer.</summary>
-    private Shelf Owned => new(Owner, 3);
+    private TreeSection Owned => new(Owner, 3);
 
     public long PendingCount => Pending.CountIn(All);
 
     /// <summary>The first id that is pending; only when there is one.</summary>
-    public StreamId FirstPending => StreamId.Read(Shelf.KeyAt(PendingFrom(StreamId.Zero)));
+    public StreamId FirstPending => StreamId.Read(TreeSection.KeyAt(PendingFrom(StreamId.Zero)));
 
     /// <summary>The last one.</summary>
     public StreamId LastPending
     {
         get
         {
-            var place = Owned.From(All, []);
-            place.MovePrevious();
-            return StreamId.Read(Shelf.KeyAt(place));
+            var cursor = Owned.From(All, []);
+            cursor.MovePrevious();
+            return StreamId.Read(TreeSection.KeyAt(cursor));
         }
     }
 
@@ -65,7 +65,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
     /// <summary>Names and groups, in the order of the names.</summary>
     public static IEnumerable<StreamGroup> In(Tree all)
     {
-        for (var place = Names.First(all); Names.Has(place); place.MoveNext()) yield return Of(all, Roster.NumberAt(place));
+        for (var cursor = Names.First(all); Names.Has(cursor); cursor.MoveNext()) yield return Of(all, NameTable.NumberAt(cursor));
     }
 
     public static bool TryFind(Tree all, ReadOnlySpan<byte> name, out StreamGroup group)
@@ -85,7 +85,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
     public ReadOnlySpan<byte> Name() => Names.NameOf(All, Number);
 
     /// <summary>The groups without this one.</summary>
-    public Tree Destroyed() => Names.Remove(Shelf.RemoveOwner(All, Owner), Number);
+    public Tree Destroyed() => Names.Remove(TreeSection.RemoveOwner(All, Owner), Number);
 
     public bool TryFindConsumer(ReadOnlySpan<byte> name, out StreamConsumer consumer)
     {
@@ -96,7 +96,10 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
 
     public IEnumerable<StreamConsumer> ListConsumers()
     {
-        for (var place = Consumers.First(All); Consumers.Has(place); place.MoveNext()) yield return ConsumerOf(Roster.NumberAt(place));
+        for (var cursor = Consumers.First(All); Consumers.Has(cursor); cursor.MoveNext())
+        {
+            yield return ConsumerOf(NameTable.NumberAt(cursor));
+        }
     }
 
     public ReadOnlySpan<byte> NameOf(uint consumer) => Consumers.NameOf(All, consumer);
@@ -121,13 +124,13 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
     }
 
     /// <summary>How much work it is to remove a consumer, in elements looked at.</summary>
-    public long WorkOfRemoval(uint consumer) => Math.Min(CopiesOfRemoval * CountOf(consumer), 2 * All.Count);
+    public long WorkOfRemoval(uint consumer) => Math.Min(CopiesPerRemoval * CountOf(consumer), 2 * All.Count);
 
     /// <summary>Without a consumer, and without what is pending for him.</summary>
     public StreamGroup RemoveConsumer(uint consumer)
     {
         var all = All;
-        if (CopiesOfRemoval * CountOf(consumer) <= 2 * all.Count)
+        if (CopiesPerRemoval * CountOf(consumer) <= 2 * all.Count)
         {
             using var edit = new PendingEdit(this, CountOf(consumer));
             foreach (var (id, entry) in ListPending(StreamId.Zero, consumer)) edit.Remove(id, entry);
@@ -136,10 +139,10 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
         else
         {
             var rest = new TreeBuilder();
-            for (var place = all.First; place.IsFound; place.MoveNext())
+            for (var cursor = all.First; cursor.IsFound; cursor.MoveNext())
             {
-                var isHis = Pending.Has(place) && PendingEntry.Read(place.Value).Consumer == consumer;
-                if (!isHis) rest.TryAdd(place.Key, place.Value, isOrdered: true);
+                var isOwned = Pending.Has(cursor) && PendingEntry.Read(cursor.Value).Consumer == consumer;
+                if (!isOwned) rest.TryAdd(cursor.Key, cursor.Value, isOrdered: true);
             }
 
             all = rest.Complete();
@@ -152,9 +155,9 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
 
     public bool TryFindPending(StreamId id, out PendingEntry entry)
     {
-        var place = Find(All, id);
-        entry = place.IsFound ? PendingEntry.Read(place.Value) : default;
-        return place.IsFound;
+        var cursor = Find(All, id);
+        entry = cursor.IsFound ? PendingEntry.Read(cursor.Value) : default;
+        return cursor.IsFound;
     }
 
     /// <summary>What is pending from an id on, for all consumers or for one, in the order of ids.</summary>
@@ -162,17 +165,17 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
     {
         if (consumer is { } owner)
         {
-            for (var place = OwnedFrom(owner, from); Owned.Has(place) && ConsumerAt(place) == owner; place.MoveNext())
+            for (var cursor = OwnedFrom(owner, from); Owned.Has(cursor) && ConsumerAt(cursor) == owner; cursor.MoveNext())
             {
-                var id = StreamId.Read(Shelf.KeyAt(place)[sizeof(uint)..]);
+                var id = StreamId.Read(TreeSection.KeyAt(cursor)[sizeof(uint)..]);
                 yield return (id, PendingEntry.Read(Find(All, id).Value));
             }
 
             yield break;
         }
 
-        for (var place = PendingFrom(from); Pending.Has(place); place.MoveNext())
-            yield return (StreamId.Read(Shelf.KeyAt(place)), PendingEntry.Read(place.Value));
+        for (var cursor = PendingFrom(from); Pending.Has(cursor); cursor.MoveNext())
+            yield return (StreamId.Read(TreeSection.KeyAt(cursor)), PendingEntry.Read(cursor.Value));
     }
 
     /// <summary>With an entry that is pending for a consumer, and for nobody else.</summary>
@@ -228,33 +231,33 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
         return new StreamGroup(all, number, StreamId.Read(record), BinaryPrimitives.ReadInt64BigEndian(record[StreamId.Bytes..]));
     }
 
-    private static uint ConsumerAt(in Place owned) => BinaryPrimitives.ReadUInt32BigEndian(Shelf.KeyAt(owned));
+    private static uint ConsumerAt(in TreeCursor owned) => BinaryPrimitives.ReadUInt32BigEndian(TreeSection.KeyAt(owned));
 
-    private static ReadOnlySpan<byte> OwnedKey(uint consumer, StreamId id, Span<byte> room)
+    private static ReadOnlySpan<byte> OwnedKey(uint consumer, StreamId id, Span<byte> buffer)
     {
-        BinaryPrimitives.WriteUInt32BigEndian(room, consumer);
-        id.Write(room[sizeof(uint)..]);
-        return room;
+        BinaryPrimitives.WriteUInt32BigEndian(buffer, consumer);
+        id.Write(buffer[sizeof(uint)..]);
+        return buffer;
     }
 
     private StreamConsumer ConsumerOf(uint number) => StreamConsumer.Read(number, Consumers.RecordOf(All, number));
 
-    private Place Find(Tree all, StreamId id)
+    private TreeCursor Find(Tree all, StreamId id)
     {
         Span<byte> key = stackalloc byte[StreamId.Bytes];
         id.Write(key);
         return Pending.Find(all, key);
     }
 
-    private Place PendingFrom(StreamId id)
+    private TreeCursor PendingFrom(StreamId id)
     {
         Span<byte> key = stackalloc byte[StreamId.Bytes];
         id.Write(key);
         return Pending.From(All, key);
     }
 
-    private Place FindOwned(Tree all, uint consumer, StreamId id) =>
+    private TreeCursor FindOwned(Tree all, uint consumer, StreamId id) =>
         Owned.Find(all, OwnedKey(consumer, id, stackalloc byte[OwnedKeyBytes]));
 
-    private Place OwnedFrom(uint consumer, StreamId id) => Owned.From(All, OwnedKey(consumer, id, stackalloc byte[OwnedKeyBytes]));
+    private TreeCursor OwnedFrom(uint consumer, StreamId id) => Owned.From(All, OwnedKey(consumer, id, stackalloc byte[OwnedKeyBytes]));
 }

@@ -50,20 +50,20 @@ internal readonly record struct StreamId(UInt128 Value)
     {
         id = default;
         var dash = text.IndexOf((byte)'-');
-        var isGood = TryParse(dash < 0 ? text : text[..dash], out var time) && (dash < 0 || TryParse(text[(dash + 1)..], out number));
-        if (isGood) id = new StreamId(time, number);
-        return isGood;
+        var isValid = TryParse(dash < 0 ? text : text[..dash], out var time) && (dash < 0 || TryParse(text[(dash + 1)..], out number));
+        if (isValid) id = new StreamId(time, number);
+        return isValid;
     }
 
     public void Write(Span<byte> bytes) => BinaryPrimitives.WriteUInt128BigEndian(bytes, Value);
 
-    /// <param name="room">Takes the text: <see cref="TextMax"/> bytes.</param>
-    public ReadOnlySpan<byte> Format(Span<byte> room)
+    /// <param name="buffer">Takes the text: <see cref="TextMax"/> bytes.</param>
+    public ReadOnlySpan<byte> Format(Span<byte> buffer)
     {
-        Utf8Formatter.TryFormat(Time, room, out var length);
-        room[length++] = (byte)'-';
-        Utf8Formatter.TryFormat(Number, room[length..], out var digits);
-        return room[..(length + digits)];
+        Utf8Formatter.TryFormat(Time, buffer, out var length);
+        buffer[length++] = (byte)'-';
+        Utf8Formatter.TryFormat(Number, buffer[length..], out var digits);
+        return buffer[..(length + digits)];
     }
 
     private static bool TryParse(ReadOnlySpan<byte> text, out ulong number) =>

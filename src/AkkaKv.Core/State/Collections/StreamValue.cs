@@ -5,17 +5,17 @@ namespace AkkaKv.Core.State.Collections;
 /// must not be read again.
 /// </summary>
 /// <param name="Elements">The entries: their fields and values by id, as <see cref="Operations.Streams.EntryFields"/> has them.</param>
-/// <param name="Record">What else there is.</param>
-internal readonly record struct StreamValue(Tree Elements, StreamRecord Record) : ICollectionValue<StreamValue>
+/// <param name="Metadata">What else there is.</param>
+internal readonly record struct StreamValue(Tree Elements, StreamMetadata Metadata) : ICollectionValue<StreamValue>
 {
     public static ItemType Type => ItemType.Stream;
 
     public bool IsEmpty => false;
 
-    public ICollectionIndex? Index => Record;
+    public ICollectionIndex? Index => Metadata;
 
     /// <summary>False for the one that stands for an absent key.</summary>
-    public bool IsThere => !ReferenceEquals(Record, StreamRecord.None);
+    public bool Exists => !ReferenceEquals(Metadata, StreamMetadata.None);
 
     public long Count => Elements.Count;
 
@@ -31,18 +31,18 @@ internal readonly record struct StreamValue(Tree Elements, StreamRecord Record) 
         get
         {
             var count = 0L;
-            foreach (var group in StreamGroup.In(Record.Groups)) count += 1 + group.ConsumerCount;
+            foreach (var group in StreamGroup.In(Metadata.Groups)) count += 1 + group.ConsumerCount;
             return count;
         }
     }
 
-    public static StreamValue Of(Tree elements, ICollectionIndex? index, long stamp) =>
-        new(elements, index as StreamRecord ?? StreamRecord.None);
+    public static StreamValue Of(Tree elements, ICollectionIndex? index, long timestamp) =>
+        new(elements, index as StreamMetadata ?? StreamMetadata.None);
 
-    public static StreamId IdAt(in Place place) => StreamId.Read(place.Key);
+    public static StreamId IdAt(in TreeCursor cursor) => StreamId.Read(cursor.Key);
 
     /// <summary>Where an entry stands or would.</summary>
-    public Place Find(StreamId id)
+    public TreeCursor Find(StreamId id)
     {
         Span<byte> key = stackalloc byte[StreamId.Bytes];
         id.Write(key);
@@ -50,11 +50,11 @@ internal readonly record struct StreamValue(Tree Elements, StreamRecord Record) 
     }
 
     /// <summary>The same for who looks for many in their order: most of them stand next to the one before.</summary>
-    /// <param name="place">Where the last one stood; changed to where this one does.</param>
-    public void Find(StreamId id, ref Place place)
+    /// <param name="cursor">Where the last one stood; changed to where this one does.</param>
+    public void Find(StreamId id, ref TreeCursor cursor)
     {
-        if (place.IsFound) place.MoveNext();
-        if (!place.IsFound || IdAt(place) != id) place = Find(id);
+        if (cursor.IsFound) cursor.MoveNext();
+        if (!cursor.IsFound || IdAt(cursor) != id) cursor = Find(id);
     }
 
     /// <summary>How many entries there are in front of an id.</summary>
@@ -66,27 +66,27 @@ internal readonly record struct StreamValue(Tree Elements, StreamRecord Record) 
     /// How many entries were ever added up to an id, that one included: what was there and is not any more counts as well. -1 if entries
     /// behind it were deleted, since nobody knows how many.
     /// </summary>
-    public long AddedUpTo(StreamId id) => id < Record.Deleted ? -1 : Record.Added - CountAfter(id);
+    public long AddedUpTo(StreamId id) => id < Metadata.Deleted ? -1 : Metadata.Added - CountAfter(id);
 
     /// <summary>With an entry whose id is greater than all others.</summary>
     public StreamValue Add(StreamId id, ReadOnlySpan<byte> fields, TreeWriter? writer = null)
     {
         Span<byte> key = stackalloc byte[StreamId.Bytes];
         id.Write(key);
-        return new StreamValue(Elements.Put(key, fields, writer), Record with { Last = id, Added = Record.Added + 1 });
+        return new StreamValue(Elements.Put(key, fields, writer), Metadata with { Last = id, Added = Metadata.Added + 1 });
     }
 
     /// <summary>Without an entry that stands somewhere.</summary>
-    public StreamValue Delete(in Place place)
+    public StreamValue Delete(in TreeCursor cursor)
     {
-        var id = IdAt(place);
-        return new StreamValue(place.Remove(), id > Record.Deleted ? Record with { Deleted = id } : Record);
+        var id = IdAt(cursor);
+        return new StreamValue(cursor.Remove(), id > Metadata.Deleted ? Metadata with { Deleted = id } : Metadata);
     }
 
     /// <summary>True if a group has still to read an entry, or a consumer to acknowledge it.</summary>
     public bool IsNeeded(StreamId id)
     {
-        foreach (var group in StreamGroup.In(Record.Groups))
+        foreach (var group in StreamGroup.In(Metadata.Groups))
         {
             if (group.Last < id || group.TryFindPending(id, out _)) return true;
         }
@@ -95,9 +95,9 @@ internal readonly record struct StreamValue(Tree Elements, StreamRecord Record) 
     }
 
     /// <summary>Without an id among what is pending, in all groups.</summary>
-    public StreamValue Forget(StreamId id)
+    public StreamValue RemovePending(StreamId id)
     {
-        var groups = Record.Groups;
+        var groups = Metadata.Groups;
         foreach (var group in StreamGroup.In(groups))
         {
             if (group.TryFindPending(id, out var entry)) groups = (group with { All = groups }).Remove(id, entry).All;
@@ -110,5 +110,5 @@ internal readonly record struct StreamValue(Tree Elements, StreamRecord Record) 
     /// <param name="count">How many go, one or more.</param>
     public StreamValue Trim(long count) => this with { Elements = Elements.First.RemoveTo(Elements.At(count)) };
 
-    public StreamValue WithGroups(Tree groups) => this with { Record = Record with { Groups = groups } };
+    public StreamValue WithGroups(Tree groups) => this with { Metadata = Metadata with { Groups = groups } };
 }

@@ -16,12 +16,12 @@ internal sealed class TreeBuilder
     public long Count { get; private set; }
 
     /// <summary>A tree without the elements at these places, which are in their order. Pages that keep all of theirs are shared.</summary>
-    public static Tree Without(Tree tree, ReadOnlySpan<long> places)
+    public static Tree Without(Tree tree, ReadOnlySpan<long> indexes)
     {
         var rest = new TreeBuilder();
         var index = 0L;
-        if (tree.Root is byte[] page) rest.AddWithout(Child.Of(page), ref places, ref index);
-        else if (Child.Below(tree.Root) is { } children) rest.AddWithout(Child.Of(children), ref places, ref index);
+        if (tree.Root is byte[] page) rest.AddWithout(Child.Of(page), ref indexes, ref index);
+        else if (Child.ChildrenOf(tree.Root) is { } children) rest.AddWithout(Child.Of(children), ref indexes, ref index);
         return rest.Complete();
     }
 
@@ -55,8 +55,8 @@ internal sealed class TreeBuilder
         while (level.Count > 1)
         {
             var above = new List<Child>();
-            for (var i = 0; i < level.Count; i += Splicing.ChildrenMax)
-                above.Add(Child.Of(level.GetRange(i, Math.Min(Splicing.ChildrenMax, level.Count - i)).ToArray()).At(level[i]));
+            for (var i = 0; i < level.Count; i += TreeSplicer.ChildrenMax)
+                above.Add(Child.Of(level.GetRange(i, Math.Min(TreeSplicer.ChildrenMax, level.Count - i)).ToArray()).At(level[i]));
             level = above;
         }
 
@@ -65,16 +65,16 @@ internal sealed class TreeBuilder
 
     private ReadOnlySpan<byte> LastKey => _length > 0 ? Page.KeyAt(_page, _last) : Page.LastKeyOf((byte[])_pages[^1].Node);
 
-    private void AddWithout(in Child child, ref ReadOnlySpan<long> places, ref long index)
+    private void AddWithout(in Child child, ref ReadOnlySpan<long> indexes, ref long index)
     {
-        if (Child.Below(child.Node) is { } children)
+        if (Child.ChildrenOf(child.Node) is { } children)
         {
-            foreach (ref readonly var below in children.AsSpan()) AddWithout(below, ref places, ref index);
+            foreach (ref readonly var below in children.AsSpan()) AddWithout(below, ref indexes, ref index);
             return;
         }
 
         var page = (byte[])child.Node;
-        if (places.IsEmpty || places[0] >= index + child.Count)
+        if (indexes.IsEmpty || indexes[0] >= index + child.Count)
         {
             ClosePage();
             _pages.Add(Next(child));
@@ -85,7 +85,7 @@ internal sealed class TreeBuilder
         for (var at = 0; at < page.Length; index++)
         {
             var end = Page.Read(page, at).End;
-            if (!places.IsEmpty && places[0] == index) places = places[1..];
+            if (!indexes.IsEmpty && indexes[0] == index) indexes = indexes[1..];
             else Add(page.AsSpan(at..end));
             at = end;
         }

@@ -16,7 +16,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
 
     /// <summary>The elements as they stand in pages.</summary>
     private byte[] _elements = ArrayPool<byte>.Shared.Rent(Math.Max(256, 32 * changesMax));
-    private readonly PageCutter _pages = new();
+    private readonly PagePacker _pages = new();
     private int _length;
     private int _count;
 
@@ -24,10 +24,10 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
     private long _bytes;
 
     /// <summary>Notes an element, in place of the one that has its key, if one does.</summary>
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Note(key, value, isRemoval: false);
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => AddChange(key, value, isRemoval: false);
 
     /// <summary>Notes that there is to be no element with a key.</summary>
-    public void Remove(ReadOnlySpan<byte> key) => Note(key, [], isRemoval: true);
+    public void Remove(ReadOnlySpan<byte> key) => AddChange(key, [], isRemoval: true);
 
     /// <summary>The tree with all changes that were noted.</summary>
     public Tree ApplyTo(Tree tree)
@@ -36,7 +36,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         Sort();
         _bytes = tree.Bytes;
         var level = new List<Child>();
-        var top = Child.Below(tree.Root) is { } children ? Child.Of(children) : Child.Of((byte[]?)tree.Root ?? []);
+        var top = Child.ChildrenOf(tree.Root) is { } children ? Child.Of(children) : Child.Of((byte[]?)tree.Root ?? []);
         Change(top, 0, _count, level, isRoot: true);
         while (level.Count > 1)
         {
@@ -46,7 +46,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         }
 
         var root = level.Count == 0 ? null : level[0].Node;
-        while (Child.Below(root) is [var only]) root = only.Node;
+        while (Child.ChildrenOf(root) is [var only]) root = only.Node;
         return new Tree(root, _bytes);
     }
 
@@ -58,7 +58,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         _pages.Dispose();
     }
 
-    private void Note(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isRemoval)
+    private void AddChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isRemoval)
     {
         var length = Page.LengthOf(key, value);
         if (length > _elements.Length - _length)
@@ -79,7 +79,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
     private void Sort()
     {
         Array.Sort(_orders, _starts, 0, _count);
-        var kept = 0;
+        var unique = 0;
         for (int first = 0, end; first < _count; first = end)
         {
             for (end = first + 1; end < _count && _orders[end] == _orders[first];) end++;
@@ -87,23 +87,23 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
             for (var i = first; i < end; i++)
             {
                 if (i + 1 < end && KeyOf(_starts[i]).SequenceEqual(KeyOf(_starts[i + 1]))) continue;
-                (_orders[kept], _starts[kept]) = (_orders[i], _starts[i]);
-                kept++;
+                (_orders[unique], _starts[unique]) = (_orders[i], _starts[i]);
+                unique++;
             }
         }
 
-        _count = kept;
+        _count = unique;
     }
 
     private int Compare(int left, int right)
     {
         var difference = KeyOf(left).SequenceCompareTo(KeyOf(right));
-        return difference != 0 ? difference : PlaceOf(left).CompareTo(PlaceOf(right));
+        return difference != 0 ? difference : OffsetOf(left).CompareTo(OffsetOf(right));
     }
 
-    private static int PlaceOf(int start) => start < 0 ? ~start : start;
+    private static int OffsetOf(int start) => start < 0 ? ~start : start;
 
-    private ReadOnlySpan<byte> KeyOf(int start) => Page.KeyAt(_elements, PlaceOf(start));
+    private ReadOnlySpan<byte> KeyOf(int start) => Page.KeyAt(_elements, OffsetOf(start));
 
     /// <summary>Appends what takes the place of a page or a node when some of the changes are made there.</summary>
     private void Change(in Child child, int from, int to, List<Child> into, bool isRoot = false)
@@ -114,21 +114,21 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
             return;
         }
 
-        if (Child.Below(child.Node) is not { } children)
+        if (Child.ChildrenOf(child.Node) is not { } children)
         {
             ChangePage(child, (byte[])child.Node, from, to, into, isRoot);
             return;
         }
 
-        var isBehindChange = false;
+        var followsChange = false;
         var below = new List<Child>(children.Length + 1);
         for (var i = 0; i < children.Length; i++)
         {
             var end = i + 1 == children.Length ? to : FirstIn(children[i + 1], from, to);
             var next = i == 0 ? children[0].At(child) : children[i];
-            if (from < end || isBehindChange) Change(next, from, end, below);
+            if (from < end || followsChange) Change(next, from, end, below);
             else below.Add(next); // To see if it is small, it would have to be fetched from memory.
-            (isBehindChange, from) = (from < end, end);
+            (followsChange, from) = (from < end, end);
         }
 
         Group(below, into);
@@ -153,8 +153,8 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         _pages.Clear();
         for (var i = from; i < to; i++)
         {
-            var place = PlaceOf(_starts[i]);
-            var element = _starts[i] < 0 ? default : _elements.AsSpan(place, Page.Read(_elements, place).End - place);
+            var offset = OffsetOf(_starts[i]);
+            var element = _starts[i] < 0 ? default : _elements.AsSpan(offset, Page.Read(_elements, offset).End - offset);
             at += Page.Find(page.AsSpan(at), KeyOf(_starts[i]), out var isFound).At;
             var end = isFound ? Page.Read(page, at).End : at;
             if (element.SequenceEqual(page.AsSpan(at, end - at))) continue; // It is as it should be.
@@ -175,8 +175,8 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         byte[]? before = null;
         foreach (var next in _pages.Complete(isRoot ? Page.OnlyPageBytesMax : Page.BytesMax))
         {
-            var made = Child.Of(next);
-            Add(before is null ? made.At(child) : made.Between(Page.LastKeyOf(before), Page.KeyAt(next, 0)), into);
+            var created = Child.Of(next);
+            Add(before is null ? created.At(child) : created.Between(Page.LastKeyOf(before), Page.KeyAt(next, 0)), into);
             before = next;
         }
     }
@@ -184,7 +184,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
     /// <summary>Makes nodes of children, as few as possible and equally full.</summary>
     private static void Group(List<Child> children, List<Child> into)
     {
-        var nodes = (children.Count + Splicing.ChildrenMax - 1) / Splicing.ChildrenMax;
+        var nodes = (children.Count + TreeSplicer.ChildrenMax - 1) / TreeSplicer.ChildrenMax;
         for (int i = 1, from = 0; i <= nodes; i++)
         {
             var to = (int)((long)children.Count * i / nodes);
@@ -195,7 +195,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
 
     private static void Add(in Child child, List<Child> into)
     {
-        if (into.Count > 0 && Splicing.TryMergeSmall(into[^1], child, out var merged)) into[^1] = merged;
+        if (into.Count > 0 && TreeSplicer.TryMergeSmall(into[^1], child, out var merged)) into[^1] = merged;
         else into.Add(child);
     }
 }

@@ -41,7 +41,7 @@ internal static class BackupFile
                 target.Sync();
             }
 
-            var state = Read($"{path}.unfinished", new SnapshotReader(keepsItems: false));
+            var state = Read($"{path}.unfinished", new SnapshotReader(loadsItems: false));
             files.Rename(unfinished, name);
             files.SyncDirectory();
             return state;

@@ -56,7 +56,7 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
     {
         if (snapshot.CanSeek)
         {
-            Read(snapshot, new SnapshotReader(keepsItems: false), "Verifying");
+            Read(snapshot, new SnapshotReader(loadsItems: false), "Verifying");
             snapshot.Position = 0;
         }
 
@@ -87,7 +87,7 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
         var writer = new CommandWriter(output);
         var exporter = new ItemExporter(writer);
         SnapshotReader? reader = null;
-        reader = new SnapshotReader(keepsItems: false, (database, item) => exporter.Write(database, item, reader!.Stamp));
+        reader = new SnapshotReader(loadsItems: false, (database, item) => exporter.Write(database, item, reader!.Timestamp));
         var state = Read(snapshot, reader, "Exporting");
         writer.Flush();
         return (exporter.Keys, state.AppliedIndex.Value);

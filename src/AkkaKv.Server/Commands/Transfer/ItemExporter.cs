@@ -12,12 +12,12 @@ internal sealed class ItemExporter(CommandWriter writer)
     /// <summary>The number of keys written so far.</summary>
     public long Keys { get; private set; }
 
-    /// <param name="database">The item's database, or <see cref="Databases.OfScripts"/>.</param>
+    /// <param name="database">The item's database, or <see cref="Databases.ScriptDatabase"/>.</param>
     /// <param name="item">The item.</param>
     /// <param name="now">The time of the backup in Unix milliseconds. Keys and fields that had expired by then are omitted.</param>
     public void Write(int database, Item item, long now)
     {
-        if (database == Databases.OfScripts)
+        if (database == Databases.ScriptDatabase)
         {
             WriteScripts(item);
             return;
@@ -50,11 +50,11 @@ internal sealed class ItemExporter(CommandWriter writer)
                 break;
             case ItemType.Set:
                 for (var member = item.Elements.First; member.IsFound; member.MoveNext())
-                    writer.Batch("SADD"u8, item.Key, member.Key.Length).Add(Names.At(member));
+                    writer.Batch("SADD"u8, item.Key, member.Key.Length).Add(NameTree.At(member));
                 break;
             case ItemType.SortedSet:
                 for (var member = item.Elements.First; member.IsFound; member.MoveNext())
-                    writer.Batch("ZADD"u8, item.Key, member.Key.Length).Add(SortedSetValue.ScoreOfElement(member)).Add(Names.At(member));
+                    writer.Batch("ZADD"u8, item.Key, member.Key.Length).Add(SortedSetValue.ScoreOfElement(member)).Add(NameTree.At(member));
                 break;
             case ItemType.Hash:
                 WriteHash(item.Key, HashValue.Of(item.Elements, item.Index, now));
@@ -71,18 +71,18 @@ internal sealed class ItemExporter(CommandWriter writer)
 
     private void WriteHash(ReadOnlySpan<byte> key, HashValue hash)
     {
-        for (var fields = hash.Walk(); fields.IsFound; fields.MoveNext())
+        for (var fields = hash.EnumerateFields(); fields.IsFound; fields.MoveNext())
         {
             var field = fields.Field;
-            writer.Batch("HSET"u8, key, field.Key.Length + field.Value.Length).Add(Names.At(field)).Add(field.Value);
+            writer.Batch("HSET"u8, key, field.Key.Length + field.Value.Length).Add(NameTree.At(field)).Add(field.Value);
         }
 
         writer.End();
         for (var expiry = hash.Times.Order.First; expiry.IsFound; expiry.MoveNext())
         {
-            var expireAt = (long)Ranking.NumberAt(expiry);
-            if (expireAt > hash.Stamp)
-                writer.Add("HPEXPIREAT"u8).Add(key).Add(expireAt).Add("FIELDS"u8).Add(1).Add(Ranking.NameAt(expiry)).End();
+            var expireAt = (long)ScoreIndex.NumberAt(expiry);
+            if (expireAt > hash.Timestamp)
+                writer.Add("HPEXPIREAT"u8).Add(key).Add(expireAt).Add("FIELDS"u8).Add(1).Add(ScoreIndex.NameAt(expiry)).End();
         }
     }
 

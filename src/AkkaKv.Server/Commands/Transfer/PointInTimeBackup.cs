@@ -43,7 +43,7 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
         var written = BackupFile.Write(file, sink => WriteSnapshot(state, sink));
         output.WriteLine($"{file}: all data as of {Describe(written.AppliedIndex, written.Stamp)}, read back and verified.");
         output.WriteLine(
-            next is null ? "This is the server's last entry." : $"Excluded: {Describe(next.Index, next.Stamp)} and all later ones.");
+            next is null ? "This is the server's last entry." : $"Excluded: {Describe(next.Index, next.Timestamp)} and all later ones.");
         return ExitCode.Success;
     }
 
@@ -76,7 +76,7 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
         {
             foreach (var entry in entries)
             {
-                if (!end.Includes(entry.Index, entry.Stamp))
+                if (!end.Includes(entry.Index, entry.Timestamp))
                     return entry;
                 state.Apply(entry, this);
             }

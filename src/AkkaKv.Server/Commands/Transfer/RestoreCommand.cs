@@ -33,9 +33,9 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
         using var staging = StagingClient.Begin(servers, replacesData);
         staging.SetScriptLimit(isLong: true); // Every library that was once loaded must load again.
         var hasLongLimit = false;
-        var reader = new SnapshotReader(keepsItems: false, (database, item) =>
+        var reader = new SnapshotReader(loadsItems: false, (database, item) =>
         {
-            hasLongLimit |= database == Databases.OfScripts && item.Key.SequenceEqual(ScriptStore.LongLimit);
+            hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptStore.LongLimit);
             staging.Add(database, item);
         });
         var backup = BackupFile.Read(file, content, reader, new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, length));
@@ -54,7 +54,7 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
     private void CheckBeforeStaging(string file, FileStream content)
     {
         var needed = 0L;
-        var reader = new SnapshotReader(keepsItems: false, (_, item) => needed += item.MemoryBytes);
+        var reader = new SnapshotReader(loadsItems: false, (_, item) => needed += item.MemoryBytes);
         BackupFile.Read(file, content, reader, new ProgressReporter(output, "Verifying", ProgressReporter.Bytes, content.Length));
 
         // A user without permission for INFO learns of the limit when the servers refuse a chunk.

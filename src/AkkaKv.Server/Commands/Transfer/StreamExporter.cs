@@ -11,7 +11,7 @@ internal sealed class StreamExporter(CommandWriter writer, byte[] key, StreamVal
 {
     private static readonly StreamId SmallestId = StreamId.Zero.Next;
 
-    private IEnumerable<StreamGroup> Groups => StreamGroup.In(stream.Record.Groups);
+    private IEnumerable<StreamGroup> Groups => StreamGroup.In(stream.Metadata.Groups);
 
     public void Write()
     {
@@ -21,7 +21,7 @@ internal sealed class StreamExporter(CommandWriter writer, byte[] key, StreamVal
             WriteGroup(group);
         RemovePlaceholders(placeholders);
 
-        var record = stream.Record;
+        var record = stream.Metadata;
         writer.Add("XSETID"u8).Add(key).Add(record.Last).Add("ENTRIESADDED"u8).Add(record.Added);
         writer.Add("MAXDELETEDID"u8).Add(record.Deleted).End();
 
@@ -52,7 +52,7 @@ internal sealed class StreamExporter(CommandWriter writer, byte[] key, StreamVal
             WriteEntry(entry);
     }
 
-    private void WriteEntry(in Place entry)
+    private void WriteEntry(in TreeCursor entry)
     {
         writer.Add("XADD"u8).Add(key).Add(StreamValue.IdAt(entry));
         var fields = entry.Value;
@@ -92,7 +92,7 @@ internal sealed class StreamExporter(CommandWriter writer, byte[] key, StreamVal
         writer.End();
 
         // XSETID may have moved the last id below a pending id. It can do so again only after max-deleted-entry-id is lowered.
-        if (placeholders[^1] > stream.Record.Last)
+        if (placeholders[^1] > stream.Metadata.Last)
             writer.Add("XSETID"u8).Add(key).Add(placeholders[^1]).Add("MAXDELETEDID"u8).Add(SmallestId).End();
     }
 

@@ -22,7 +22,7 @@ public sealed class InPlaceTests
 
     [Theory]
     [MemberData(nameof(Collections))]
-    public void A_reader_who_is_overtaken_is_not_disturbed(ItemType type, int names)
+    public void Reader_overtaken_by_a_write_sees_unchanged_trees(ItemType type, int names)
     {
         Write(type, names, 2 * names);
         var runs = 0;
@@ -37,13 +37,13 @@ public sealed class InPlaceTests
 
     [Theory]
     [MemberData(nameof(Collections))]
-    public void What_is_found_kept_or_copied_stays_as_it_was(ItemType type, int names)
+    public void Found_pinned_or_copied_collection_never_changes(ItemType type, int names)
     {
         Write(type, names, 2 * names);
-        Func<Item?>[] ways =
+        Func<Item?>[] sources =
         [
             () => _log.State.Find(Key),
-            () => _log.State.Peek(Key)!.Keep(),
+            () => _log.State.Peek(Key)!.Pin(),
             () => CopyBy("COPY k copy"),
             () => CopyBy(type switch
             {
@@ -52,9 +52,9 @@ public sealed class InPlaceTests
                 _ => "COPY k copy REPLACE",
             }),
         ];
-        foreach (var way in ways)
+        foreach (var source in sources)
         {
-            var item = way();
+            var item = source();
             var before = TextOf(item);
             Write(type, names, 300);
             Assert.Equal(before, TextOf(item));
@@ -63,7 +63,7 @@ public sealed class InPlaceTests
 
     [Theory]
     [MemberData(nameof(Collections))]
-    public void A_snapshot_has_the_moment_at_which_it_began(ItemType type, int names)
+    public void Snapshot_contains_the_collection_as_of_its_start(ItemType type, int names)
     {
         Write(type, names, 2 * names);
         var before = TextOf(_log.State.Peek(Key));
@@ -75,7 +75,7 @@ public sealed class InPlaceTests
 
     [Theory]
     [MemberData(nameof(Collections))]
-    public void What_is_taken_back_leaves_no_trace(ItemType type, int names)
+    public void Rollback_restores_the_collection(ItemType type, int names)
     {
         Write(type, names, 2 * names);
         var before = TextOf(_log.State.Peek(Key));
@@ -89,18 +89,18 @@ public sealed class InPlaceTests
 
     [Theory]
     [MemberData(nameof(Collections))]
-    public async Task Readers_on_other_threads_see_whole_trees(ItemType type, int names)
+    public async Task Readers_on_other_threads_see_consistent_trees(ItemType type, int names)
     {
         var writing = Task.Run(() => Write(type, names, 5_000));
         for (var i = 0; !writing.IsCompleted; i++)
         {
-            if (i % 100 == 0) LookTwice(_log.State.Find(Key));
-            else _log.State.TryReadOne(Key, LookTwice, out _);
+            if (i % 100 == 0) ReadTwice(_log.State.Find(Key));
+            else _log.State.TryReadOne(Key, ReadTwice, out _);
         }
 
         await writing;
 
-        static void LookTwice(Item? item) => Assert.Equal(TextOf(item), TextOf(item));
+        static void ReadTwice(Item? item) => Assert.Equal(TextOf(item), TextOf(item));
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class InPlaceTests
     [InlineData("several fields")]
     [InlineData("an expiry")]
     [InlineData("a restart")]
-    public void What_is_over_costs_later_writes_no_copy(string before)
+    public void Ended_borrow_causes_no_copy_on_later_writes(string before)
     {
         Write(ItemType.Hash, 1500, 3000);
         _log.Do("HSET", "k", "field", "1");
@@ -147,16 +147,16 @@ public sealed class InPlaceTests
 
         Assert.Same(page, PageOfField());
 
-        byte[] PageOfField() => new Names(((CollectionItem)log.State.Peek(Key)!).Elements).Find("field"u8).InPage;
+        byte[] PageOfField() => new NameTree(((CollectionItem)log.State.Peek(Key)!).Elements).Find("field"u8).CurrentPage;
     }
 
     /// <summary>Loans overlap in any way, and are mixed with what is given away. The twin copies all that it changes.</summary>
     [Theory]
     [MemberData(nameof(Collections))]
-    public void Whoever_has_a_collection_in_whatever_order_has_it_as_it_was(ItemType type, int names)
+    public void Overlapping_borrows_and_pins_each_keep_their_version(ItemType type, int names)
     {
         var twin = new TestLog();
-        var held = new List<(Item? Item, string Text, Capture? Capture)>();
+        var held = new List<(Item? Item, string Text, PointInTimeView? View)>();
         for (var i = 0; i < 2 * names; i++) Do(AnyWrite(type, names));
         for (var step = 0; step < 600; step++) Step();
 
@@ -166,31 +166,31 @@ public sealed class InPlaceTests
             var choice = _random.Below(40);
             if (choice < 2) held.Add((_log.State.Peek(key), TextOf(_log.State.Peek(key)), _log.State.BeginCapture()));
             else if (choice < 3) held.Add((_log.State.Find(key), TextOf(_log.State.Peek(key)), null));
-            else if (choice < 8) LetGo();
-            else if (choice < 12) Look(key);
+            else if (choice < 8) Release();
+            else if (choice < 12) ReadDuringWrites(key);
             else if (choice < 16) Do("EVAL", Script(choice == 12 ? "return string.rep('x', 1e9)" : "return 1"), "1", "k");
             else if (choice < 17) Do(_random.Below(2) == 0 ? ["COPY", "k", "copy", "REPLACE"] : ["COPY", "copy", "k", "REPLACE"]);
             else if (choice < 19) Do("EXPIRE", "k", "1000");
-            else Do([.. AnyWrite(type, names).Select(word => word == "k" ? TestLog.Text(key) : word)]);
+            else Do([.. AnyWrite(type, names).Select(argument => argument == "k" ? TestLog.Text(key) : argument)]);
             Assert.Equal(ElementsOf(twin.State.Peek(key)), ElementsOf(_log.State.Peek(key)));
         }
 
-        void Do(params string[] words)
+        void Do(params string[] arguments)
         {
             _ = (twin.State.Find(Key), twin.State.Find("copy"u8));
-            Assert.Equal(twin.Do(words), _log.Do(words));
+            Assert.Equal(twin.Do(arguments), _log.Do(arguments));
         }
 
-        void LetGo()
+        void Release()
         {
             if (held.Count == 0) return;
             var one = held[_random.Below(held.Count)];
             Assert.Equal(one.Text, TextOf(one.Item));
-            one.Capture?.Dispose();
+            one.View?.Dispose();
             held.Remove(one);
         }
 
-        void Look(byte[] key)
+        void ReadDuringWrites(byte[] key)
         {
             var steps = _random.Below(8);
             _log.State.TryReadOne(key, item =>
@@ -207,8 +207,8 @@ public sealed class InPlaceTests
         static int ElementsOf(Item? item)
         {
             var hash = default(HashCode);
-            for (var place = (item as CollectionItem)?.Elements.First ?? default; place.IsFound; place.MoveNext())
-                hash.AddBytes(place.InPage.AsSpan(place.Start..place.End));
+            for (var cursor = (item as CollectionItem)?.Elements.First ?? default; cursor.IsFound; cursor.MoveNext())
+                hash.AddBytes(cursor.CurrentPage.AsSpan(cursor.Start..cursor.End));
             return hash.ToHashCode();
         }
     }
@@ -219,27 +219,27 @@ public sealed class InPlaceTests
     [InlineData(2, 60, 500, 10)]
     [InlineData(3, 60, 6_000, 30)]
     [InlineData(4, 1_000, 400, 300)]
-    public void The_writer_makes_what_copies_would_make(int seed, int keys, int valueBytesMax, int stepsOfMoment)
+    public void In_place_writes_match_path_copying(int seed, int keys, int valueBytesMax, int stepsPerGeneration)
     {
         var (random, writer) = (new Prng((ulong)seed), new TreeWriter());
         var (own, copied) = (default(Tree), default(Tree));
-        writer.Take();
-        var moments = new List<(Tree Own, Tree Copied)>();
+        writer.Acquire();
+        var versions = new List<(Tree Own, Tree Copied)>();
         for (var step = 0; step < 20_000; step++)
         {
             var key = TestLog.Bytes($"key{random.Below(keys)}");
             var value = TestLog.Bytes(new string((char)('a' + random.Below(26)), random.Below(4) * valueBytesMax / 4));
-            var by = random.Below(stepsOfMoment) == 0 ? null : writer;
+            var by = random.Below(stepsPerGeneration) == 0 ? null : writer;
             (own, copied) = random.Below(100) < (step / (5 * keys) % 2 == 0 ? 80 : 1)
                 ? (own.Put(key, value, by), copied.Put(key, value, null))
                 : (own.Remove(key, by), copied.Remove(key, null));
             Assert.Equal((copied.Count, copied.Bytes, copied.Find(key).Index), (own.Count, own.Bytes, own.Find(key).Index));
-            if (random.Below(stepsOfMoment) > 0) continue;
-            moments.Add((own, copied));
-            writer.TurnTo(new CollectionItem(Key, 0, ItemType.Hash, own, null, LogIndex.Zero, Item.NoExpiry));
+            if (random.Below(stepsPerGeneration) > 0) continue;
+            versions.Add((own, copied));
+            writer.SetItem(new CollectionItem(Key, 0, ItemType.Hash, own, null, LogIndex.Zero, Item.NoExpiry));
         }
 
-        Assert.All(moments, static moment => Assert.Equal(TextOf(moment.Copied), TextOf(moment.Own)));
+        Assert.All(versions, static version => Assert.Equal(TextOf(version.Copied), TextOf(version.Own)));
     }
 
     private KeyValueState Restored(Action meanwhile)
@@ -283,7 +283,7 @@ public sealed class InPlaceTests
     private static string TextOf(Tree tree)
     {
         var pages = new List<string> { $"{tree.Count}:" };
-        for (var place = tree.First; place.IsFound; place.MoveToNextPage()) pages.Add(TestLog.Text(place.InPage));
+        for (var cursor = tree.First; cursor.IsFound; cursor.MoveToNextPage()) pages.Add(TestLog.Text(cursor.CurrentPage));
         return string.Concat(pages);
     }
 }

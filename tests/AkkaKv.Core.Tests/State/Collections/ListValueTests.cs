@@ -14,7 +14,7 @@ public sealed class ListValueTests
         var list = default(ListValue);
         for (var i = 0; i < 2_000; i++) list = list.Push(new byte[elementBytes], isLeft: i % 2 == 0);
 
-        Assert.InRange(list.Elements.At(500).InPage.Length, pageBytes - elementBytes - 3, pageBytes);
+        Assert.InRange(list.Elements.At(500).CurrentPage.Length, pageBytes - elementBytes - 3, pageBytes);
     }
 
     /// <summary>A push at the end hops over all elements of the last page, and one command may have 32,000 of them.</summary>
@@ -24,7 +24,7 @@ public sealed class ListValueTests
         var list = default(ListValue);
         for (var i = 0; i < 10_000; i++) list = list.Push(new byte[i % 300 == 0 ? 127 : 0], isLeft: false);
 
-        for (var i = 3_000; i < 10_000; i += 100) Assert.InRange(list.Elements.At(i).InPage.Length, 1, Page.BytesMax);
+        for (var i = 3_000; i < 10_000; i += 100) Assert.InRange(list.Elements.At(i).CurrentPage.Length, 1, Page.BytesMax);
     }
 
     [Theory]
@@ -34,7 +34,7 @@ public sealed class ListValueTests
     [InlineData(4, 300, 3_000)]
     [InlineData(5, 10, 20_000)]
     [InlineData(6, 1_000, 200)]
-    public void It_has_what_was_put_there_and_was_not_taken(int seed, int length, int bytesMax)
+    public void List_matches_a_reference_list(int seed, int length, int bytesMax)
     {
         var random = new Prng((ulong)seed);
         var model = new List<byte[]>();
@@ -56,9 +56,9 @@ public sealed class ListValueTests
                     list = list.Without(count, isLeft);
                     break;
                 case 2:
-                    var leaves = Enumerable.Range(start, end - start).Where(_ => random.OneIn(1 + (step % 50))).ToArray();
-                    foreach (var place in leaves.Reverse()) model.RemoveAt(place);
-                    list = new ListValue(list.Elements.Without([.. leaves.Select(place => (long)place)]));
+                    var removed = Enumerable.Range(start, end - start).Where(_ => random.OneIn(1 + (step % 50))).ToArray();
+                    foreach (var index in removed.Reverse()) model.RemoveAt(index);
+                    list = new ListValue(list.Elements.Without([.. removed.Select(index => (long)index)]));
                     break;
                 default:
                     for (var i = random.Below(1 + Math.Min(1_000, length / 5)); i >= 0; i--)
@@ -78,7 +78,7 @@ public sealed class ListValueTests
 
     /// <summary>Whoever takes the ends off a long list leaves no tall tree of a few elements.</summary>
     [Fact]
-    public void A_short_list_is_a_low_tree_whatever_it_was_cut_out_of()
+    public void Short_slice_of_a_long_list_is_a_shallow_tree()
     {
         var list = default(ListValue);
         for (var i = 0; i < 200_000; i++) list = list.Push([1, 2, 3, 4], isLeft: false);
@@ -93,11 +93,11 @@ public sealed class ListValueTests
     {
         Assert.Equal(model.Count, list.Count);
         TreeTests.CheckNodes(list.Elements);
-        var place = list.Elements.First;
+        var cursor = list.Elements.First;
         foreach (var element in model)
         {
-            Assert.True(place.Value.SequenceEqual(element));
-            place.MoveNext();
+            Assert.True(cursor.Value.SequenceEqual(element));
+            cursor.MoveNext();
         }
     }
 }

@@ -9,10 +9,10 @@ public sealed class SortedSetValueTests
     [InlineData(1, 30, 5)]
     [InlineData(2, 3_000, 5)]
     [InlineData(3, 3_000, 1_000_000)]
-    public void It_has_what_was_put_there_in_its_order(int seed, int members, int scores)
+    public void Sorted_set_matches_a_reference_model(int seed, int members, int scores)
     {
         var random = new Prng((ulong)seed);
-        var (set, model) = (default(SortedSetValue), new Model());
+        var (set, model) = (default(SortedSetValue), new SortedSetModel());
         for (var step = 0; step < 12_000; step++)
         {
             var (member, score) = ($"m{random.Below(members)}", (random.Below(scores) - (scores / 2)) / 4.0);
@@ -41,7 +41,7 @@ public sealed class SortedSetValueTests
         const int Members = 400;
 
         var random = new Prng(1);
-        var (set, model) = (default(SortedSetValue), new Model());
+        var (set, model) = (default(SortedSetValue), new SortedSetModel());
         for (var step = 0; step < 20_000; step++)
         {
             var member = $"m{step % Members}";
@@ -65,31 +65,31 @@ public sealed class SortedSetValueTests
     }
 
     /// <summary>Takes a stretch out, or everything else, and sometimes goes on with that.</summary>
-    private static (SortedSetValue Set, Model Model) Cut(Prng random, SortedSetValue set, Model model)
+    private static (SortedSetValue Set, SortedSetModel SortedSetModel) Cut(Prng random, SortedSetValue set, SortedSetModel model)
     {
         var members = model.Order.ToList();
         var start = random.Below(members.Count + 1);
-        var stretch = new Stretch(start, start + random.Below(random.Pick(5, members.Count, 50)));
-        stretch = stretch with { End = Math.Min(stretch.End, members.Count) };
-        var inside = new Model(members.Skip((int)stretch.Start).Take((int)stretch.Count));
-        var outside = new Model(members.Except(inside.Order));
-        Check(set.Part(stretch), inside);
-        Check(set.Without(stretch), outside);
+        var range = new RankRange(start, start + random.Below(random.Pick(5, members.Count, 50)));
+        range = range with { End = Math.Min(range.End, members.Count) };
+        var inside = new SortedSetModel(members.Skip((int)range.Start).Take((int)range.Count));
+        var outside = new SortedSetModel(members.Except(inside.Order));
+        Check(set.Slice(range), inside);
+        Check(set.Without(range), outside);
         Check(set, model);
-        return outside.Order.Count > members.Count / 2 ? (set.Without(stretch), outside) : (set, model);
+        return outside.Order.Count > members.Count / 2 ? (set.Without(range), outside) : (set, model);
     }
 
-    private static void Check(SortedSetValue set, Model model)
+    private static void Check(SortedSetValue set, SortedSetModel model)
     {
         Assert.Equal(model.Order.Count, set.Count);
-        Assert.Equal(model.Order.Count, set.Ranking.Order.Count);
-        var place = set.Ranking.Order.First;
+        Assert.Equal(model.Order.Count, set.ScoreIndex.Order.Count);
+        var cursor = set.ScoreIndex.Order.First;
         var rank = 0;
         foreach (var (score, member) in model.Order)
         {
-            Assert.Equal((score, member), (SortedSetValue.ScoreAt(place), TestLog.Text(Ranking.NameAt(place))));
+            Assert.Equal((score, member), (SortedSetValue.ScoreAt(cursor), TestLog.Text(ScoreIndex.NameAt(cursor))));
             Assert.Equal(rank++, set.RankOf(TestLog.Bytes(member)));
-            place.MoveNext();
+            cursor.MoveNext();
         }
 
         Assert.Equal(-1, set.RankOf("none"u8));
@@ -100,19 +100,19 @@ public sealed class SortedSetValueTests
         }
 
         // A restored set gets its order from its members.
-        Assert.Equal(Keys(set.Ranking.Order), Keys(Ranking.Of(set.Elements).Order));
+        Assert.Equal(Keys(set.ScoreIndex.Order), Keys(ScoreIndex.Of(set.Elements).Order));
     }
 
     private static List<string> Keys(Tree tree)
     {
         var keys = new List<string>();
-        for (var place = tree.First; place.IsFound; place.MoveNext()) keys.Add(TestLog.Text(place.Key));
+        for (var cursor = tree.First; cursor.IsFound; cursor.MoveNext()) keys.Add(TestLog.Text(cursor.Key));
         return keys;
     }
 
-    private sealed class Model
+    private sealed class SortedSetModel
     {
-        public Model(IEnumerable<(double Score, string Member)>? members = null)
+        public SortedSetModel(IEnumerable<(double Score, string Member)>? members = null)
         {
             foreach (var (score, member) in members ?? []) Put(member, score);
         }

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Tests.State.Collections;
 /// <summary>The tree under all collections, against the plainest lists there are.</summary>
 public sealed class TreeTests
 {
-    private readonly List<(Tree Tree, List<(string Key, string Value)> Elements)> _moments = [];
+    private readonly List<(Tree Tree, List<(string Key, string Value)> Elements)> _versions = [];
 
     [Theory]
     [InlineData(1, 40, 20)]
@@ -14,7 +14,7 @@ public sealed class TreeTests
     [InlineData(4, 20_000, 3)]
     [InlineData(5, 400, 3_000)]
     [InlineData(6, 10, 20_000)]
-    public void A_tree_in_the_order_of_keys_has_what_was_put_there(int seed, int keys, int valueBytesMax)
+    public void Tree_ordered_by_key_matches_a_reference_list(int seed, int keys, int valueBytesMax)
     {
         var random = new Prng((ulong)seed);
         var model = new SortedList<string, string>(StringComparer.Ordinal);
@@ -22,23 +22,23 @@ public sealed class TreeTests
         for (var step = 0; step < 30_000; step++)
         {
             var key = KeyOf(random.Below(keys));
-            var place = tree.Find(TestLog.Bytes(key));
-            Assert.Equal(model.ContainsKey(key), place.IsFound);
-            if (place.IsFound) Assert.Equal(model[key], TestLog.Text(place.Value));
-            Assert.Equal(place.IsFound, tree.TryGet(TestLog.Bytes(key), out var found));
-            Assert.True(found.SequenceEqual(place.Value));
-            Assert.Equal(place.Index, tree.CountBefore(TestLog.Bytes(key)));
+            var cursor = tree.Find(TestLog.Bytes(key));
+            Assert.Equal(model.ContainsKey(key), cursor.IsFound);
+            if (cursor.IsFound) Assert.Equal(model[key], TestLog.Text(cursor.Value));
+            Assert.Equal(cursor.IsFound, tree.TryGet(TestLog.Bytes(key), out var found));
+            Assert.True(found.SequenceEqual(cursor.Value));
+            Assert.Equal(cursor.Index, tree.CountBefore(TestLog.Bytes(key)));
 
             // By turns it grows and shrinks.
             if (random.Below(10) < (step / 6_000 % 2 == 0 ? 8 : 2))
             {
                 var value = new string((char)('a' + random.Below(26)), random.Below(valueBytesMax));
                 model[key] = value;
-                tree = place.Put(TestLog.Bytes(key), TestLog.Bytes(value));
+                tree = cursor.Put(TestLog.Bytes(key), TestLog.Bytes(value));
             }
             else if (model.Remove(key))
             {
-                tree = place.Remove();
+                tree = cursor.Remove();
             }
 
             if (step % 3_000 == 0) Check(tree, [.. model.Select(pair => (pair.Key, pair.Value))]);
@@ -52,14 +52,14 @@ public sealed class TreeTests
         }
 
         Assert.True(tree.IsEmpty);
-        foreach (var (old, elements) in _moments) Check(old, elements, keeps: false);
+        foreach (var (old, elements) in _versions) Check(old, elements, savesVersion: false);
     }
 
     [Theory]
     [InlineData(1, 10)]
     [InlineData(2, 1_000)]
     [InlineData(3, 100_000)]
-    public void A_tree_in_the_order_of_places_has_what_was_put_there(int seed, int length)
+    public void Tree_ordered_by_position_matches_a_reference_list(int seed, int length)
     {
         var random = new Prng((ulong)seed);
         var model = new List<(string Key, string Value)>();
@@ -68,30 +68,30 @@ public sealed class TreeTests
         {
             // Mostly at the ends, as queues do.
             var index = random.Pick(0, model.Count, random.Below(model.Count + 1));
-            var place = tree.At(index);
-            Assert.Equal(index < model.Count, place.IsFound);
+            var cursor = tree.At(index);
+            Assert.Equal(index < model.Count, cursor.IsFound);
             var value = $"{step}";
             switch (random.Below(model.Count > length ? 3 : 6))
             {
-                case 0 or 1 when place.IsFound:
-                    Assert.Equal(model[index].Value, TestLog.Text(place.Value));
+                case 0 or 1 when cursor.IsFound:
+                    Assert.Equal(model[index].Value, TestLog.Text(cursor.Value));
                     model.RemoveAt(index);
-                    tree = place.Remove();
+                    tree = cursor.Remove();
                     break;
-                case 2 when place.IsFound:
+                case 2 when cursor.IsFound:
                     model[index] = ("", value);
-                    tree = place.Put([], TestLog.Bytes(value));
+                    tree = cursor.Put([], TestLog.Bytes(value));
                     break;
                 default:
                     model.Insert(index, ("", value));
-                    tree = place.Insert([], TestLog.Bytes(value));
+                    tree = cursor.Insert([], TestLog.Bytes(value));
                     break;
             }
 
             if (step % 3_000 == 0) Check(tree, [.. model]);
         }
 
-        foreach (var (old, elements) in _moments) Check(old, elements, keeps: false);
+        foreach (var (old, elements) in _versions) Check(old, elements, savesVersion: false);
     }
 
     /// <summary>Many changes at once make the tree that they make one by one.</summary>
@@ -102,7 +102,7 @@ public sealed class TreeTests
     [InlineData(4, 20_000, 3)]
     [InlineData(5, 400, 3_000)]
     [InlineData(6, 20, 20_000)]
-    public void Many_changes_can_be_made_at_once(int seed, int keys, int valueBytesMax)
+    public void Batch_edit_matches_a_reference_list(int seed, int keys, int valueBytesMax)
     {
         var random = new Prng((ulong)seed);
         var model = new SortedList<string, string>(StringComparer.Ordinal);
@@ -137,12 +137,12 @@ public sealed class TreeTests
             }
         }
 
-        foreach (var (old, elements) in _moments) Check(old, elements, keeps: false);
+        foreach (var (old, elements) in _versions) Check(old, elements, savesVersion: false);
     }
 
     /// <summary>What stands beside a change is not made anew, and that is what makes it quick.</summary>
     [Fact]
-    public void Changes_at_once_copy_each_page_once()
+    public void Batch_edit_copies_only_the_changed_pages()
     {
         var keys = Enumerable.Range(0, 100_000).Select(i => TestLog.Bytes($"{i:000000}")).ToArray();
         using var all = new TreeEdit(keys.Length);
@@ -162,7 +162,7 @@ public sealed class TreeTests
     [InlineData(2, 3_000, 10)]
     [InlineData(3, 10_000, 10)]
     [InlineData(4, 1_000, 2_000)]
-    public void Any_run_of_elements_goes_at_once(int seed, int count, int valueBytesMax)
+    public void Any_range_of_elements_can_be_removed(int seed, int count, int valueBytesMax)
     {
         var random = new Prng((ulong)seed);
         var model = new SortedList<string, string>(StringComparer.Ordinal);
@@ -181,10 +181,10 @@ public sealed class TreeTests
             tree = tree.At(from).RemoveTo(tree.At(to));
             model = new SortedList<string, string>(
                 model.Where((_, i) => i < from || i >= to).ToDictionary(StringComparer.Ordinal), StringComparer.Ordinal);
-            Check(tree, [.. model.Select(pair => (pair.Key, pair.Value))], keeps: step % 10 == 0);
+            Check(tree, [.. model.Select(pair => (pair.Key, pair.Value))], savesVersion: step % 10 == 0);
         }
 
-        foreach (var (old, elements) in _moments) Check(old, elements, keeps: false);
+        foreach (var (old, elements) in _versions) Check(old, elements, savesVersion: false);
     }
 
     /// <summary>Elements that come in their order leave full pages, whichever end they come to.</summary>
@@ -206,27 +206,27 @@ public sealed class TreeTests
     /// <summary>Keys begin alike or not, and some are the beginning of others.</summary>
     private static string KeyOf(int number) => $"{number * 7919 % 5:0000}{number}{new string('\0', number % 3)}";
 
-    private void Check(Tree tree, List<(string Key, string Value)> elements, bool keeps = true)
+    private void Check(Tree tree, List<(string Key, string Value)> elements, bool savesVersion = true)
     {
-        var place = tree.First;
+        var cursor = tree.First;
         foreach (var (key, value) in elements)
         {
-            Assert.True(place.IsFound);
-            Assert.Equal((key, value), (TestLog.Text(place.Key), TestLog.Text(place.Value)));
-            place.MoveNext();
+            Assert.True(cursor.IsFound);
+            Assert.Equal((key, value), (TestLog.Text(cursor.Key), TestLog.Text(cursor.Value)));
+            cursor.MoveNext();
         }
 
-        Assert.False(place.IsFound);
+        Assert.False(cursor.IsFound);
         for (var i = elements.Count - 1; i >= 0; i--)
         {
-            Assert.True(place.MovePrevious());
-            Assert.Equal(elements[i].Value, TestLog.Text(place.Value));
+            Assert.True(cursor.MovePrevious());
+            Assert.Equal(elements[i].Value, TestLog.Text(cursor.Value));
         }
 
-        Assert.False(place.MovePrevious());
+        Assert.False(cursor.MovePrevious());
         Assert.Equal(elements.Count, tree.Count);
         CheckNodes(tree);
-        if (keeps) _moments.Add((tree, elements));
+        if (savesVersion) _versions.Add((tree, elements));
     }
 
     /// <summary>All pages are equally deep, they and the nodes are not too large, and what they say of others is true.</summary>
@@ -237,7 +237,7 @@ public sealed class TreeTests
         depth = 0;
         if (node is byte[] { Length: > Page.OnlyPageBytesMax } large) Assert.Equal(1, Page.Count(large));
         if (node is not Child[] children) return node is byte[] page ? page.Length : 0;
-        Assert.InRange(children.Length, 1, Splicing.ChildrenMax);
+        Assert.InRange(children.Length, 1, TreeSplicer.ChildrenMax);
         var bytes = 0L;
         var depths = new SortedSet<int>();
         foreach (var child in children)

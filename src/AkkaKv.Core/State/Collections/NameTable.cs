@@ -8,29 +8,29 @@ namespace AkkaKv.Core.State.Collections;
 /// </summary>
 /// <param name="Owner">Whose names they are; he has the kinds 0 and 1 of shelves for them.</param>
 /// <param name="RecordBytes">The length of a record.</param>
-internal readonly record struct Roster(uint Owner, int RecordBytes)
+internal readonly record struct NameTable(uint Owner, int RecordBytes)
 {
     /// <summary>Records and names, by number.</summary>
-    private Shelf Records => new(Owner, 0);
+    private TreeSection Records => new(Owner, 0);
 
     /// <summary>Numbers, by name.</summary>
-    private Shelf Names => new(Owner, 1);
+    private TreeSection Names => new(Owner, 1);
 
-    public static uint NumberAt(in Place place) => BinaryPrimitives.ReadUInt32BigEndian(place.Value);
+    public static uint NumberAt(in TreeCursor cursor) => BinaryPrimitives.ReadUInt32BigEndian(cursor.Value);
 
     public long CountIn(Tree tree) => Names.CountIn(tree);
 
     public bool TryFind(Tree tree, ReadOnlySpan<byte> name, out uint number)
     {
-        var place = Names.Find(tree, name);
-        number = place.IsFound ? NumberAt(place) : 0;
-        return place.IsFound;
+        var cursor = Names.Find(tree, name);
+        number = cursor.IsFound ? NumberAt(cursor) : 0;
+        return cursor.IsFound;
     }
 
     /// <summary>The first name; the next ones follow as long as <see cref="Has"/> says so.</summary>
-    public Place First(Tree tree) => Names.From(tree, []);
+    public TreeCursor First(Tree tree) => Names.From(tree, []);
 
-    public bool Has(in Place place) => Names.Has(place);
+    public bool Has(in TreeCursor cursor) => Names.Has(cursor);
 
     public ReadOnlySpan<byte> RecordOf(Tree tree, uint number) => Find(tree, number).Value[..RecordBytes];
 
@@ -48,8 +48,8 @@ internal readonly record struct Roster(uint Owner, int RecordBytes)
     /// <summary>The tree with another record of a name that is there.</summary>
     public Tree Put(Tree tree, uint number, ReadOnlySpan<byte> record)
     {
-        var place = Find(tree, number);
-        return place.Put(place.Key, [.. record, .. place.Value[RecordBytes..]]);
+        var cursor = Find(tree, number);
+        return cursor.Put(cursor.Key, [.. record, .. cursor.Value[RecordBytes..]]);
     }
 
     public Tree Remove(Tree tree, uint number)
@@ -58,7 +58,7 @@ internal readonly record struct Roster(uint Owner, int RecordBytes)
         return Find(tree, number).Remove();
     }
 
-    private Place Find(Tree tree, uint number)
+    private TreeCursor Find(Tree tree, uint number)
     {
         Span<byte> key = stackalloc byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32BigEndian(key, number);
@@ -73,7 +73,7 @@ internal readonly record struct Roster(uint Owner, int RecordBytes)
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (BinaryPrimitives.ReadUInt32BigEndian(Shelf.KeyAt(tree.At(first + middle))) == middle) low = middle + 1;
+            if (BinaryPrimitives.ReadUInt32BigEndian(TreeSection.KeyAt(tree.At(first + middle))) == middle) low = middle + 1;
             else high = middle;
         }
 

@@ -3,9 +3,9 @@ using System.Buffers;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>Makes pages of elements that come in their order, in runs as they stand in other pages.</summary>
-internal sealed class PageCutter : IDisposable
+internal sealed class PagePacker : IDisposable
 {
-    private readonly byte[] _room = ArrayPool<byte>.Shared.Rent(2 * Page.OnlyPageBytesMax);
+    private readonly byte[] _buffer = ArrayPool<byte>.Shared.Rent(2 * Page.OnlyPageBytesMax);
     private readonly List<byte[]> _pages = [];
     private int _length;
 
@@ -40,8 +40,8 @@ internal sealed class PageCutter : IDisposable
             return;
         }
 
-        if (elements.Length > _room.Length - _length) Cut();
-        elements.CopyTo(_room.AsSpan(_length));
+        if (elements.Length > _buffer.Length - _length) EmitFullPages();
+        elements.CopyTo(_buffer.AsSpan(_length));
         _length += elements.Length;
     }
 
@@ -53,36 +53,36 @@ internal sealed class PageCutter : IDisposable
         return _pages;
     }
 
-    public void Dispose() => ArrayPool<byte>.Shared.Return(_room);
+    public void Dispose() => ArrayPool<byte>.Shared.Return(_buffer);
 
     private void Flush(int bytesMax)
     {
         if (_length > bytesMax)
         {
-            Cut();
+            EmitFullPages();
             bytesMax = Page.BytesMax;
         }
 
         if (_length == 0) return;
-        var cut = _length > bytesMax ? Page.Middle(_room.AsSpan(0, _length)) : 0;
-        if (cut > 0) _pages.Add(_room[..cut]);
-        _pages.Add(_room[cut.._length]);
+        var cut = _length > bytesMax ? Page.Middle(_buffer.AsSpan(0, _length)) : 0;
+        if (cut > 0) _pages.Add(_buffer[..cut]);
+        _pages.Add(_buffer[cut.._length]);
         _length = 0;
     }
 
     /// <summary>Makes full pages until what is left would be one, or two that are half full.</summary>
-    private void Cut()
+    private void EmitFullPages()
     {
         var start = 0;
         while (_length - start > 2 * Page.BytesMax)
         {
-            var end = Page.Read(_room, start).End;
-            while (end < _length && Page.Read(_room, end).End - start <= Page.BytesMax) end = Page.Read(_room, end).End;
-            _pages.Add(_room[start..end]);
+            var end = Page.Read(_buffer, start).End;
+            while (end < _length && Page.Read(_buffer, end).End - start <= Page.BytesMax) end = Page.Read(_buffer, end).End;
+            _pages.Add(_buffer[start..end]);
             start = end;
         }
 
-        _room.AsSpan(start, _length - start).CopyTo(_room);
+        _buffer.AsSpan(start, _length - start).CopyTo(_buffer);
         _length -= start;
     }
 }

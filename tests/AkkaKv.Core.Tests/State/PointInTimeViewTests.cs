@@ -3,18 +3,18 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.State;
 
-public sealed class CaptureTests
+public sealed class PointInTimeViewTests
 {
     /// <summary>Several captures are open at once, read on other threads or in slices, while the writer goes on and flushes.</summary>
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, false)]
     [InlineData(3, true)]
-    public async Task A_capture_is_the_state_at_its_index_whatever_the_writer_does(int seed, bool onOtherThreads)
+    public async Task View_keeps_the_state_at_its_index_during_concurrent_writes(int seed, bool onOtherThreads)
     {
         var random = new Prng((ulong)seed);
         var log = new TestLog();
-        var open = new List<(Capture Capture, List<string> Items, string[] Expected)>();
+        var open = new List<(PointInTimeView View, List<string> Items, string[] Expected)>();
         var reading = new List<Task>();
         for (var step = 0; step < 15_000; step++)
         {
@@ -22,40 +22,40 @@ public sealed class CaptureTests
             if (step % 70 == 0) log.State.Move(0, int.MaxValue, log.State.AppliedIndex);
             if (step % 1_500 == 0)
             {
-                var capture = log.State.BeginCapture();
-                Assert.Equal(log.State.AppliedIndex, capture.Position.Index);
+                var view = log.State.BeginCapture();
+                Assert.Equal(log.State.AppliedIndex, view.Position.Index);
                 var expected = All(log.State);
-                Assert.Equal(expected.Length, capture.Count);
+                Assert.Equal(expected.Length, view.Count);
                 var items = new List<string>();
-                open.Add((capture, items, expected));
-                if (onOtherThreads) reading.Add(Task.Run(() => ReadAll(capture, items)));
+                open.Add((view, items, expected));
+                if (onOtherThreads) reading.Add(Task.Run(() => ReadAll(view, items)));
             }
 
             if (onOtherThreads) continue;
-            foreach (var (capture, items, _) in open)
+            foreach (var (view, items, _) in open)
             {
-                if (random.OneIn(3) && capture.TryNext(out var next)) Add(items, next);
+                if (random.OneIn(3) && view.TryNext(out var next)) Add(items, next);
             }
         }
 
         await Task.WhenAll(reading);
-        foreach (var (capture, items, expected) in open)
+        foreach (var (view, items, expected) in open)
         {
-            ReadAll(capture, items);
+            ReadAll(view, items);
             Assert.Equal(expected, items.Order(StringComparer.Ordinal));
         }
     }
 
     [Fact]
-    public void A_capture_that_is_given_up_ends()
+    public void Disposed_view_returns_no_more_items()
     {
         var log = new TestLog();
         for (var i = 0; i < 100; i++) Change(log, new Prng((ulong)i));
-        var capture = log.State.BeginCapture();
-        Assert.True(capture.TryNext(out _));
-        capture.Dispose();
-        capture.Dispose();
-        Assert.False(capture.TryNext(out _));
+        var view = log.State.BeginCapture();
+        Assert.True(view.TryNext(out _));
+        view.Dispose();
+        view.Dispose();
+        Assert.False(view.TryNext(out _));
         Change(log, new Prng(1));
     }
 
@@ -70,9 +70,9 @@ public sealed class CaptureTests
         else log.Run(writer => writer.Set(key, value));
     }
 
-    private static void ReadAll(Capture capture, List<string> items)
+    private static void ReadAll(PointInTimeView view, List<string> items)
     {
-        while (capture.TryNext(out var next)) Add(items, next);
+        while (view.TryNext(out var next)) Add(items, next);
     }
 
     private static void Add(List<string> items, ReadOnlyMemory<Item> next)

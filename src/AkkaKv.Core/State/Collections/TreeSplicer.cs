@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>How a tree is made that differs from another one in one place.</summary>
-internal static class Splicing
+internal static class TreeSplicer
 {
     /// <summary>Children of a node.</summary>
     public const int ChildrenMax = 16;
@@ -16,30 +16,30 @@ internal static class Splicing
     private const int LongPageElementsMax = 31;
 
     /// <summary>True if the page of a place is neither cut, nor joined, nor dropped when it has so many bytes more, or fewer.</summary>
-    public static bool KeepsShape(in Place place, int growth)
+    public static bool KeepsShape(in TreeCursor cursor, int growth)
     {
-        var length = place.InPage.Length + growth;
-        return length > 0 && length <= BytesMaxAt(place) && (growth >= 0 || place.Depth == 0 || length >= SmallPageBytes);
+        var length = cursor.CurrentPage.Length + growth;
+        return length > 0 && length <= BytesMaxAt(cursor) && (growth >= 0 || cursor.Depth == 0 || length >= SmallPageBytes);
     }
 
     /// <summary>The page, or the pages, that take the place of one when what is between a place and an end becomes an element.</summary>
-    public static Parts Write(in Place place, int end, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public static Parts Write(in TreeCursor cursor, int end, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var parts = default(Parts);
-        var (page, start) = (place.InPage, place.Start);
+        var (page, start) = (cursor.CurrentPage, cursor.Start);
         var front = page.AsSpan(0, start);
         var back = page.AsSpan(end);
         var length = Page.LengthOf(key, value);
-        if (front.Length + length + back.Length <= BytesMaxAt(place) || length == front.Length + length + back.Length)
+        if (front.Length + length + back.Length <= BytesMaxAt(cursor) || length == front.Length + length + back.Length)
         {
-            parts.Add(place.ChildOf(Page.Join(front, key, value, back), end == start ? 1 : 0));
+            parts.Add(cursor.ChildOf(Page.Join(front, key, value, back), end == start ? 1 : 0));
             return parts;
         }
 
         // What is large stands alone, or each write would copy its neighbours; and so does what comes behind the last or before the first,
         // since more will.
         var isAlone = length > Page.BytesMax / 2 || page.Length > Page.OnlyPageBytesMax
-            || (back.IsEmpty && place.IsOnLastPage) || (front.IsEmpty && place.IsOnFirstPage);
+            || (back.IsEmpty && cursor.IsOnLastPage) || (front.IsEmpty && cursor.IsOnFirstPage);
         if (isAlone)
         {
             if (start > 0) parts.Add(start == page.Length ? page : front.ToArray());
@@ -64,15 +64,15 @@ internal static class Splicing
     };
 
     /// <summary>The root of the tree in which these parts take the place of a page.</summary>
-    public static object? Rebuild(in Place place, Parts parts) => Rebuild(place, parts, place.Depth);
+    public static object? Rebuild(in TreeCursor cursor, Parts parts) => Rebuild(cursor, parts, cursor.Depth);
 
     /// <summary>The same for parts that take the place of a node, which is so many nodes below the root.</summary>
-    public static object? Rebuild(in Place place, Parts parts, int depth)
+    public static object? Rebuild(in TreeCursor cursor, Parts parts, int depth)
     {
-        for (var level = depth - 1; level >= 0; level--) Splice(place[level].Children, place[level].Index, 1, ref parts);
+        for (var level = depth - 1; level >= 0; level--) Splice(cursor[level].Children, cursor[level].Index, 1, ref parts);
         if (parts.Count > 1) return parts.Span.ToArray();
         var root = parts.Count == 0 ? null : parts.Span[0].Node;
-        while (Child.Below(root) is [var only]) root = only.Node;
+        while (Child.ChildrenOf(root) is [var only]) root = only.Node;
         return root;
     }
 
@@ -120,13 +120,13 @@ internal static class Splicing
     /// Elements without keys are those of a list, which is written at its ends and read in ranges. Each page that a range crosses costs as
     /// much as ten of its elements, so it may be as long as a first page while it has few. With more, each push would hop over them.
     /// </summary>
-    private static int BytesMaxAt(in Place place) =>
-        place.Depth == 0 || (place.InPage is [0, ..] && place[place.Depth - 1].Child.Count < LongPageElementsMax)
+    private static int BytesMaxAt(in TreeCursor cursor) =>
+        cursor.Depth == 0 || (cursor.CurrentPage is [0, ..] && cursor[cursor.Depth - 1].Child.Count < LongPageElementsMax)
             ? Page.OnlyPageBytesMax
             : Page.BytesMax;
 
     private static bool IsSmall(in Child child) =>
-        Child.Below(child.Node) is { } children ? children.Length < ChildrenMax / 4 : ((byte[])child.Node).Length < SmallPageBytes;
+        Child.ChildrenOf(child.Node) is { } children ? children.Length < ChildrenMax / 4 : ((byte[])child.Node).Length < SmallPageBytes;
 
     /// <summary>Makes one child of two neighbours, if it would not soon have to be cut again.</summary>
     public static bool TryMerge(in Child left, in Child right, out Child merged)
@@ -151,7 +151,7 @@ internal static class Splicing
     /// <summary>What takes the place of a child: what is left of it, what is new, and the rest.</summary>
     internal struct Parts
     {
-        private Three _parts;
+        private ThreeChildren _parts;
 
         public int Count { get; set; }
 
@@ -175,7 +175,7 @@ internal static class Splicing
     }
 
     [InlineArray(3)]
-    private struct Three
+    private struct ThreeChildren
     {
         private Child _first;
     }

@@ -13,20 +13,20 @@ namespace AkkaKv.Core.State;
 /// the end, or it keeps what it preserved.
 /// </para>
 /// </summary>
-public sealed class Capture : IDisposable
+public sealed class PointInTimeView : IDisposable
 {
     private readonly object _gate = new();
-    private List<Part>? _parts = [];
-    private int _part;
-    private int _next;
+    private List<DatabaseView>? _databases = [];
+    private int _databaseIndex;
+    private int _nextPartition;
 
-    internal Capture(
-        ClusterId cluster, LogPosition position, long stamp, StoreRegistry stores, int level, UserList? users,
+    internal PointInTimeView(
+        ClusterId cluster, LogPosition position, long timestamp, StoreRegistry stores, int level, UserList? users,
         IReadOnlyList<SessionImage> sessions, long lastSessionId, OutcomesImage? outcomes = null)
     {
         Cluster = cluster;
         Position = position;
-        Stamp = stamp;
+        Timestamp = timestamp;
         Stores = stores;
         Level = level;
         Users = users;
@@ -41,7 +41,7 @@ public sealed class Capture : IDisposable
     public LogPosition Position { get; }
 
     /// <summary>The stamp of that entry.</summary>
-    public long Stamp { get; }
+    public long Timestamp { get; }
 
     /// <summary>See <see cref="KeyValueState.ExpiryTime"/>.</summary>
     public long ExpiryTime { get; internal init; }
@@ -73,7 +73,7 @@ public sealed class Capture : IDisposable
     /// <summary>Null in one that is about a single database.</summary>
     internal OutcomesImage? Outcomes { get; }
 
-    internal bool IsClosed => Volatile.Read(ref _parts) is null;
+    internal bool IsClosed => Volatile.Read(ref _databases) is null;
 
     /// <summary>The database of the items that were given out last.</summary>
     internal int Database { get; private set; }
@@ -88,17 +88,17 @@ public sealed class Capture : IDisposable
             // Released between shards, so that the writer never waits for a walk over many empty ones.
             lock (_gate)
             {
-                if (_parts is null) return false;
-                if (_part == _parts.Count)
+                if (_databases is null) return false;
+                if (_databaseIndex == _databases.Count)
                 {
                     Close();
                     return false;
                 }
 
-                var (database, shards, preserved) = _parts[_part];
-                var number = _next++;
-                if (_next == KeyTable.ShardCount) (_part, _next) = (_part + 1, 0);
-                var found = preserved[number] ?? shards[number]?.ToArray() ?? [];
+                var (database, partitions, preserved) = _databases[_databaseIndex];
+                var number = _nextPartition++;
+                if (_nextPartition == KeyTable.PartitionCount) (_databaseIndex, _nextPartition) = (_databaseIndex + 1, 0);
+                var found = preserved[number] ?? partitions[number]?.ToArray() ?? [];
                 preserved[number] = null;
                 if (found.Length == 0) continue;
                 Database = database;
@@ -117,30 +117,30 @@ public sealed class Capture : IDisposable
     /// <summary>Adds a database, before anybody reads.</summary>
     internal void Add(int database, TableContents contents)
     {
-        _parts!.Add(new Part(database, contents.Shards, new Item[]?[KeyTable.ShardCount]));
+        _databases!.Add(new DatabaseView(database, contents.Partitions, new Item[]?[KeyTable.PartitionCount]));
         Count += contents.Count;
     }
 
     /// <summary>Called by the writer before it changes a shard. False when the capture is closed and need not be called again.</summary>
-    internal bool Preserve(Shard?[] current, int number)
+    internal bool Preserve(KeyPartition?[] current, int number)
     {
         lock (_gate)
         {
-            if (_parts is null) return false;
+            if (_databases is null) return false;
 
             // After FLUSHALL the writer works on other shards, and those of the capture stay as they are.
-            for (var i = _part; i < _parts.Count; i++)
+            for (var i = _databaseIndex; i < _databases.Count; i++)
             {
-                var (_, shards, preserved) = _parts[i];
-                if (!ReferenceEquals(shards, current) || (i == _part && number < _next)) continue;
-                preserved[number] ??= shards[number]?.ToArray() ?? [];
+                var (_, partitions, preserved) = _databases[i];
+                if (!ReferenceEquals(partitions, current) || (i == _databaseIndex && number < _nextPartition)) continue;
+                preserved[number] ??= partitions[number]?.ToArray() ?? [];
             }
 
             return true;
         }
     }
 
-    private void Close() => Volatile.Write(ref _parts, null);
+    private void Close() => Volatile.Write(ref _databases, null);
 
-    private readonly record struct Part(int Database, Shard?[] Shards, Item[]?[] Preserved);
+    private readonly record struct DatabaseView(int Database, KeyPartition?[] Shards, Item[]?[] Preserved);
 }

@@ -6,12 +6,12 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.State.Collections;
 
 /// <summary>A replica that has loaded a snapshot has other pages than one that has not, and nobody can tell.</summary>
-public sealed class PageCutTests
+public sealed class PageLayoutTests
 {
     private readonly KeyValueState _grown;
     private readonly KeyValueState _loaded;
 
-    public PageCutTests()
+    public PageLayoutTests()
     {
         var (log, random) = (new TestLog(), new Prng(1));
         for (var i = 0; i < 3_000; i++)
@@ -21,19 +21,19 @@ public sealed class PageCutTests
             log.Do("SADD", "set", element);
         }
 
-        (_grown, _loaded) = (log.State, SnapshotTests.Read(SnapshotOf(log.State), piece: 4096));
+        (_grown, _loaded) = (log.State, SnapshotTests.Read(SnapshotOf(log.State), chunkBytes: 4096));
     }
 
     [Fact]
-    public void Snapshots_are_the_same_to_the_byte() => Assert.Equal(SnapshotOf(_grown), SnapshotOf(_loaded));
+    public void Snapshots_are_identical_regardless_of_page_layout() => Assert.Equal(SnapshotOf(_grown), SnapshotOf(_loaded));
 
     /// <summary>The first page is cut where a long element lies across its middle, and then several fields change at once.</summary>
     [Fact]
-    public void A_page_that_is_cut_at_a_long_element_keeps_no_removed_field()
+    public void Page_split_at_a_long_element_keeps_no_removed_field()
     {
         var log = new TestLog();
         string[] fields = ["a", "b", "c", "d", "e"];
-        fields = [.. fields.OrderBy(static name => Names.OrderOf(TestLog.Bytes(name)))];
+        fields = [.. fields.OrderBy(static name => NameTree.OrderOf(TestLog.Bytes(name)))];
         foreach (var (field, bytes) in new[] { (0, 10), (2, 1_500), (3, 2_400), (4, 10), (1, 480) })
             log.Do("HSET", "hash", fields[field], new string('v', bytes));
 
@@ -46,7 +46,7 @@ public sealed class PageCutTests
 
     /// <summary>A collection outgrows its first page only once, so it takes many to meet all the ways in which that can happen.</summary>
     [Fact]
-    public void Small_collections_of_short_and_long_elements_have_what_was_put_there()
+    public void Small_collections_of_mixed_element_sizes_match_a_reference()
     {
         var (log, random) = (new TestLog(), new Prng(1));
         for (var round = 0; round < 400; round++)
@@ -74,7 +74,7 @@ public sealed class PageCutTests
             }
 
             Assert.Equal(ReplyOf(list), Read(log.State, "LRANGE list 0 -1", int.MaxValue));
-            var values = hash.OrderBy(static pair => Names.OrderOf(TestLog.Bytes(pair.Key))).Select(static pair => pair.Value);
+            var values = hash.OrderBy(static pair => NameTree.OrderOf(TestLog.Bytes(pair.Key))).Select(static pair => pair.Value);
             Assert.Equal(ReplyOf([.. values]), Read(log.State, "HVALS hash", int.MaxValue));
         }
     }
@@ -121,10 +121,11 @@ public sealed class PageCutTests
 
     private static string Read(KeyValueState state, string command, int bytesMax)
     {
-        var (words, kept) = (command.Split(' '), new OwnedArguments());
-        foreach (var word in words) kept.Add(TestLog.Bytes(word));
+        var (arguments, stored) = (command.Split(' '), new OwnedArguments());
+        foreach (var argument in arguments) stored.Add(TestLog.Bytes(argument));
         using var reply = new ReplyWriter();
-        TestCommands.Find(words[0]).Read(kept.Arguments, state.Find(TestLog.Bytes(words[1])), reply, new ReadEnvironment(bytesMax));
+        TestCommands.Find(arguments[0]).Read(
+            stored.Arguments, state.Find(TestLog.Bytes(arguments[1])), reply, new ReadEnvironment(bytesMax));
         return TestLog.Text(reply.Written.Span);
     }
 

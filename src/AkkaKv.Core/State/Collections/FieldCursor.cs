@@ -6,22 +6,22 @@ namespace AkkaKv.Core.State.Collections;
 /// Goes over the fields of a hash that are there, in their order. The times by name have the same order, so both are walked over side by
 /// side: to look up the time of each field would take ten times as long.
 /// </summary>
-internal struct FieldWalk
+internal struct FieldCursor
 {
-    private readonly long _stamp;
-    private Place _field;
-    private Place _time;
+    private readonly long _timestamp;
+    private TreeCursor _field;
+    private TreeCursor _time;
 
-    public FieldWalk(in HashValue hash)
+    public FieldCursor(in HashValue hash)
     {
-        _stamp = hash.Stamp;
+        _timestamp = hash.Timestamp;
         _field = hash.Elements.First;
         _time = hash.Times.Members.First;
-        SkipGone();
+        SkipExpired();
     }
 
     /// <summary>The field; the end when there is none left.</summary>
-    public readonly Place Field => _field;
+    public readonly TreeCursor Field => _field;
 
     public readonly bool IsFound => _field.IsFound;
 
@@ -31,7 +31,7 @@ internal struct FieldWalk
     public void MoveNext()
     {
         Step();
-        SkipGone();
+        SkipExpired();
     }
 
     private void Step()
@@ -40,13 +40,13 @@ internal struct FieldWalk
         Index++;
     }
 
-    private void SkipGone()
+    private void SkipExpired()
     {
         for (; _time.IsFound && _field.IsFound && _time.Key.SequenceEqual(_field.Key); Step())
         {
-            var isHere = (long)BinaryPrimitives.ReadUInt64BigEndian(_time.Value) > _stamp;
+            var isLive = (long)BinaryPrimitives.ReadUInt64BigEndian(_time.Value) > _timestamp;
             _time.MoveNext();
-            if (isHere) return;
+            if (isLive) return;
         }
     }
 }

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.State;
 /// probe ends. A removed item leaves a tombstone where later items may have been pushed past it. Only the writer changes it;
 /// see <see cref="KeyTable"/> for why readers may look on.
 /// </summary>
-internal sealed class Shard
+internal sealed class KeyPartition
 {
     private const int CapacityMin = 4;
 
@@ -13,7 +13,7 @@ internal sealed class Shard
     private static readonly Item Tombstone = Item.Create([], null, 0, [], null, LogIndex.Zero, Item.NoExpiry);
 
     /// <summary>The length is a power of two. Replaced as a whole when the shard grows or shrinks.</summary>
-    private Slot[] _slots = new Slot[CapacityMin];
+    private ItemSlot[] _slots = new ItemSlot[CapacityMin];
 
     /// <summary>Items and tombstones.</summary>
     private int _used;
@@ -42,7 +42,7 @@ internal sealed class Shard
     }
 
     /// <summary>What a probe for a hash will probably find: keys are not looked at. Callable from any thread.</summary>
-    public Item? Guess(ulong hash)
+    public Item? FindByHash(ulong hash)
     {
         var slots = Volatile.Read(ref _slots);
         for (var i = (int)hash; ; i++)
@@ -147,7 +147,7 @@ internal sealed class Shard
     {
         var capacity = CapacityMin;
         while ((Count + 1) * 2 > capacity) capacity *= 2;
-        var slots = new Slot[capacity];
+        var slots = new ItemSlot[capacity];
         var mask = capacity - 1;
         foreach (var slot in _slots)
         {
@@ -162,7 +162,7 @@ internal sealed class Shard
     }
 
     /// <summary>A struct around the reference, because the address of an element of an array of a class costs a type check.</summary>
-    private struct Slot
+    private struct ItemSlot
     {
         public Item? Item;
     }

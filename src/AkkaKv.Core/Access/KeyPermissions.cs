@@ -2,7 +2,7 @@ namespace AkkaKv.Core.Access;
 
 /// <summary>What a command does with a key, or a user may do.</summary>
 [Flags]
-public enum KeyRights : byte
+public enum KeyPermissions : byte
 {
     /// <summary>It learns no more than whether the key exists, of what type it is and how much it holds.</summary>
     None = 0,
@@ -15,7 +15,7 @@ public enum KeyRights : byte
 public enum KeyRoles : byte
 {
     /// <summary>The same for all; a target that does not stand with them is written, and they are only read then.</summary>
-    Alike,
+    Uniform,
 
     /// <summary>It makes the first one of the others.</summary>
     IntoFirst,

@@ -1,7 +1,7 @@
 namespace AkkaKv.Core;
 
 /// <summary>What a server's disk has room for. Each includes what is below it.</summary>
-public enum DiskRoom : byte
+public enum DiskSpace : byte
 {
     /// <summary>Not even for what frees room: what is to be written waits.</summary>
     None,

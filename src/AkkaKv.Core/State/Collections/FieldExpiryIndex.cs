@@ -1,26 +1,26 @@
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>When fields of a hash expire, in Unix milliseconds. Only hashes that have such fields have this.</summary>
-internal sealed class FieldTimes : ICollectionIndex
+internal sealed class FieldExpiryIndex : ICollectionIndex
 {
     /// <param name="times">One or more.</param>
     /// <param name="fields">How many fields the hash has, with those that do not expire.</param>
-    /// <param name="stamp">What a reader sees of the hash: fields whose time is over by then are not there.</param>
-    public FieldTimes(Ranking times, long fields, long stamp = 0)
+    /// <param name="timestamp">What a reader sees of the hash: fields whose time is over by then are not there.</param>
+    public FieldExpiryIndex(ScoreIndex times, long fields, long timestamp = 0)
     {
         Times = times;
-        Stamp = stamp;
-        Soonest = (long)Ranking.NumberAt(times.Order.First);
-        EndsAt = times.Count < fields ? Item.NoExpiry : (long)Ranking.NumberAt(times.Order.At(fields - 1));
+        Timestamp = timestamp;
+        Soonest = (long)ScoreIndex.NumberAt(times.Order.First);
+        EndsAt = times.Count < fields ? Item.NoExpiry : (long)ScoreIndex.NumberAt(times.Order.At(fields - 1));
     }
 
-    public Ranking Times { get; }
+    public ScoreIndex Times { get; }
 
-    public Tree Kept => Times.Members;
+    public Tree AuxiliaryElements => Times.Members;
 
     public long MemoryBytes => HeapSize.FieldTimes + (2 * HeapSize.OfTree(Times.Members.Bytes));
 
-    public long Stamp { get; }
+    public long Timestamp { get; }
 
     public long Soonest { get; }
 
@@ -28,12 +28,12 @@ internal sealed class FieldTimes : ICollectionIndex
     public static bool TryRestore(Tree fields, Tree times, out ICollectionIndex? index)
     {
         index = null;
-        for (var place = times.First; place.IsFound; place.MoveNext())
+        for (var cursor = times.First; cursor.IsFound; cursor.MoveNext())
         {
-            if (place.Value.Length != sizeof(long) || !fields.Find(place.Key).IsFound) return false;
+            if (cursor.Value.Length != sizeof(long) || !fields.Find(cursor.Key).IsFound) return false;
         }
 
-        index = new FieldTimes(Ranking.Of(times), fields.Count);
+        index = new FieldExpiryIndex(ScoreIndex.Of(times), fields.Count);
         return true;
     }
 

@@ -8,24 +8,24 @@ namespace AkkaKv.Core.State.Collections;
 /// without waiting even for the length of their object. That is a hint, which reads nothing: no harm is done when the object is shorter, or
 /// is moved meanwhile.
 /// </summary>
-internal static class Cache
+internal static class CpuCache
 {
     private const int LineBytes = 64;
 
     /// <summary>Asks for a page or a node.</summary>
-    public static void Fetch(object node) => Fetch(node, Page.BytesMax);
+    public static void Prefetch(object node) => Prefetch(node, Page.BytesMax);
 
     /// <summary>The same for one of many: more would only wait for room, and a search in a page ends halfway on average.</summary>
-    public static void FetchFront(object node) => Fetch(node, Page.BytesMax / 2);
+    public static void PrefetchHalf(object node) => Prefetch(node, Page.BytesMax / 2);
 
     /// <summary>Asks for an item with a usual key and value.</summary>
-    public static void FetchItem(object? item) => Fetch(item, 4 * LineBytes);
+    public static void PrefetchItem(object? item) => Prefetch(item, 4 * LineBytes);
 
     /// <summary>Asks for the first fields of an object, or the first bytes of an array.</summary>
-    public static void FetchHead(object? start) => Fetch(start, LineBytes);
+    public static void PrefetchLine(object? start) => Prefetch(start, LineBytes);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static unsafe void Fetch(object? target, int bytes)
+    private static unsafe void Prefetch(object? target, int bytes)
     {
         if (!Sse.IsSupported || target is null) return;
         var start = (byte*)Unsafe.As<object, nint>(ref target);

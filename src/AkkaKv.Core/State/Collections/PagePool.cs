@@ -8,36 +8,36 @@ namespace AkkaKv.Core.State.Collections;
 /// memory once, where a dictionary of stacks makes it wait eight times.
 /// </para>
 /// </summary>
-internal sealed class SparePages
+internal sealed class PagePool
 {
     /// <summary>Of all of them; beyond that they are let go, as they have lengths that nobody asks for.</summary>
     private const int BytesMax = 2 * 1024 * 1024;
 
-    private const int OfOneLengthMax = 32;
+    private const int PagesPerLengthMax = 32;
 
     /// <summary>The one at 0 ends all chains.</summary>
-    private readonly List<Link> _links = [default];
+    private readonly List<PageLink> _links = [default];
 
     /// <summary>By length; as long as the longest page so far needs it.</summary>
-    private Chain[] _chains = [];
+    private PageChain[] _chains = [];
 
     /// <summary>The first of the links that have no page.</summary>
     private int _free;
     private int _bytes;
 
     /// <summary>An array of just this length, with anything in it.</summary>
-    public byte[] Take(int length)
+    public byte[] Rent(int length)
     {
         if (length >= _chains.Length || _chains[length].Count == 0) return GC.AllocateUninitializedArray<byte>(length);
         var (first, count) = _chains[length];
         var (page, next) = _links[first];
-        _chains[length] = new Chain(next, count - 1);
-        (_links[first], _free) = (new Link(null, _free), first);
+        _chains[length] = new PageChain(next, count - 1);
+        (_links[first], _free) = (new PageLink(null, _free), first);
         _bytes -= length;
         return page!;
     }
 
-    public void Add(byte[] page)
+    public void Return(byte[] page)
     {
         if (page.Length is 0 or > Page.OnlyPageBytesMax) return;
         if (_bytes > BytesMax)
@@ -48,19 +48,19 @@ internal sealed class SparePages
 
         if (page.Length >= _chains.Length) Array.Resize(ref _chains, 2 * page.Length);
         var (next, count) = _chains[page.Length];
-        if (count == OfOneLengthMax) return;
+        if (count == PagesPerLengthMax) return;
         if (_free == 0)
         {
             _free = _links.Count;
             _links.Add(default);
         }
 
-        _chains[page.Length] = new Chain(_free, count + 1);
-        (_links[_free], _free) = (new Link(page, next), _links[_free].Next);
+        _chains[page.Length] = new PageChain(_free, count + 1);
+        (_links[_free], _free) = (new PageLink(page, next), _links[_free].Next);
         _bytes += page.Length;
     }
 
-    private readonly record struct Link(byte[]? Page, int Next);
+    private readonly record struct PageLink(byte[]? Page, int Next);
 
-    private readonly record struct Chain(int First, int Count);
+    private readonly record struct PageChain(int First, int Count);
 }

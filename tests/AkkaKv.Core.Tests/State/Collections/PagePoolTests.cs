@@ -2,22 +2,22 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Tests.State.Collections;
 
-public sealed class SparePagesTests
+public sealed class PagePoolTests
 {
     /// <summary>With many lengths they become too many, and are let go several times.</summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5_000)]
-    public void No_page_is_had_twice(int lengths)
+    public void Page_is_never_rented_twice(int lengths)
     {
-        var (spare, random) = (new SparePages(), new Prng(1));
+        var (pool, random) = (new PagePool(), new Prng(1));
         var (inUse, seen, reused) = (new List<byte[]>(), new HashSet<byte[]>(), 0);
         for (var i = 0; i < 20_000; i++)
         {
             if (inUse.Count == 0 || (inUse.Count < 100 && random.Below(2) == 0))
             {
                 var length = 1 + random.Below(lengths);
-                var page = spare.Take(length);
+                var page = pool.Rent(length);
                 Assert.Equal(length, page.Length);
                 Assert.DoesNotContain(inUse, other => other == page);
                 inUse.Add(page);
@@ -26,7 +26,7 @@ public sealed class SparePagesTests
             else
             {
                 var at = random.Below(inUse.Count);
-                spare.Add(inUse[at]);
+                pool.Return(inUse[at]);
                 inUse.RemoveAt(at);
             }
         }

@@ -1,0 +1,54 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+
+namespace AkkaKv.Core.State.Collections;
+
+/// <summary>
+/// Makes a tree of many <see cref="NameTree"/> that come in any order, at a tenth of what it costs to add them one by one.
+/// </summary>
+internal sealed class NameTreeBuilder
+{
+    /// <summary>Elements as they stand in pages, in the order in which they came.</summary>
+    private byte[] _elements = new byte[1024];
+    private int _length;
+
+    /// <summary>Of each element the hash of its name, and where it lies.</summary>
+    private readonly List<ulong> _sortKeys = [];
+
+    public void Add(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+    {
+        var key = NameTree.KeyOf(name, stackalloc byte[NameTree.StackBufferBytes]);
+        var length = Page.LengthOf(key, value);
+        if (length > _elements.Length - _length) Array.Resize(ref _elements, checked(Math.Max(2 * _elements.Length, _length + length)));
+        Page.Write(_elements.AsSpan(_length), key, value);
+        _sortKeys.Add(((ulong)BinaryPrimitives.ReadUInt32BigEndian(key) << 32) | (uint)_length);
+        _length += length;
+    }
+
+    /// <summary>The tree of all that was added; false if a name came twice. The builder is of no more use.</summary>
+    public bool TryComplete(out Tree tree)
+    {
+        var sortKeys = CollectionsMarshal.AsSpan(_sortKeys);
+        sortKeys.Sort();
+        for (var start = 0; start < sortKeys.Length;)
+        {
+            var end = start + 1;
+            while (end < sortKeys.Length && sortKeys[end] >> 32 == sortKeys[start] >> 32) end++;
+            if (end - start > 1) sortKeys[start..end].Sort((left, right) => KeyAt(left).SequenceCompareTo(KeyAt(right)));
+            start = end;
+        }
+
+        var builder = new TreeBuilder();
+        var isValid = true;
+        foreach (var sortKey in sortKeys)
+        {
+            var (key, value, end) = Page.Read(_elements, (int)(uint)sortKey);
+            isValid &= builder.TryAdd(_elements.AsSpan(key..value), _elements.AsSpan(value..end), isOrdered: true);
+        }
+
+        tree = builder.Complete();
+        return isValid;
+    }
+
+    private ReadOnlySpan<byte> KeyAt(ulong sortKey) => Page.KeyAt(_elements, (int)(uint)sortKey);
+}

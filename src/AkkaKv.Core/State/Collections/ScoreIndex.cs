@@ -1,0 +1,186 @@
+using System.Buffers.Binary;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.State.Collections;
+
+/// <summary>
+/// Names, each with a number, and all of them in the order of these numbers as well; of equal numbers, in that of their bytes.
+/// </summary>
+/// <param name="Members">The numbers, by name.</param>
+/// <param name="Order">The names behind their numbers. It follows from the members.</param>
+internal readonly record struct ScoreIndex(Tree Members, Tree Order)
+{
+    /// <summary>In front of each name in the order.</summary>
+    public const int NumberBytes = sizeof(ulong);
+
+    /// <summary>Keys up to this length are put together on the stack.</summary>
+    public const int StackBufferBytes = 256;
+
+    public bool IsEmpty => Members.IsEmpty;
+
+    public long Count => Members.Count;
+
+    /// <summary>The ranking that has these members.</summary>
+    public static ScoreIndex Of(Tree members)
+    {
+        var numbers = new ulong[members.Count];
+        var names = new NameInPage[members.Count];
+        var cursor = members.First;
+        for (var i = 0; cursor.IsFound; i++, cursor.MoveNext())
+            (numbers[i], names[i]) = (BinaryPrimitives.ReadUInt64BigEndian(cursor.Value), new NameInPage(cursor.CurrentPage, cursor.Start));
+        Array.Sort(numbers, names);
+
+        Span<byte> buffer = stackalloc byte[StackBufferBytes];
+        Span<byte> number = stackalloc byte[NumberBytes];
+        var order = new TreeBuilder();
+        for (var start = 0; start < numbers.Length;)
+        {
+            var equal = numbers.AsSpan(start).IndexOfAnyExcept(numbers[start]);
+            var tied = equal < 0 ? names.AsSpan(start) : names.AsSpan(start, equal);
+            if (tied.Length > 1) tied.Sort(static (left, right) => left.Name.SequenceCompareTo(right.Name));
+            BinaryPrimitives.WriteUInt64BigEndian(number, numbers[start]);
+            foreach (var name in tied) order.TryAdd(KeyOf(name.Name, number, buffer), [], isOrdered: false);
+            start += tied.Length;
+        }
+
+        return new ScoreIndex(members, order.Complete());
+    }
+
+    public static ulong NumberAt(in TreeCursor orderCursor) => BinaryPrimitives.ReadUInt64BigEndian(orderCursor.Key);
+
+    public static ReadOnlySpan<byte> NameAt(in TreeCursor orderCursor) => orderCursor.Key[NumberBytes..];
+
+    public bool TryGet(ReadOnlySpan<byte> name, out ulong number)
+    {
+        number = 0;
+        if (IsEmpty || !Members.TryGet(NameTree.KeyOf(name, stackalloc byte[StackBufferBytes]), out var value)) return false;
+        number = BinaryPrimitives.ReadUInt64BigEndian(value);
+        return true;
+    }
+
+    /// <summary>How many come before a name in the order; -1 if it is not there.</summary>
+    public long RankOf(ReadOnlySpan<byte> name)
+    {
+        Span<byte> buffer = stackalloc byte[StackBufferBytes];
+        return Members.TryGet(NameTree.KeyOf(name, buffer), out var number) ? Order.CountBefore(KeyOf(name, number, buffer)) : -1;
+    }
+
+    /// <summary>Where a name stands among the members, or would.</summary>
+    public TreeCursor FindMember(ReadOnlySpan<byte> name) => new NameTree(Members).Find(name);
+
+    public ScoreIndex Put(ReadOnlySpan<byte> name, ulong number, TreeWriter? writer = null)
+    {
+        var member = FindMember(name);
+        return Put(ref member, name, number, writer);
+    }
+
+    /// <param name="member">What <see cref="FindMember"/> says of the name.</param>
+    public ScoreIndex Put(ref TreeCursor member, ReadOnlySpan<byte> name, ulong number, TreeWriter? writer)
+    {
+        Span<byte> buffer = stackalloc byte[StackBufferBytes];
+        Span<byte> bytes = stackalloc byte[NumberBytes];
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, number);
+        var order = member.IsFound
+            ? Move(Order.Find(KeyOf(name, member.Value, buffer)), KeyOf(name, bytes, buffer), writer)
+            : Order.Put(KeyOf(name, bytes, buffer), [], writer);
+        var key = NameTree.KeyOf(name, buffer);
+        return new ScoreIndex(writer?.Put(ref member, key, bytes) ?? member.Put(key, bytes), order);
+    }
+
+    /// <summary>Without a name, if it is there.</summary>
+    public ScoreIndex Remove(ReadOnlySpan<byte> name, TreeWriter? writer = null)
+    {
+        if (IsEmpty) return this;
+        var cursor = FindMember(name);
+        if (!cursor.IsFound) return this;
+        var order = Order.Remove(KeyOf(name, cursor.Value, stackalloc byte[StackBufferBytes]), writer);
+        return new ScoreIndex(writer?.Remove(ref cursor) ?? cursor.Remove(), order);
+    }
+
+    /// <summary>With one number for many names, see <see cref="NameTree.Remove(RequestArguments, int, TreeWriter)"/>.</summary>
+    public ScoreIndex Put(RequestArguments names, int step, ulong number)
+    {
+        using var edit = new ScoreIndexEdit(this, names.Count);
+        for (var i = 0; i < names.Count; i += step) edit.Put(names[i], number);
+        return edit.Complete();
+    }
+
+    /// <summary>Without any of these names, see <see cref="NameTree.Remove(RequestArguments, int, TreeWriter)"/>.</summary>
+    public ScoreIndex Remove(RequestArguments names, int step)
+    {
+        if (IsEmpty || names.Count == 0) return this;
+        using var edit = new ScoreIndexEdit(this, names.Count);
+        for (var i = 0; i < names.Count; i += step) edit.Remove(names[i]);
+        return edit.Complete();
+    }
+
+    /// <summary>The first place in the order whose number is this or more; the end if there is none.</summary>
+    public TreeCursor From(ulong number)
+    {
+        var cursor = Find([], number);
+        if (!cursor.IsFound) cursor.MoveNext();
+        return cursor;
+    }
+
+    /// <summary>Where a name with this number stands in the order, or would.</summary>
+    public TreeCursor Find(ReadOnlySpan<byte> name, ulong number)
+    {
+        Span<byte> buffer = stackalloc byte[StackBufferBytes];
+        Span<byte> bytes = stackalloc byte[NumberBytes];
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, number);
+        return Order.Find(KeyOf(name, bytes, buffer));
+    }
+
+    /// <summary>Those of a stretch alone, or all others: a walk over all of them.</summary>
+    /// <param name="range">One name or more.</param>
+    public ScoreIndex Filter(RankRange range, bool keepsRange)
+    {
+        var order = new TreeBuilder();
+        if (keepsRange) Copy(range, order);
+        else Copy(new RankRange(0, range.Start), order);
+        if (!keepsRange) Copy(new RankRange(range.End, Count), order);
+
+        var members = new TreeBuilder();
+        var (first, last) = (Order.At(range.Start), Order.At(range.End - 1));
+        for (var cursor = Members.First; cursor.IsFound; cursor.MoveNext())
+        {
+            var isInside = Compare(cursor, first) >= 0 && Compare(cursor, last) <= 0;
+            if (isInside == keepsRange) members.TryAdd(cursor.Key, cursor.Value, isOrdered: false);
+        }
+
+        return new ScoreIndex(members.Complete(), order.Complete());
+    }
+
+    /// <summary>The order with another key for an element. One that passes no neighbour stays where it is.</summary>
+    private static Tree Move(TreeCursor cursor, ReadOnlySpan<byte> key, TreeWriter? writer) => cursor.CanReplaceKey(key)
+        ? writer?.Put(ref cursor, key, []) ?? cursor.Put(key, [])
+        : (writer?.Remove(ref cursor) ?? cursor.Remove()).Put(key, [], writer);
+
+    private void Copy(RankRange range, TreeBuilder target)
+    {
+        var cursor = Order.At(range.Start);
+        for (var left = range.Count; left > 0; left--, cursor.MoveNext()) target.TryAdd(cursor.Key, [], isOrdered: false);
+    }
+
+    private static int Compare(in TreeCursor member, in TreeCursor orderCursor)
+    {
+        var difference = member.Value.SequenceCompareTo(orderCursor.Key[..NumberBytes]);
+        return difference != 0 ? difference : NameTree.At(member).SequenceCompareTo(NameAt(orderCursor));
+    }
+
+    /// <summary>What a name has as its key in the order.</summary>
+    /// <param name="buffer">Takes it, if it is not too long.</param>
+    public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> number, Span<byte> buffer)
+    {
+        var key = NumberBytes + name.Length <= buffer.Length ? buffer[..(NumberBytes + name.Length)] : new byte[NumberBytes + name.Length];
+        number.CopyTo(key);
+        name.CopyTo(key[NumberBytes..]);
+        return key;
+    }
+
+    /// <summary>Where an element lies whose key is a name.</summary>
+    private readonly record struct NameInPage(byte[] Page, int At)
+    {
+        public ReadOnlySpan<byte> Name => NameTree.In(Collections.Page.KeyAt(Page, At));
+    }
+}
