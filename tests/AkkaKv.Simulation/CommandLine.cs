@@ -13,7 +13,7 @@ namespace AkkaKv.Simulation;
 /// </summary>
 internal static class CommandLine
 {
-    private const int SeedsPerLiar = 2_000;
+    private const int SeedsPerMutant = 2_000;
     private const string Usage =
         "usage: [--seeds N] [--from S] [--steps M] [--servers 3|5] [--transfers C] [--scripters D] [--seconds T] [--threads P] "
         + "| --seed X [--liar NAME] [--steps M] [--servers 3|5] [--transfers C] [--scripters D] [--without FAULT,...] [--trace] "
@@ -26,26 +26,27 @@ internal static class CommandLine
     {
         var numbers = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
         var trace = false;
-        Lie? lie = null;
+        Lie? mutant = null;
         var without = Faults.None;
         for (var i = 0; i < args.Length; i++)
         {
             if (args[i] == "--new-liars")
             {
-                return RunLiars(all: false, output);
+                return FindCatchingSeeds(all: false, output);
             }
             else if (args[i] == "--liars")
             {
-                return RunLiars(all: true, output);
+                return FindCatchingSeeds(all: true, output);
             }
             else if (args[i] == "--trace")
             {
                 trace = true;
             }
             else if (args[i] == "--liar" && i + 1 < args.Length
-                && Liars.All.FirstOrDefault(liar => liar.Name.StartsWith(args[i + 1], StringComparison.Ordinal)) is { } found)
+                && MutantCatalog.All.FirstOrDefault(
+                    candidate => candidate.Name.StartsWith(args[i + 1], StringComparison.Ordinal)) is { } found)
             {
-                lie = found;
+                mutant = found;
                 i++;
             }
             else if (args[i] == "--without" && i + 1 < args.Length && Enum.TryParse<Faults>(args[i + 1], out var faults))
@@ -68,30 +69,31 @@ internal static class CommandLine
         int? steps = numbers.TryGetValue("--steps", out var wanted) ? (int)wanted : null;
         int? servers = numbers.TryGetValue("--servers", out var count) ? (int)count : null;
         int? transfers = numbers.TryGetValue("--transfers", out var clients) ? (int)clients : null;
-        int? scripters = numbers.TryGetValue("--scripters", out var authors) ? (int)authors : null;
+        int? scripters = numbers.TryGetValue("--scripters", out var scripterCount) ? (int)scripterCount : null;
         return numbers.TryGetValue("--seed", out var seed)
-            ? RunOne(Schedules.Create(seed, steps, lie, keepsLines: trace, servers, without, transfers, scripters), seed, trace, output)
+            ? RunOne(
+                Schedules.Create(seed, steps, mutant, recordsLines: trace, servers, without, transfers, scripters), seed, trace, output)
             : RunMany(numbers, steps, servers, transfers, scripters, output);
     }
 
     /// <summary>Says for every liar with which seed it is caught, and by what.</summary>
-    private static int RunLiars(bool all, TextWriter output)
+    private static int FindCatchingSeeds(bool all, TextWriter output)
     {
-        var free = 0;
-        foreach (var lie in Liars.All)
+        var uncaught = 0;
+        foreach (var mutant in MutantCatalog.All)
         {
-            if (lie.CaughtBy is not null && !all) continue;
-            var (seed, failure) = Schedules.Catch(lie, 1, SeedsPerLiar);
-            if (failure is null) free++;
-            output.WriteLine($"{lie.Name}: {(failure is null ? "not caught" : $"seed {seed}: {failure.Message.Split('\n')[0]}")}");
+            if (mutant.CatchingSeed is not null && !all) continue;
+            var (seed, failure) = Schedules.FindCatchingSeed(mutant, 1, SeedsPerMutant);
+            if (failure is null) uncaught++;
+            output.WriteLine($"{mutant.Name}: {(failure is null ? "not caught" : $"seed {seed}: {failure.Message.Split('\n')[0]}")}");
         }
 
-        return free == 0 ? 0 : 1;
+        return uncaught == 0 ? 0 : 1;
     }
 
     private static int RunOne(SimulatedCluster cluster, ulong seed, bool trace, TextWriter output)
     {
-        if (trace) cluster.Trace.Follower = output.WriteLine;
+        if (trace) cluster.Trace.LineWritten = output.WriteLine;
         output.WriteLine($"seed {seed}: {cluster.Plan}");
         var failure = Schedules.Run(cluster);
         output.WriteLine($"{cluster.Timeline.Steps} steps, {cluster.Checks.Entries} entries, {cluster.Operations} operations, "
@@ -136,8 +138,8 @@ internal static class CommandLine
         private long _entries;
         private long _faults;
         private long _lost;
-        private long _copies;
-        private long _noticed;
+        private long _rollbacks;
+        private long _rollbacksDetected;
         private readonly long[] _crashes = new long[Enum.GetValues<FileWork>().Length];
         private double _seconds;
         private (double Milliseconds, ulong Seed) _slowest;
@@ -148,15 +150,15 @@ internal static class CommandLine
 
         public void Add(ulong seed, SimulatedCluster cluster)
         {
-            if (cluster.MillisecondsToAnswers > _slowest.Milliseconds) _slowest = (cluster.MillisecondsToAnswers, seed);
+            if (cluster.MillisecondsToRecover > _slowest.Milliseconds) _slowest = (cluster.MillisecondsToRecover, seed);
             Schedules++;
             _steps += cluster.Timeline.Steps;
             _operations += cluster.Operations;
             _entries += cluster.Checks.Entries;
             _faults += cluster.FaultCount;
             for (var work = 0; work < _crashes.Length; work++) _crashes[work] += cluster.Crashes[work];
-            _copies += cluster.CopiesPutBack;
-            _noticed += cluster.CopiesNoticed;
+            _rollbacks += cluster.DiskRollbacks;
+            _rollbacksDetected += cluster.DiskRollbacksDetected;
             _lost += cluster.Network.Lost + cluster.Network.Repeated;
             _seconds += cluster.Timeline.Now / 1e9;
         }
@@ -165,7 +167,7 @@ internal static class CommandLine
             $"{Schedules} schedules, {_steps} steps, {_seconds / 3600:F2} simulated hours, {_operations} operations, {_entries} entries, "
             + $"{_faults} faults (servers died inside "
             + $"{string.Join(", ", Enum.GetValues<FileWork>().Select(work => $"{work} {_crashes[(int)work]}"))} times; "
-            + $"older copies put back {_copies} times, noticed {_noticed} times) and "
+            + $"older copies put back {_rollbacks} times, noticed {_rollbacksDetected} times) and "
             + $"{_lost} messages lost or repeated, answers at most {_slowest.Milliseconds / 1000:F1} s after "
             + $"healing (seed {_slowest.Seed}), {Failures} failures";
     }

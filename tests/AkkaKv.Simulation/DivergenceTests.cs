@@ -39,7 +39,7 @@ public sealed class DivergenceTests
     public void A_diverged_replica_in_an_idle_cluster_serves_nothing_until_it_is_repaired(int victim, ReadMode reads)
     {
         var stage = Begin(Scripted() with { ReadMode = reads });
-        stage.Fate = static letter => letter.Message is Message.RequestSnapshot ? Handling.Lost : Handling.Passes;
+        stage.Filter = static envelope => envelope.Message is Message.RequestSnapshot ? Delivery.Lost : Delivery.Normal;
 
         Diverge(stage, victim);
         var (read, write) = (stage.Get(victim), stage.Put(victim));
@@ -49,8 +49,8 @@ public sealed class DivergenceTests
         Assert.Equal(stage.Servers[victim].Id, Assert.Single(StatusOf(stage, 2).DivergedPeers));
         Assert.True(StatusOf(stage, 2).Ready);
 
-        stage.Fate = static _ => Handling.Passes;
-        stage.Until(() => StatusOf(stage, victim).Ready, "the replica is repaired");
+        stage.Filter = static _ => Delivery.Normal;
+        stage.RunUntil(() => StatusOf(stage, victim).Ready, "the replica is repaired");
         Assert.Equal(1, stage.Cluster.Corruption.Repairs);
         stage.Finish();
     }
@@ -60,16 +60,16 @@ public sealed class DivergenceTests
     {
         var stage = Begin(Scripted() with { EntriesPerSnapshot = 1 });
         var victim = stage.Servers[Follower];
-        stage.Fate = static letter => letter.Message is Message.SnapshotChunk ? Handling.Kept : Handling.Passes;
+        stage.Filter = static envelope => envelope.Message is Message.SnapshotChunk ? Delivery.Held : Delivery.Normal;
         Diverge(stage, Follower);
-        stage.Until(() => stage.Kept.Count > 0, "a snapshot is sent");
+        stage.RunUntil(() => stage.Held.Count > 0, "a snapshot is sent");
 
         // With the third server gone, these writes are committed by the diverged replica's vote.
         stage.Kill(2);
         for (var i = 0; i < 5; i++) Write(stage, Leader);
         var acknowledged = victim.Durable!.Last;
-        stage.Fate = static _ => Handling.Passes;
-        stage.Until(() => stage.Cluster.Corruption.Repairs == 1, "the replica is repaired");
+        stage.Filter = static _ => Delivery.Normal;
+        stage.RunUntil(() => stage.Cluster.Corruption.Repairs == 1, "the replica is repaired");
         stage.Kill(Follower);
         victim.Start();
 
@@ -93,7 +93,7 @@ public sealed class DivergenceTests
         victim.RepairsAcrossBuilds = true;
         victim.Start();
         Assert.True(StateCorruption.IsIn(victim.Replica!.State));
-        stage.Until(() => stage.Cluster.Corruption.Repairs == 1, "the replica is repaired");
+        stage.RunUntil(() => stage.Cluster.Corruption.Repairs == 1, "the replica is repaired");
         stage.Finish();
     }
 
@@ -103,11 +103,11 @@ public sealed class DivergenceTests
         var stage = Begin(Scripted(), static servers => servers[2].Build = 2);
         Diverge(stage, Leader);
         var state = stage.Servers[Leader].Replica!.State;
-        var store = Liars.DatabasesOf(state).First;
+        var store = MutantCatalog.DatabasesOf(state).First;
         store.Write(store.LookupForWrite("expired"u8, state.Stamp), "wrong"u8, null, state.AppliedIndex, state.Stamp + 1);
         var visible = stage.Cluster.Checks.Visible;
 
-        stage.Until(() => stage.Servers[Leader].Leader is null, "the leader steps down", millisecondsMax: 10_000);
+        stage.RunUntil(() => stage.Servers[Leader].Leader is null, "the leader steps down", millisecondsMax: 10_000);
 
         Assert.Equal(visible, stage.Cluster.Checks.Visible);
     }
@@ -119,7 +119,7 @@ public sealed class DivergenceTests
         Diverge(stage, Leader);
 
         stage.LoseDisk(4);
-        stage.Until(() => StatusOf(stage, 4).Ready, "the empty store is filled");
+        stage.RunUntil(() => StatusOf(stage, 4).Ready, "the empty store is filled");
 
         Assert.False(stage.Cluster.Corruption.HasSpread);
     }
@@ -132,14 +132,14 @@ public sealed class DivergenceTests
         stage.Cluster.Corruption.Corrupt(stage.Servers[Leader]);
         Write(stage, Follower);
 
-        stage.Until(
+        stage.RunUntil(
             () => StatusOf(stage, Leader).IsChecksumDisputed && StatusOf(stage, Follower).IsChecksumDisputed, "both raise the alarm");
         stage.Run(3_000);
         Assert.True(StatusOf(stage, Leader).Ready && StatusOf(stage, Follower).Ready);
         Assert.Equal(0, stage.Cluster.Corruption.Alarms);
 
         stage.Servers[2].Start();
-        stage.Until(() => stage.Cluster.Corruption.Repairs == 1, "the third server decides");
+        stage.RunUntil(() => stage.Cluster.Corruption.Repairs == 1, "the third server decides");
         Assert.False(StatusOf(stage, Follower).IsChecksumDisputed);
         stage.Finish();
     }
@@ -154,7 +154,7 @@ public sealed class DivergenceTests
         stage.Run(100);
 
         stage.LoseDisk(2);
-        stage.Until(() => StatusOf(stage, 2).Ready, "the empty store is filled");
+        stage.RunUntil(() => StatusOf(stage, 2).Ready, "the empty store is filled");
         stage.Run(3_000);
 
         Assert.True(stage.Cluster.Corruption is { HasSpread: true, IsDisputed: true, Alarms: 0 });
@@ -190,31 +190,31 @@ public sealed class DivergenceTests
 
     private static Plan Scripted(int servers = 3) => Plan.Scripted(servers) with { IsCurrentLevel = true };
 
-    private static Stage Begin(Plan plan, Action<SimulatedServer[]>? configure = null, Lie? mutant = null)
+    private static ScenarioDriver Begin(Plan plan, Action<SimulatedServer[]>? configure = null, Lie? mutant = null)
     {
-        var stage = new Stage(mutant ?? Lie.None, plan);
+        var stage = new ScenarioDriver(mutant ?? Lie.None, plan);
         configure?.Invoke(stage.Servers);
         stage.Begin(Leader);
-        stage.Until(() => stage.Servers.All(static server => server.Replica!.State.Checksum is not null), "checksums are kept");
+        stage.RunUntil(() => stage.Servers.All(static server => server.Replica!.State.Checksum is not null), "checksums are kept");
         stage.Run(100);
         return stage;
     }
 
     /// <summary>Corrupts a replica. One more entry is enough for detection within a few heartbeats.</summary>
-    private static void Diverge(Stage stage, int victim)
+    private static void Diverge(ScenarioDriver stage, int victim)
     {
         stage.Cluster.Corruption.Corrupt(stage.Servers[victim]);
         Write(stage, 2);
-        stage.Until(() => StatusOf(stage, victim).Divergence != Divergence.None, "the divergence is detected", millisecondsMax: 200);
+        stage.RunUntil(() => StatusOf(stage, victim).Divergence != Divergence.None, "the divergence is detected", millisecondsMax: 200);
     }
 
-    private static void Write(Stage stage, int slot)
+    private static void Write(ScenarioDriver stage, int slot)
     {
         var write = stage.Put(slot);
-        stage.Until(() => write.HasResult, "the write is committed");
+        stage.RunUntil(() => write.HasResult, "the write is committed");
     }
 
-    private static ReplicaStatus StatusOf(Stage stage, int slot) => stage.Servers[slot].Replica!.Status;
+    private static ReplicaStatus StatusOf(ScenarioDriver stage, int slot) => stage.Servers[slot].Replica!.Status;
 
     private sealed class SingleVoteRules : ProtocolRules
     {

@@ -13,16 +13,16 @@ internal static class Schedules
 
     /// <param name="seed">Decides everything.</param>
     /// <param name="steps">How many steps, if not as many as the seed draws.</param>
-    /// <param name="lie">What is broken on purpose.</param>
-    /// <param name="keepsLines">Keeps lines of the trace for people.</param>
+    /// <param name="mutant">What is broken on purpose.</param>
+    /// <param name="recordsLines">Keeps lines of the trace for people.</param>
     /// <param name="servers">How many servers, if not as many as the seed draws.</param>
     /// <param name="without">Faults that do not happen although the seed draws them.</param>
     /// <param name="transfers">Clients that say MULTI, beside the others.</param>
     /// <param name="scripters">Clients that run scripts, beside the others.</param>
     public static SimulatedCluster Create(
-        ulong seed, int? steps = null, Lie? lie = null, bool keepsLines = false, int? servers = null, Faults without = Faults.None,
+        ulong seed, int? steps = null, Lie? mutant = null, bool recordsLines = false, int? servers = null, Faults without = Faults.None,
         int? transfers = null, int? scripters = null) =>
-        new(seed, lie, keepsLines, plan => plan with
+        new(seed, mutant, recordsLines, plan => plan with
         {
             Steps = steps ?? plan.Steps,
             Servers = servers ?? plan.Servers,
@@ -48,13 +48,13 @@ internal static class Schedules
 
     /// <summary>Runs many seeds on several threads; each run has one thread to itself.</summary>
     public static void RunMany(
-        ulong from, ulong count, int threads, int? steps, Func<bool> goesOn, Action<ulong, SimulatedCluster, Exception?> report,
+        ulong from, ulong count, int threads, int? steps, Func<bool> shouldContinue, Action<ulong, SimulatedCluster, Exception?> report,
         int? servers = null, int? transfers = null, int? scripters = null)
     {
         var next = from - 1;
         var workers = Enumerable.Range(0, threads).Select(_ => new Thread(() =>
         {
-            while (goesOn())
+            while (shouldContinue())
             {
                 var seed = Interlocked.Increment(ref next);
                 if (seed - from >= count) return;
@@ -67,11 +67,11 @@ internal static class Schedules
     }
 
     /// <summary>The first of so many seeds with which a liar is caught, and what caught it.</summary>
-    public static (ulong Seed, Exception? Failure) Catch(Lie lie, ulong from, int count)
+    public static (ulong Seed, Exception? Failure) FindCatchingSeed(Lie mutant, ulong from, int count)
     {
         for (var seed = from; seed < from + (ulong)count; seed++)
         {
-            if (Run(Create(seed, lie: lie)) is { } failure) return (seed, failure);
+            if (Run(Create(seed, mutant: mutant)) is { } failure) return (seed, failure);
         }
 
         return (0, null);
@@ -79,20 +79,20 @@ internal static class Schedules
 
     /// <summary>What was found, how it came about, and how to see it again.</summary>
     public static string Describe(
-        ulong seed, Exception failure, int? steps = null, Lie? lie = null, int? servers = null, Faults without = Faults.None,
+        ulong seed, Exception failure, int? steps = null, Lie? mutant = null, int? servers = null, Faults without = Faults.None,
         int? transfers = null, int? scripters = null)
     {
-        var again = Create(seed, steps, lie, keepsLines: true, servers, without, transfers, scripters);
-        Run(again);
-        var what = failure is SafetyViolationException or InvariantException ? failure.Message : failure.ToString();
-        var text = new StringBuilder($"seed {seed}: {what}\n");
-        foreach (var line in again.Trace.Lines.TakeLast(LinesShown)) text.Append(line).Append('\n');
-        var more = steps is { } wanted ? $" --steps {wanted}" : "";
-        if (servers is { } count) more += $" --servers {count}";
-        if (transfers is { } clients) more += $" --transfers {clients}";
-        if (scripters is { } authors) more += $" --scripters {authors}";
-        if (without != Faults.None) more += $" --without {without}";
-        text.Append(CultureInfo.InvariantCulture, $"replay: dotnet run --project tests/AkkaKv.Simulation -- --seed {seed}{more} --trace");
+        var replay = Create(seed, steps, mutant, recordsLines: true, servers, without, transfers, scripters);
+        Run(replay);
+        var description = failure is SafetyViolationException or InvariantException ? failure.Message : failure.ToString();
+        var text = new StringBuilder($"seed {seed}: {description}\n");
+        foreach (var line in replay.Trace.Lines.TakeLast(LinesShown)) text.Append(line).Append('\n');
+        var flags = steps is { } wanted ? $" --steps {wanted}" : "";
+        if (servers is { } count) flags += $" --servers {count}";
+        if (transfers is { } clients) flags += $" --transfers {clients}";
+        if (scripters is { } scripterCount) flags += $" --scripters {scripterCount}";
+        if (without != Faults.None) flags += $" --without {without}";
+        text.Append(CultureInfo.InvariantCulture, $"replay: dotnet run --project tests/AkkaKv.Simulation -- --seed {seed}{flags} --trace");
         return text.ToString();
     }
 }

@@ -15,7 +15,7 @@ public sealed class SeedTests
     private const int ScriptersOfSchedule = 3;
 
     /// <summary>Seeds that once found something, with what that was, at a time when there were no faults inside of work on files.</summary>
-    public static TheoryData<ulong, string> FoundOnce => new()
+    public static TheoryData<ulong, string> RegressionSeedsWithoutFileFaults => new()
     {
         { 351, "a store was set aside while the disk had no room for a new one" },
         { 2774, "a snapshot was put in force while the disk still had other entries in its place, with option R" },
@@ -23,7 +23,7 @@ public sealed class SeedTests
     };
 
     /// <summary>The same, with those faults.</summary>
-    public static TheoryData<ulong, string> FoundSince => new()
+    public static TheoryData<ulong, string> RegressionSeeds => new()
     {
         { 1942, "two servers sent snapshots to a third, and each began anew what the other had begun" },
         { 395, "a copy from before the loss of a disk was put back, and nobody told its server that it counts for nothing" },
@@ -33,22 +33,22 @@ public sealed class SeedTests
     };
 
     [Fact]
-    public void Every_schedule_keeps_its_promises()
+    public void No_schedule_violates_an_invariant()
     {
         var failures = new ConcurrentQueue<string>();
-        var saidAfterUpgrade = 0;
+        var newCommands = 0;
         Schedules.RunMany(1, ScheduleCount, threads: 2, steps: null, () => failures.IsEmpty, (seed, cluster, failure) =>
         {
             if (failure is not null) failures.Enqueue(Schedules.Describe(seed, failure));
-            Interlocked.Add(ref saidAfterUpgrade, cluster.Upgrades.Said);
+            Interlocked.Add(ref newCommands, cluster.Upgrades.NewCommandsSent);
         });
 
         Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
-        Assert.True(saidAfterUpgrade > 100, $"clients said new commands {saidAfterUpgrade} times: that shows nothing");
+        Assert.True(newCommands > 100, $"clients said new commands {newCommands} times: that shows nothing");
     }
 
     [Fact]
-    public void Every_schedule_of_five_servers_keeps_its_promises()
+    public void No_schedule_of_five_servers_violates_an_invariant()
     {
         var failures = new ConcurrentQueue<string>();
         Schedules.RunMany(
@@ -62,7 +62,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void Transactions_keep_their_promises_in_every_schedule()
+    public void Transactions_are_atomic_and_isolated_in_every_schedule()
     {
         var failures = new ConcurrentQueue<string>();
         var (done, aborted) = (0, 0);
@@ -70,7 +70,7 @@ public sealed class SeedTests
             700_001, ScheduleCountOfTransfers, threads: 2, steps: null, () => failures.IsEmpty, (seed, cluster, failure) =>
             {
                 if (failure is not null) failures.Enqueue(Schedules.Describe(seed, failure, transfers: TransfersOfSchedule));
-                Interlocked.Add(ref done, cluster.Transfers.Sum(static client => client.Done));
+                Interlocked.Add(ref done, cluster.Transfers.Sum(static client => client.Committed));
                 Interlocked.Add(ref aborted, cluster.Transfers.Sum(static client => client.Aborted));
             },
             transfers: TransfersOfSchedule);
@@ -96,7 +96,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void Scripts_do_and_cost_the_same_at_every_server_in_every_schedule()
+    public void Scripts_have_the_same_effect_and_cost_on_every_server_in_every_schedule()
     {
         var failures = new ConcurrentQueue<string>();
         var (values, errors, messages) = (0, 0, 0);
@@ -104,9 +104,9 @@ public sealed class SeedTests
             800_001, ScheduleCountOfScripts, threads: 2, steps: null, () => failures.IsEmpty, (seed, cluster, failure) =>
             {
                 if (failure is not null) failures.Enqueue(Schedules.Describe(seed, failure, scripters: ScriptersOfSchedule));
-                Interlocked.Add(ref values, cluster.Scripters.Sum(static client => client.Answers.Values));
-                Interlocked.Add(ref errors, cluster.Scripters.Sum(static client => client.Answers.Errors));
-                Interlocked.Add(ref messages, cluster.Checks.Reference.Said.Count);
+                Interlocked.Add(ref values, cluster.Scripters.Sum(static client => client.Replies.Values));
+                Interlocked.Add(ref errors, cluster.Scripters.Sum(static client => client.Replies.Errors));
+                Interlocked.Add(ref messages, cluster.Checks.Reference.Published.Count);
             },
             scripters: ScriptersOfSchedule);
 
@@ -116,12 +116,12 @@ public sealed class SeedTests
     }
 
     [Theory]
-    [MemberData(nameof(FoundOnce))]
-    public void A_seed_that_once_found_something_finds_nothing(ulong seed, string what) => Replay(seed, what, Faults.OfFiles);
+    [MemberData(nameof(RegressionSeedsWithoutFileFaults))]
+    public void Regression_seed_passes_without_file_faults(ulong seed, string bug) => Replay(seed, bug, Faults.OfFiles);
 
     [Theory]
-    [MemberData(nameof(FoundSince))]
-    public void A_seed_that_found_something_with_faults_of_files_finds_nothing(ulong seed, string what) => Replay(seed, what, Faults.None);
+    [MemberData(nameof(RegressionSeeds))]
+    public void Regression_seed_passes_with_file_faults(ulong seed, string bug) => Replay(seed, bug, Faults.None);
 
     [Theory]
     [InlineData(3)]
@@ -129,7 +129,7 @@ public sealed class SeedTests
     public void The_same_seed_gives_the_same_run(ulong seed)
     {
         var first = Schedules.Create(seed);
-        var second = Schedules.Create(seed, keepsLines: true);
+        var second = Schedules.Create(seed, recordsLines: true);
         Schedules.Run(first);
         Schedules.Run(second);
 
@@ -142,23 +142,23 @@ public sealed class SeedTests
     [Fact]
     public void The_same_seed_gives_the_same_run_in_another_process()
     {
-        var here = Schedules.Create(3);
-        Schedules.Run(here);
+        var local = Schedules.Create(3);
+        Schedules.Run(local);
 
         var host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
         var command = new ProcessStartInfo(host, [typeof(SeedTests).Assembly.Location, "--seed", "3"]) { RedirectStandardOutput = true };
-        using var there = Process.Start(command)!;
-        var told = there.StandardOutput.ReadToEnd();
-        there.WaitForExit();
+        using var child = Process.Start(command)!;
+        var output = child.StandardOutput.ReadToEnd();
+        child.WaitForExit();
 
-        Assert.Contains($"{here.Timeline.Steps} steps", told, StringComparison.Ordinal);
-        Assert.Contains($"hash {here.Trace.Hash:x16}", told, StringComparison.Ordinal);
+        Assert.Contains($"{local.Timeline.Steps} steps", output, StringComparison.Ordinal);
+        Assert.Contains($"hash {local.Trace.Hash:x16}", output, StringComparison.Ordinal);
     }
 
-    private static void Replay(ulong seed, string what, Faults without)
+    private static void Replay(ulong seed, string bug, Faults without)
     {
         var failure = Schedules.Run(Schedules.Create(seed, without: without));
 
-        Assert.True(failure is null, failure is null ? what : Schedules.Describe(seed, failure, without: without));
+        Assert.True(failure is null, failure is null ? bug : Schedules.Describe(seed, failure, without: without));
     }
 }

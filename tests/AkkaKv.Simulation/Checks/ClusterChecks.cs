@@ -17,15 +17,15 @@ namespace AkkaKv.Simulation.Checks;
 internal sealed class ClusterChecks(SimulatedCluster cluster)
 {
     /// <summary>It takes some milliseconds.</summary>
-    private const int EntriesPerLook = 16;
+    private const int EntriesPerComparison = 16;
 
     private readonly List<Entry> _canonical = [];
     private readonly List<(Epoch By, LogIndex UpTo)> _commits = [];
     private readonly List<(Epoch Epoch, LogPosition Adopted)> _adoptions = [];
     private readonly Dictionary<Epoch, (LeaderInstance Leader, ReplicaId Server)> _leaders = [];
     private readonly LogMatching _logs = new();
-    private readonly Dictionary<Epoch, LogIndex> _stamped = [];
-    private (long Least, long Most) _off = (long.MaxValue, long.MinValue);
+    private readonly Dictionary<Epoch, LogIndex> _timestampChecked = [];
+    private (long Least, long Most) _clockOffsets = (long.MaxValue, long.MinValue);
     private readonly LogPosition[] _applied = new LogPosition[cluster.Plan.Servers];
 
     /// <summary>What the visible log took up to each entry, from the first.</summary>
@@ -38,7 +38,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     public ReferenceState Reference { get; } = new(cluster.Plan.Budget);
 
     /// <summary>Looks once more at the collection that was read last.</summary>
-    public Action? LongRead { get; set; }
+    public Action? RecheckLongRead { get; set; }
 
     /// <summary>The last visible entry.</summary>
     public LogPosition Visible => _canonical.Count > 0 ? _canonical[^1].Position : LogPosition.Start;
@@ -83,14 +83,17 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     /// <summary>
     /// I10: stamps go with true time, whatever wall clocks say and whoever leads. Late messages in a takeover may take one second more.
     /// </summary>
-    private void CheckStamp(LogPosition entry, long stamp)
+    private void CheckTimestamp(LogPosition entry, long timestamp)
     {
-        if (cluster.Plan.Has(Faults.ClockRate) || entry.Index <= _stamped.GetValueOrDefault(entry.Epoch)) return;
-        _stamped[entry.Epoch] = entry.Index;
-        var off = stamp - SimulatedClock.TrueMilliseconds(cluster.Timeline);
-        _off = (Math.Min(_off.Least, off), Math.Max(_off.Most, off));
-        if (_off.Most - _off.Least > 2_000)
-            throw new SafetyViolationException($"I10: the time of {entry} is off by {off} ms, others by {_off.Least} to {_off.Most}");
+        if (cluster.Plan.Has(Faults.ClockRate) || entry.Index <= _timestampChecked.GetValueOrDefault(entry.Epoch)) return;
+        _timestampChecked[entry.Epoch] = entry.Index;
+        var offset = timestamp - SimulatedClock.TrueMilliseconds(cluster.Timeline);
+        _clockOffsets = (Math.Min(_clockOffsets.Least, offset), Math.Max(_clockOffsets.Most, offset));
+        if (_clockOffsets.Most - _clockOffsets.Least > 2_000)
+        {
+            throw new SafetyViolationException(
+                $"I10: the time of {entry} is off by {offset} ms, others by {_clockOffsets.Least} to {_clockOffsets.Most}");
+        }
     }
 
     /// <summary>I4: the log of a leader that begins to write has everything that leaders before it committed.</summary>
@@ -112,7 +115,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             else if (known.Leader != leader) throw new SafetyViolationException($"I1: two leaders have the epoch {epoch}");
         }
 
-        if (leader.LastAppended is var (position, stamp)) CheckStamp(position, stamp);
+        if (leader.LastAppended is var (position, timestamp)) CheckTimestamp(position, timestamp);
         var commit = new LogPosition(epoch, leader.CommitIndex);
         if (commit == server.LeaderCommitSeen || commit.Index == LogIndex.Zero) return;
         server.LeaderCommitSeen = commit;
@@ -134,7 +137,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             cluster.Trace.Add(4, server.Id.Slot, applied.Index.Value, (long)applied.Epoch.Round);
         }
 
-        CheckCover(server);
+        CheckLeaseHolder(server);
     }
 
     /// <summary>A start: the disk gives back what it reported as durable, and at most what was being written on top of it.</summary>
@@ -169,7 +172,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     private bool IsVisible(LogPosition position) => position.Index <= Visible.Index && PositionOf(position.Index) == position;
 
     /// <summary>I6: whoever could answer a read now has every visible entry in its log.</summary>
-    private void CheckCover(SimulatedServer server)
+    private void CheckLeaseHolder(SimulatedServer server)
     {
         if (cluster.Plan.Restores) RestoredData.CheckRead(server, Reference.State);
         if (server.Replica is not { HoldsLease: true } || server.Memory!.Holds(Visible)) return;
@@ -197,7 +200,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             if (cluster.Plan.Restores) RestoredData.Check(Reference.State!);
         }
 
-        foreach (var server in cluster.Servers) CheckCover(server);
+        foreach (var server in cluster.Servers) CheckLeaseHolder(server);
     }
 
     /// <summary>
@@ -211,7 +214,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         if (known.Before != before)
             throw new SafetyViolationException($"R18: up to {state.Applied} {server.Id} did {known.Before - before} bytes too much");
         if (cluster.Plan.Scripters == 0 || state.IsHollow || state.Applied != Visible) return;
-        if (state.AppliedIndex.Value % EntriesPerLook != 0) return;
+        if (state.AppliedIndex.Value % EntriesPerComparison != 0) return;
         if (ReferenceState.Difference(state, Reference.State!) is { } difference)
             throw new SafetyViolationException($"R24: {server.Id} and the visible log disagree: {difference}");
     }
@@ -232,18 +235,18 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     {
         foreach (var candidate in cluster.Servers)
         {
-            var log = Holder(candidate, null, upTo);
+            var log = FindLogHolding(candidate, null, upTo);
             if (log?[upTo] is not { } entry) continue;
-            var holders = cluster.Servers.Count(server => Holder(server, entry.Position, upTo) is not null);
-            if (holders * 2 > cluster.Servers.Length) return Holder(candidate, entry.Position, upTo)!;
+            var holders = cluster.Servers.Count(server => FindLogHolding(server, entry.Position, upTo) is not null);
+            if (holders * 2 > cluster.Servers.Length) return FindLogHolding(candidate, entry.Position, upTo)!;
         }
 
         throw new SafetyViolationException($"durability: {by} commits {upTo}, which is not on the disks of a majority");
     }
 
-    private static MirrorLog? Holder(SimulatedServer server, LogPosition? position, LogIndex upTo)
+    private static MirrorLog? FindLogHolding(SimulatedServer server, LogPosition? position, LogIndex upTo)
     {
-        foreach (var log in new[] { server.Durable, server.WasPutBack ? null : server.Lost })
+        foreach (var log in new[] { server.Durable, server.WasRolledBack ? null : server.Lost })
         {
             if (log is null || log.Last.Index < upTo) continue;
             if (position is null || log.Holds(position.Value)) return log;

@@ -13,21 +13,21 @@ public sealed class LogMatchingTests
     private readonly LogMatching _logs = new();
 
     [Fact]
-    public void The_same_bytes_after_the_same_entry_match()
+    public void Identical_entries_after_the_same_predecessor_match()
     {
         _logs.OnAppend(One, First, Entry("a"u8));
         _logs.OnAppend(Other, First, Entry("a"u8));
     }
 
     [Fact]
-    public void Other_bytes_under_one_name_are_noticed()
+    public void Different_payloads_at_one_position_are_a_violation()
     {
         _logs.OnAppend(One, First, Entry("a"u8));
         Assert.Throws<SafetyViolationException>(() => _logs.OnAppend(Other, First, Entry("b"u8)));
     }
 
     [Fact]
-    public void The_same_entry_after_another_one_is_noticed()
+    public void Different_predecessors_of_one_entry_are_a_violation()
     {
         _logs.OnAppend(One, First, Entry("a"u8));
         Assert.Throws<SafetyViolationException>(() => _logs.OnAppend(Other, Rival, Entry("a"u8)));

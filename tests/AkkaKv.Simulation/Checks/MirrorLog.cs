@@ -38,8 +38,8 @@ internal sealed class MirrorLog
     {
         get
         {
-            var place = index - Base.Index - 1;
-            return 0 <= place && place < _entries.Count ? _entries[(int)place] : null;
+            var offset = index - Base.Index - 1;
+            return 0 <= offset && offset < _entries.Count ? _entries[(int)offset] : null;
         }
     }
 
@@ -59,8 +59,8 @@ internal sealed class MirrorLog
                 _entries.Add(record.Entry);
                 break;
             case DurableRecordKind.Truncate:
-                var place = (int)(record.From - Base.Index - 1);
-                _entries.RemoveRange(place, _entries.Count - place);
+                var offset = (int)(record.From - Base.Index - 1);
+                _entries.RemoveRange(offset, _entries.Count - offset);
                 break;
             case DurableRecordKind.Promise:
                 if (record.Promised <= Promised)

@@ -19,7 +19,7 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
     public KeyValueState? State { get; private set; }
 
     /// <summary>What its scripts have published.</summary>
-    public Transcript Said { get; } = new(visible: null);
+    public PublishRecorder Published { get; } = new(visible: null);
 
     public void Apply(Entry entry, ClusterId cluster)
     {
@@ -27,7 +27,7 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
         {
             Budget = budget,
             Operations = Upgrades.Next,
-            Feed = new ChangeFeed { Subscribers = Said },
+            Feed = new ChangeFeed { Subscribers = Published },
         };
         State.MarkPending(entry);
         State.Apply(entry, this);
@@ -93,16 +93,16 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
     private static string Describe(Tree elements)
     {
         var text = new System.Text.StringBuilder();
-        for (var place = elements.First; place.IsFound; place.MoveNext())
-            text.Append(Convert.ToHexString(place.Key)).Append(':').Append(Convert.ToHexString(place.Value)).Append(' ');
+        for (var offset = elements.First; offset.IsFound; offset.MoveNext())
+            text.Append(Convert.ToHexString(offset.Key)).Append(':').Append(Convert.ToHexString(offset.Value)).Append(' ');
         return text.ToString();
     }
 
     private static List<string> Describe(KeyValueState state)
     {
         var lines = new List<string>();
-        using var capture = state.BeginCapture();
-        while (capture.TryNext(out var items))
+        using var view = state.BeginCapture();
+        while (view.TryNext(out var items))
         {
             foreach (var item in items.Span)
             {
@@ -112,8 +112,8 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
         }
 
         lines.Sort(StringComparer.Ordinal);
-        lines.Add($"last session {capture.LastSessionId}");
-        foreach (var session in capture.Sessions)
+        lines.Add($"last session {view.LastSessionId}");
+        foreach (var session in view.Sessions)
         {
             var results = session.Results.Select(static result => $"{result.Sequence}:{Convert.ToHexString(result.Results.Span)}");
             lines.Add($"session {session.Id} of {session.Slot} run {session.Incarnation} low {session.Low} {string.Join(' ', results)}");

@@ -34,11 +34,11 @@ internal static class RestoredData
     {
         var generation = GenerationOf(state.Peek(GenerationKey, Database));
         var (list, scores) = (state.Peek([1], Database) as CollectionItem, state.Peek([2], Database) as CollectionItem);
-        var isWhole = generation == 0
+        var isComplete = generation == 0
             ? list is null && scores is null
             : list?.ElementCount == Elements + 1 && long.Parse(list.Elements.First.Value) == generation
                 && scores?.ElementCount == Elements && SortedSetValue.ScoreOfElement(scores.Elements.First) == generation;
-        return isWhole ? generation : throw new SafetyViolationException($"R26: {state.Applied} shows a part of restore {generation}");
+        return isComplete ? generation : throw new SafetyViolationException($"R26: {state.Applied} shows a part of restore {generation}");
     }
 
     /// <summary>Checks that a server which would answer a read by itself returns the newest committed generation.</summary>

@@ -4,7 +4,7 @@ using AkkaKv.Storage;
 namespace AkkaKv.Simulation;
 
 /// <summary>What is between the storage and its disk: everything passes, and liars change a few calls.</summary>
-internal abstract class DiskBetween(SimulatedFileSystem disk) : IFileSystem
+internal abstract class DiskDecorator(SimulatedFileSystem disk) : IFileSystem
 {
     public string Root => disk.Root;
 
@@ -29,7 +29,7 @@ internal abstract class DiskBetween(SimulatedFileSystem disk) : IFileSystem
     public void SyncDirectory() => disk.SyncDirectory();
 
     /// <summary>A file whose syncs are done by somebody else, or by nobody.</summary>
-    protected sealed class FileBetween(IFile file, Action sync) : IFile
+    protected sealed class FileDecorator(IFile file, Action sync) : IFile
     {
         public string Name => file.Name;
 
@@ -48,13 +48,13 @@ internal abstract class DiskBetween(SimulatedFileSystem disk) : IFileSystem
 /// <summary>
 /// The storage with the sync of a snapshot put off until what the snapshot replaces is about to be deleted: after the log has named it.
 /// </summary>
-internal sealed class LateSnapshotDisk(SimulatedFileSystem disk) : DiskBetween(disk)
+internal sealed class LateSnapshotDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {
     private string? _unsynced;
 
     public override IFile Create(string name) =>
         name.StartsWith("snapshot-", StringComparison.Ordinal)
-            ? new FileBetween(Disk.Create(name), () => _unsynced = name)
+            ? new FileDecorator(Disk.Create(name), () => _unsynced = name)
             : base.Create(name);
 
     public override void Rename(string name, string newName)
@@ -77,7 +77,7 @@ internal sealed class LateSnapshotDisk(SimulatedFileSystem disk) : DiskBetween(d
 }
 
 /// <summary>The storage with the older snapshots deleted as soon as a newer one is complete: before the log has named it.</summary>
-internal sealed class EarlyTidyDisk(SimulatedFileSystem disk) : DiskBetween(disk)
+internal sealed class EarlyCleanupDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {
     public override void Rename(string name, string newName)
     {
@@ -99,14 +99,14 @@ internal sealed class EarlyTidyDisk(SimulatedFileSystem disk) : DiskBetween(disk
 /// <summary>
 /// The storage with no sync of a new store's log before the store has its identity: what says that there is a log is there before the log.
 /// </summary>
-internal sealed class EarlyIdentityDisk(SimulatedFileSystem disk) : DiskBetween(disk)
+internal sealed class EarlyIdentityDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {
     public override IFile Open(string name) =>
-        name == "log-next.wal" && !Disk.Names.Contains("identity") ? new FileBetween(Disk.Open(name), static () => { }) : base.Open(name);
+        name == "log-next.wal" && !Disk.Names.Contains("identity") ? new FileDecorator(Disk.Open(name), static () => { }) : base.Open(name);
 }
 
 /// <summary>The storage with a reserve that keeps no room.</summary>
-internal sealed class HollowDisk(SimulatedFileSystem disk) : DiskBetween(disk)
+internal sealed class NoPreallocationDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {
     public override void Preallocate(string name, long bytes)
     {

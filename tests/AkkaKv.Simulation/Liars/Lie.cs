@@ -17,7 +17,7 @@ internal sealed record Lie(string Name)
     public static Lie None { get; } = new("none");
 
     /// <summary>A seed with which it is noticed; null when none is known.</summary>
-    public ulong? CaughtBy => CatchingSeeds.GetValueOrDefault(Name) is var seed && seed > 0 ? seed : null;
+    public ulong? CatchingSeed => CatchingSeeds.GetValueOrDefault(Name) is var seed && seed > 0 ? seed : null;
 
     /// <summary>The rules of a replica or a leader that starts in a world, at a moment of its own clock.</summary>
     public Func<SimulatedCluster, Instant, ProtocolRules> Rules { get; init; } = static (_, _) => ProtocolRules.Default;
@@ -26,22 +26,22 @@ internal sealed record Lie(string Name)
     public Func<SimulatedFileSystem, IFileSystem> Disk { get; init; } = static disk => disk;
 
     /// <summary>Older copies are put back under servers whose word others rely on.</summary>
-    public bool IgnoresReliance { get; init; }
+    public bool AllowsUnsafeRollback { get; init; }
 
     /// <summary>What an entry may do on a replica, if that is not what the others let it do.</summary>
     public Func<ReplicaId, EntryBudget?>? Budget { get; init; }
 
     /// <summary>Transactions take effect whatever became of the keys that were watched.</summary>
-    public bool WatchesNothing { get; init; }
+    public bool IgnoresWatchedKeys { get; init; }
 
     /// <summary>Transactions compare only the versions of watched keys, not the removal history.</summary>
     public bool IgnoresRemovals { get; init; }
 
     /// <summary>What a transaction holds is executed one by one.</summary>
-    public bool CutsTransactions { get; init; }
+    public bool SplitsTransactions { get; init; }
 
     /// <summary>What a server does beside the protocol, after each step of its replica.</summary>
-    public Action<SimulatedServer>? Meddle { get; init; }
+    public Action<SimulatedServer>? AfterReplicaStep { get; init; }
 
     /// <summary>The nonce of all leaders, if it is not drawn.</summary>
     public ulong? Nonce { get; init; }
@@ -50,7 +50,7 @@ internal sealed record Lie(string Name)
     public Func<Func<Outgoing, Outgoing?>>? Tamper { get; init; }
 
     /// <summary>What the plan must be for the lie to have a chance.</summary>
-    public Func<Plan, Plan> Change { get; init; } = static plan => plan;
+    public Func<Plan, Plan> AdjustPlan { get; init; } = static plan => plan;
 
     /// <summary>Found by <c>--liars</c>; look again when the draws of a plan change.</summary>
     private static SortedDictionary<string, ulong> CatchingSeeds { get; } = new(StringComparer.Ordinal)

@@ -4,7 +4,7 @@ namespace AkkaKv.Simulation.Model;
 internal sealed record Bounds
 {
     /// <summary>Which protocol is searched.</summary>
-    public Mutant Mutant { get; init; }
+    public ModelMutant Mutant { get; init; }
 
     /// <summary>N.</summary>
     public int Replicas { get; init; } = 3;
@@ -50,7 +50,7 @@ internal sealed record Bounds
     public int Majority => (Replicas / 2) + 1;
 
     /// <summary>Whether an entry can be in a log and not yet on disk.</summary>
-    public bool SyncsLate => CountReceived || Mutant == Mutant.AckBeforeSync;
+    public bool SyncsLate => CountReceived || Mutant == ModelMutant.AckBeforeSync;
 
     /// <exception cref="ArgumentException">A bound is beyond what a state can hold.</exception>
     public void Validate()

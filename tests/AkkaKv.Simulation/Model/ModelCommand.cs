@@ -38,14 +38,14 @@ public static class ModelCommand
             var options = Options.Parse(args);
             var result = options.Walk > 0
                 ? new RandomWalk(options.Bounds, options.Seed, options.Length, options.Walk, options.Limits.Time).Run()
-                : new Search(options.Bounds, options.Limits, Report).Run();
+                : new ExhaustiveSearch(options.Bounds, options.Limits, Report).Run();
             Console.WriteLine(result);
             if (result.Violation is not null) return 1;
             return result.IsComplete || options.Walk > 0 ? 0 : 2;
         }
-        catch (Exception wrong) when (wrong is ArgumentException or FormatException or OverflowException)
+        catch (Exception error) when (error is ArgumentException or FormatException or OverflowException)
         {
-            Console.Error.WriteLine($"{wrong.Message}\n{Usage}");
+            Console.Error.WriteLine($"{error.Message}\n{Usage}");
             return 64;
         }
     }
@@ -77,7 +77,8 @@ public static class ModelCommand
 
         private Options With(string name, string value) => name switch
         {
-            "--mutant" when Enum.IsDefined((Mutant)Number(value)) => this with { Bounds = Bounds with { Mutant = (Mutant)Number(value) } },
+            "--mutant" when Enum.IsDefined((ModelMutant)Number(value)) =>
+                this with { Bounds = Bounds with { Mutant = (ModelMutant)Number(value) } },
             "--replicas" => this with { Bounds = Bounds with { Replicas = Number(value) } },
             "--owners" => this with { Bounds = Bounds with { Owners = Numbers(value) } },
             "--heartbeats" => this with { Bounds = Bounds with { Heartbeats = Numbers(value) } },

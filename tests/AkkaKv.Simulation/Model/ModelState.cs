@@ -31,16 +31,16 @@ internal readonly ref struct ModelState(Span<byte> bytes, int replicas)
         ref MemoryMarshal.AsRef<ReplicaBlock>(_bytes[(Unsafe.SizeOf<RunBlock>() + (replica * Unsafe.SizeOf<ReplicaBlock>()))..]);
 
     /// <summary>The leader instance of an epoch (1 and up).</summary>
-    public ref LeaderBlock Leader(int epoch) => ref MemoryMarshal.AsRef<LeaderBlock>(_bytes[LeaderAt(epoch)..]);
+    public ref LeaderBlock Leader(int epoch) => ref MemoryMarshal.AsRef<LeaderBlock>(_bytes[LeaderOffset(epoch)..]);
 
     /// <summary>What is between the leader of an epoch and one replica.</summary>
     public ref PeerBlock Peer(int epoch, int replica) =>
-        ref MemoryMarshal.AsRef<PeerBlock>(_bytes[PeerAt(epoch, replica)..]);
+        ref MemoryMarshal.AsRef<PeerBlock>(_bytes[PeerOffset(epoch, replica)..]);
 
-    private int PeerAt(int epoch, int replica) =>
-        LeaderAt(epoch) + Unsafe.SizeOf<LeaderBlock>() + (replica * Unsafe.SizeOf<PeerBlock>());
+    private int PeerOffset(int epoch, int replica) =>
+        LeaderOffset(epoch) + Unsafe.SizeOf<LeaderBlock>() + (replica * Unsafe.SizeOf<PeerBlock>());
 
-    private int LeaderAt(int epoch) =>
+    private int LeaderOffset(int epoch) =>
         Unsafe.SizeOf<RunBlock>() + (replicas * Unsafe.SizeOf<ReplicaBlock>()) + ((epoch - 1) * LeaderSize(replicas));
 
     private static int LeaderSize(int replicas) => Unsafe.SizeOf<LeaderBlock>() + (replicas * Unsafe.SizeOf<PeerBlock>());
@@ -81,7 +81,7 @@ internal struct ReplicaBlock
 
     public byte Promised;
     public byte Verified;
-    public bool IsBlank;
+    public bool IsUninitialized;
 
     /// <summary>The epoch of the valid lease; 0 for none.</summary>
     public byte LeaseEpoch;
@@ -99,11 +99,11 @@ internal struct ReplicaBlock
 }
 
 /// <summary>How far a leader instance has come.</summary>
-internal enum LeaderPhase : byte
+internal enum ModelLeaderPhase : byte
 {
     NotStarted,
     Preparing,
-    Reigning,
+    Leading,
     Dead,
 }
 
@@ -112,7 +112,7 @@ internal enum LeaderPhase : byte
 internal struct LeaderBlock
 {
     public uint Log;
-    public LeaderPhase Phase;
+    public ModelLeaderPhase Phase;
     public byte Commit;
 
     /// <summary>The newest heartbeat sent.</summary>
@@ -146,7 +146,7 @@ internal struct PeerBlock
     /// <summary>Option R: the entries that the leader believes received, and that this incarnation said it received.</summary>
     public byte Received;
 
-    public byte ReceivedSaid;
+    public byte ReceivedReported;
 
     /// <summary>Option R: what the leader believes is of an earlier incarnation.</summary>
     public bool IsStale;

@@ -8,8 +8,8 @@ internal sealed partial class Protocol
         var owner = _bounds.Owners[epoch - 1];
         ref var leader = ref state.Leader(epoch);
         ref var own = ref state.Replica(owner);
-        if (leader.Phase != LeaderPhase.NotStarted || own.IsBlank || epoch <= own.Promised) return false;
-        if (admits != 0 && !state.Replica(admits - 1).IsBlank) return false;
+        if (leader.Phase != ModelLeaderPhase.NotStarted || own.IsUninitialized || epoch <= own.Promised) return false;
+        if (admits != 0 && !state.Replica(admits - 1).IsUninitialized) return false;
 
         // A server runs one leader instance at a time.
         for (var older = 1; older <= _bounds.Epochs; older++)
@@ -17,27 +17,27 @@ internal sealed partial class Protocol
             if (_bounds.Owners[older - 1] == owner) EndLeader(state, older);
         }
 
-        leader.Phase = LeaderPhase.Preparing;
+        leader.Phase = ModelLeaderPhase.Preparing;
         leader.Admits = (byte)admits;
         return Promise(state, epoch, owner);
     }
 
     /// <summary>R1. A repeated promise repeats the reply, so one is enough here.</summary>
-    private bool Promise(ModelState state, int epoch, int at)
+    private bool Promise(ModelState state, int epoch, int slot)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(at);
-        if (leader.Phase == LeaderPhase.NotStarted || replica.IsBlank || epoch <= replica.Promised) return false;
+        ref var replica = ref state.Replica(slot);
+        if (leader.Phase == ModelLeaderPhase.NotStarted || replica.IsUninitialized || epoch <= replica.Promised) return false;
 
-        if (leader.Phase is LeaderPhase.Preparing or LeaderPhase.Reigning)
+        if (leader.Phase is ModelLeaderPhase.Preparing or ModelLeaderPhase.Leading)
         {
-            ref var peer = ref state.Peer(epoch, at);
+            ref var peer = ref state.Peer(epoch, slot);
             peer.HasPromised = true;
-            if (leader.Phase == LeaderPhase.Preparing)
+            if (leader.Phase == ModelLeaderPhase.Preparing)
             {
                 peer.PromiseLog = replica.Log;
                 peer.PromiseAge = replica.HeartbeatAge;
-                peer.PromisedBefore = _mutant == Mutant.BestByPromise ? replica.Promised : (byte)0;
+                peer.PromisedBefore = _mutant == ModelMutant.BestByPromise ? replica.Promised : (byte)0;
             }
         }
 
@@ -45,7 +45,7 @@ internal sealed partial class Protocol
         replica.DurableLog = replica.Log;
         replica.Verified = 0;
         replica.Anchors = 0;
-        if (_mutant != Mutant.LeaseSurvivesPromise) replica.LeaseEpoch = replica.LeaseAge = 0;
+        if (_mutant != ModelMutant.LeaseSurvivesPromise) replica.LeaseEpoch = replica.LeaseAge = 0;
         return true;
     }
 
@@ -54,11 +54,11 @@ internal sealed partial class Protocol
     {
         ref var leader = ref state.Leader(epoch);
         ref var own = ref state.Replica(_bounds.Owners[epoch - 1]);
-        if (leader.Phase != LeaderPhase.Preparing || own.Promised != epoch) return false;
+        if (leader.Phase != ModelLeaderPhase.Preparing || own.Promised != epoch) return false;
 
         // R12: who lets a blank replica in needs all others.
         var isAll = (quorum | (1 << leader.Admits >> 1)) == (1 << _bounds.Replicas) - 1;
-        if (leader.Admits != 0 && !isAll && _mutant != Mutant.RejoinByMajority) return false;
+        if (leader.Admits != 0 && !isAll && _mutant != ModelMutant.RejoinByMajority) return false;
 
         var best = (Key: -1, Log: 0u);
         var wait = 0;
@@ -72,13 +72,13 @@ internal sealed partial class Protocol
             wait = Math.Max(wait, _bounds.Lease - peer.PromiseAge);
         }
 
-        leader.Phase = LeaderPhase.Reigning;
+        leader.Phase = ModelLeaderPhase.Leading;
         leader.Log = PackedLog.Append(best.Log, epoch);
-        leader.NotBefore = (byte)(_mutant == Mutant.NoWait || !_bounds.HasLeases || isAll ? 0 : wait);
+        leader.NotBefore = (byte)(_mutant == ModelMutant.NoWait || !_bounds.HasLeases || isAll ? 0 : wait);
         own.Log = own.DurableLog = leader.Log;
         own.Verified = (byte)PackedLog.Length(leader.Log);
         ref var self = ref state.Peer(epoch, _bounds.Owners[epoch - 1]);
-        self.Match = self.Received = self.ReceivedSaid = own.Verified;
+        self.Match = self.Received = self.ReceivedReported = own.Verified;
         for (var replica = 0; replica < _bounds.Replicas; replica++)
         {
             ref var peer = ref state.Peer(epoch, replica);
@@ -91,49 +91,49 @@ internal sealed partial class Protocol
 
     private int Rank(in PeerBlock peer) => _mutant switch
     {
-        Mutant.BestByPromise => (peer.PromisedBefore * 16) + PackedLog.Length(peer.PromiseLog),
-        Mutant.BestByLength => PackedLog.Length(peer.PromiseLog),
+        ModelMutant.BestByPromise => (peer.PromisedBefore * 16) + PackedLog.Length(peer.PromiseLog),
+        ModelMutant.BestByLength => PackedLog.Length(peer.PromiseLog),
         _ => (PackedLog.LastEpoch(peer.PromiseLog) * 16) + PackedLog.Length(peer.PromiseLog),
     };
 
-    private bool Restart(ModelState state, int at)
+    private bool Restart(ModelState state, int slot)
     {
         if (state.Run.Restarts == _bounds.Restarts) return false;
         state.Run.Restarts++;
-        ref var replica = ref state.Replica(at);
+        ref var replica = ref state.Replica(slot);
         replica.Log = replica.DurableLog;
-        if (_mutant == Mutant.VolatilePromise) replica.Promised = (byte)PackedLog.LastEpoch(replica.Log);
-        if (_mutant != Mutant.LeaseSurvivesRestart) replica.LeaseEpoch = replica.LeaseAge = 0;
-        Forget(state, at);
-        if (_mutant == Mutant.RestartForgetsAcks) replica.HeartbeatAge = (byte)_bounds.Lease;
+        if (_mutant == ModelMutant.VolatilePromise) replica.Promised = (byte)PackedLog.LastEpoch(replica.Log);
+        if (_mutant != ModelMutant.LeaseSurvivesRestart) replica.LeaseEpoch = replica.LeaseAge = 0;
+        DropVolatileState(state, slot);
+        if (_mutant == ModelMutant.RestartForgetsAcks) replica.HeartbeatAge = (byte)_bounds.Lease;
         return true;
     }
 
-    private bool Lose(ModelState state, int at)
+    private bool LoseDisk(ModelState state, int slot)
     {
-        ref var replica = ref state.Replica(at);
-        if (state.Run.Losses == _bounds.Losses || replica.IsBlank) return false;
+        ref var replica = ref state.Replica(slot);
+        if (state.Run.Losses == _bounds.Losses || replica.IsUninitialized) return false;
         state.Run.Losses++;
         replica.Log = replica.DurableLog = 0;
         replica.Promised = replica.LeaseEpoch = replica.LeaseAge = 0;
-        replica.IsBlank = _mutant != Mutant.BlankVotes;
-        Forget(state, at);
+        replica.IsUninitialized = _mutant != ModelMutant.UninitializedVotes;
+        DropVolatileState(state, slot);
         return true;
     }
 
     /// <summary>What a process that dies takes along, and what its successor makes meaningless.</summary>
-    private void Forget(ModelState state, int at)
+    private void DropVolatileState(ModelState state, int slot)
     {
-        ref var replica = ref state.Replica(at);
+        ref var replica = ref state.Replica(slot);
         replica.Verified = replica.HeartbeatAge = 0;
         replica.Anchors = 0;
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++)
         {
-            if (_bounds.Owners[epoch - 1] == at) EndLeader(state, epoch);
-            ref var peer = ref state.Peer(epoch, at);
-            peer.ReceivedSaid = 0;
-            peer.IsStale = peer.Received != 0 && _mutant != Mutant.StaleReceived;
-            if (_mutant == Mutant.GrantForAnyIncarnation) continue;
+            if (_bounds.Owners[epoch - 1] == slot) EndLeader(state, epoch);
+            ref var peer = ref state.Peer(epoch, slot);
+            peer.ReceivedReported = 0;
+            peer.IsStale = peer.Received != 0 && _mutant != ModelMutant.StaleReceived;
+            if (_mutant == ModelMutant.GrantForAnyIncarnation) continue;
 
             // Grants and candidates name the incarnation that saw the heartbeat: for this one they are without effect.
             peer.Grants = 0;
@@ -144,24 +144,24 @@ internal sealed partial class Protocol
     private static void EndLeader(ModelState state, int epoch)
     {
         ref var leader = ref state.Leader(epoch);
-        if (leader.Phase is LeaderPhase.NotStarted) return;
-        leader.Phase = LeaderPhase.Dead;
+        if (leader.Phase is ModelLeaderPhase.NotStarted) return;
+        leader.Phase = ModelLeaderPhase.Dead;
         leader.NotBefore = leader.Admits = 0;
     }
 
     /// <summary>R12: the epoch that has the promises of all others gives the blank replica its log, and with it a vote.</summary>
-    private bool Seed(ModelState state, int epoch, int at)
+    private bool Seed(ModelState state, int epoch, int slot)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(at);
-        if (leader.Phase != LeaderPhase.Reigning || leader.Admits != at + 1) return false;
-        if (!replica.IsBlank || !IsBarrierCommitted(leader, epoch)) return false;
-        replica.IsBlank = false;
+        ref var replica = ref state.Replica(slot);
+        if (leader.Phase != ModelLeaderPhase.Leading || leader.Admits != slot + 1) return false;
+        if (!replica.IsUninitialized || !IsBarrierCommitted(leader, epoch)) return false;
+        replica.IsUninitialized = false;
         replica.Promised = (byte)epoch;
         replica.Log = replica.DurableLog = leader.Log;
         replica.Verified = (byte)PackedLog.Length(leader.Log);
-        ref var peer = ref state.Peer(epoch, at);
-        peer.Match = peer.Received = peer.ReceivedSaid = replica.Verified;
+        ref var peer = ref state.Peer(epoch, slot);
+        peer.Match = peer.Received = peer.ReceivedReported = replica.Verified;
         return true;
     }
 

@@ -17,16 +17,16 @@ internal sealed partial class Protocol
     public const string LogsDiffer = "logs with a common entry differ before it";
 
     /// <summary>The first invariant that the state breaks, those that a client would notice first; null if all hold.</summary>
-    public string? Violation(ModelState state)
+    public string? FindViolation(ModelState state)
     {
         if (IsStaleReadConfirmed(state)) return StaleReadIndex;
         string? found = null;
-        for (var at = 0; at < _bounds.Replicas && found != StaleGet; at++) found = LeaseViolation(state, at) ?? found;
+        for (var slot = 0; slot < _bounds.Replicas && found != StaleGet; slot++) found = LeaseViolation(state, slot) ?? found;
         if (found is not null) return found;
-        for (var at = 0; at < _bounds.Replicas; at++)
+        for (var slot = 0; slot < _bounds.Replicas; slot++)
         {
-            ref var replica = ref state.Replica(at);
-            if (AgreementViolation(state, replica.Log, Applicable(state, at)) is { } exposed) return exposed;
+            ref var replica = ref state.Replica(slot);
+            if (AgreementViolation(state, replica.Log, ApplicableIndex(state, slot)) is { } exposed) return exposed;
         }
 
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++)
@@ -42,12 +42,12 @@ internal sealed partial class Protocol
     /// not in the log: no step for the read itself is needed. One that does not wait is answered with what has been applied, and that
     /// may be nothing yet.
     /// </summary>
-    private string? LeaseViolation(ModelState state, int at)
+    private string? LeaseViolation(ModelState state, int slot)
     {
-        ref var replica = ref state.Replica(at);
-        if (replica.LeaseEpoch == 0 || (replica.LeaseEpoch != replica.Promised && _mutant != Mutant.LeaseSurvivesPromise)) return null;
+        ref var replica = ref state.Replica(slot);
+        if (replica.LeaseEpoch == 0 || (replica.LeaseEpoch != replica.Promised && _mutant != ModelMutant.LeaseSurvivesPromise)) return null;
         var chosen = state.Run.Chosen;
-        var answered = PackedLog.LastWrite(replica.Log, _mutant == Mutant.IgnorePending ? 0 : PackedLog.LengthMax);
+        var answered = PackedLog.LastWrite(replica.Log, _mutant == ModelMutant.IgnorePending ? 0 : PackedLog.LengthMax);
         if (answered < PackedLog.LastWrite(chosen, PackedLog.LengthMax)) return StaleGet;
         return PackedLog.Common(replica.Log, chosen) == PackedLog.Length(chosen) ? null : HolderDisagrees;
     }
@@ -70,11 +70,11 @@ internal sealed partial class Protocol
 
         // I4. What an epoch later than this one chose is not its business.
         if (run.ChosenBy < epoch && PackedLog.Common(leader.Log, run.Chosen) != PackedLog.Length(run.Chosen)) return Missing;
-        if (leader.Phase != LeaderPhase.Reigning || !IsBarrierCommitted(leader, epoch)) return null;
+        if (leader.Phase != ModelLeaderPhase.Leading || !IsBarrierCommitted(leader, epoch)) return null;
 
-        for (var at = 0; at < _bounds.Replicas; at++)
+        for (var slot = 0; slot < _bounds.Replicas; slot++)
         {
-            ref var replica = ref state.Replica(at);
+            ref var replica = ref state.Replica(slot);
             if (replica.LeaseEpoch != 0 && replica.LeaseEpoch < epoch) return OldLease; // I8.
         }
 
@@ -88,7 +88,7 @@ internal sealed partial class Protocol
     {
         var count = _bounds.Replicas + _bounds.Epochs;
         Span<uint> logs = stackalloc uint[count];
-        for (var at = 0; at < _bounds.Replicas; at++) logs[at] = state.Replica(at).Log;
+        for (var slot = 0; slot < _bounds.Replicas; slot++) logs[slot] = state.Replica(slot).Log;
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++) logs[_bounds.Replicas + epoch - 1] = state.Leader(epoch).Log;
         for (var one = 0; one < count; one++)
         {
@@ -105,11 +105,11 @@ internal sealed partial class Protocol
     public string Describe(ModelState state)
     {
         var text = new System.Text.StringBuilder();
-        for (var at = 0; at < _bounds.Replicas; at++)
+        for (var slot = 0; slot < _bounds.Replicas; slot++)
         {
-            ref var replica = ref state.Replica(at);
-            text.Append($"    replica {at}: promised e{replica.Promised}, log {PackedLog.Describe(replica.Log)}");
-            if (replica.IsBlank) text.Append(", blank");
+            ref var replica = ref state.Replica(slot);
+            text.Append($"    replica {slot}: promised e{replica.Promised}, log {PackedLog.Describe(replica.Log)}");
+            if (replica.IsUninitialized) text.Append(", blank");
             if (replica.LeaseEpoch != 0) text.Append($", lease of e{replica.LeaseEpoch} since {replica.LeaseAge} ticks");
             text.Append('\n');
         }
@@ -117,7 +117,7 @@ internal sealed partial class Protocol
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++)
         {
             ref var leader = ref state.Leader(epoch);
-            if (leader.Phase == LeaderPhase.NotStarted) continue;
+            if (leader.Phase == ModelLeaderPhase.NotStarted) continue;
             text.Append($"    leader e{epoch} on server {_bounds.Owners[epoch - 1]}: {leader.Phase}, ");
             text.Append($"log {PackedLog.Describe(leader.Log)}, ");
             text.Append($"commit {leader.Commit}, heartbeats {leader.Sequence}, may commit in {leader.NotBefore} ticks\n");

@@ -5,20 +5,21 @@ internal sealed partial class Protocol
 {
     /// <summary>Variants in which a heartbeat may be anchored twice, so that a grant for an old one can come to life.</summary>
     private bool AnchorsRepeat =>
-        _mutant is Mutant.LeaseFromGrant or Mutant.GrantForAnyIncarnation or Mutant.RepeatMovesAnchor or Mutant.RevokeForgetsSeen;
+        _mutant is ModelMutant.LeaseFromGrant or ModelMutant.GrantForAnyIncarnation or ModelMutant.RepeatMovesAnchor
+            or ModelMutant.RevokeForgetsSeen;
 
     /// <summary>One tick for every clock. Any number may pass between two other steps.</summary>
     private bool Tick(ModelState state)
     {
-        for (var at = 0; at < _bounds.Replicas; at++) Age(state, at);
+        for (var slot = 0; slot < _bounds.Replicas; slot++) Age(state, slot);
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++)
         {
             ref var leader = ref state.Leader(epoch);
             if (leader.NotBefore > 0) leader.NotBefore--;
-            for (var at = 0; at < _bounds.Replicas; at++)
+            for (var slot = 0; slot < _bounds.Replicas; slot++)
             {
-                ref var peer = ref state.Peer(epoch, at);
-                if (leader.Phase == LeaderPhase.Preparing && peer.HasPromised && peer.PromiseAge < _bounds.Lease) peer.PromiseAge++;
+                ref var peer = ref state.Peer(epoch, slot);
+                if (leader.Phase == ModelLeaderPhase.Preparing && peer.HasPromised && peer.PromiseAge < _bounds.Lease) peer.PromiseAge++;
                 if (peer.Until > 0) peer.Until--;
             }
         }
@@ -26,9 +27,9 @@ internal sealed partial class Protocol
         return true;
     }
 
-    private void Age(ModelState state, int at)
+    private void Age(ModelState state, int slot)
     {
-        ref var replica = ref state.Replica(at);
+        ref var replica = ref state.Replica(slot);
         if (replica.HeartbeatAge < _bounds.Lease) replica.HeartbeatAge++;
         if (replica.LeaseEpoch != 0 && ++replica.LeaseAge >= _bounds.Lease) replica.LeaseEpoch = replica.LeaseAge = 0;
         if (replica.Anchors == 0) return;
@@ -40,25 +41,25 @@ internal sealed partial class Protocol
         }
     }
 
-    private bool Beat(ModelState state, int epoch)
+    private bool SendHeartbeat(ModelState state, int epoch)
     {
         ref var leader = ref state.Leader(epoch);
-        if (leader.Phase != LeaderPhase.Reigning || leader.Sequence == _bounds.Heartbeats[epoch - 1]) return false;
+        if (leader.Phase != ModelLeaderPhase.Leading || leader.Sequence == _bounds.Heartbeats[epoch - 1]) return false;
         leader.Sequence++;
         return true;
     }
 
     /// <summary>A heartbeat seen for the first time. A repeated one is acknowledged again, which tells the leader nothing.</summary>
-    private bool Heartbeat(ModelState state, int epoch, int at, int sequence)
+    private bool Heartbeat(ModelState state, int epoch, int slot, int sequence)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(at);
-        if (leader.Sequence < sequence || replica.IsBlank || replica.Promised != epoch) return false;
-        if (replica.Anchor(sequence) != 0 && _mutant != Mutant.RepeatMovesAnchor) return false;
+        ref var replica = ref state.Replica(slot);
+        if (leader.Sequence < sequence || replica.IsUninitialized || replica.Promised != epoch) return false;
+        if (replica.Anchor(sequence) != 0 && _mutant != ModelMutant.RepeatMovesAnchor) return false;
         replica.SetAnchor(sequence, 1);
         replica.HeartbeatAge = 0;
-        if (leader.Phase != LeaderPhase.Reigning) return true;
-        ref var peer = ref state.Peer(epoch, at);
+        if (leader.Phase != ModelLeaderPhase.Leading) return true;
+        ref var peer = ref state.Peer(epoch, slot);
         peer.AckSequence = Math.Max(peer.AckSequence, (byte)sequence);
         peer.AddCandidate(sequence, leader.Sequence);
         return true;
@@ -68,21 +69,21 @@ internal sealed partial class Protocol
     /// The second half of R6. A candidate whose anchor is too old is discarded. A suspended replica keeps its candidates here: the
     /// acknowledgements might as well arrive once it is admitted again, and those from before the revoke have lost their anchors.
     /// </summary>
-    private bool Grant(ModelState state, int epoch, int at, int sequence)
+    private bool Grant(ModelState state, int epoch, int slot, int sequence)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(at);
-        ref var peer = ref state.Peer(epoch, at);
-        if (leader.Phase != LeaderPhase.Reigning || !peer.IsCandidate(sequence) || peer.IsSuspended) return false;
+        ref var replica = ref state.Replica(slot);
+        ref var peer = ref state.Peer(epoch, slot);
+        if (leader.Phase != ModelLeaderPhase.Leading || !peer.IsCandidate(sequence) || peer.IsSuspended) return false;
         if (!IsBarrierCommitted(leader, epoch) || !HasEvidence(state, epoch, sequence, peer.SentBeforeOf(sequence))) return false;
 
         // The acknowledgement that made the candidate told the incarnation and what it has.
-        var held = peer.IsStale ? peer.ReceivedSaid : peer.Received;
-        if (Math.Max(held, peer.Match) < leader.Commit && _mutant != Mutant.GrantWithoutCatchUp) return false;
+        var held = peer.IsStale ? peer.ReceivedReported : peer.Received;
+        if (Math.Max(held, peer.Match) < leader.Commit && _mutant != ModelMutant.GrantWithoutCatchUp) return false;
         var anchor = replica.Anchor(sequence);
         if (replica.Promised != epoch || anchor is 0 or ReplicaBlock.OldAnchor) return false;
 
-        var until = _bounds.Lease - (anchor - 1) - (_mutant == Mutant.DropHolderEarly ? 1 : 0);
+        var until = _bounds.Lease - (anchor - 1) - (_mutant == ModelMutant.DropHolderEarly ? 1 : 0);
         peer.Until = (byte)Math.Max(peer.Until, until);
         peer.Received = held;
         peer.IsStale = false;
@@ -93,68 +94,69 @@ internal sealed partial class Protocol
 
     private bool HasEvidence(ModelState state, int epoch, int sequence, int sentBefore) => _mutant switch
     {
-        Mutant.GrantWithoutEvidence => true,
-        Mutant.OldEvidence => AckedByMajority(state, epoch) >= sequence,
+        ModelMutant.GrantWithoutEvidence => true,
+        ModelMutant.OldEvidence => AckedByMajority(state, epoch) >= sequence,
         _ => AckedByMajority(state, epoch) > sentBefore,
     };
 
-    private bool Lease(ModelState state, int epoch, int at, int sequence)
+    private bool Lease(ModelState state, int epoch, int slot, int sequence)
     {
-        ref var replica = ref state.Replica(at);
-        if (replica.IsBlank || replica.Promised != epoch || !state.Peer(epoch, at).IsGranted(sequence)) return false;
+        ref var replica = ref state.Replica(slot);
+        if (replica.IsUninitialized || replica.Promised != epoch || !state.Peer(epoch, slot).IsGranted(sequence)) return false;
         var anchor = replica.Anchor(sequence);
         if (anchor == 0) return false;
-        if (anchor == ReplicaBlock.OldAnchor && _mutant != Mutant.LeaseFromGrant) return false;
-        var age = _mutant == Mutant.LeaseFromGrant ? 0 : anchor - 1;
+        if (anchor == ReplicaBlock.OldAnchor && _mutant != ModelMutant.LeaseFromGrant) return false;
+        var age = _mutant == ModelMutant.LeaseFromGrant ? 0 : anchor - 1;
         if (replica.LeaseEpoch != 0 && replica.LeaseAge <= age) return false;
         replica.LeaseEpoch = (byte)epoch;
         replica.LeaseAge = (byte)age;
         return true;
     }
 
-    private bool Revoke(ModelState state, int epoch, int at)
+    private bool Revoke(ModelState state, int epoch, int slot)
     {
-        ref var peer = ref state.Peer(epoch, at);
-        if (state.Leader(epoch).Phase != LeaderPhase.Reigning || peer.Revoke != RevokePhase.None) return false;
+        ref var peer = ref state.Peer(epoch, slot);
+        if (state.Leader(epoch).Phase != ModelLeaderPhase.Leading || peer.Revoke != RevokePhase.None) return false;
         if (state.Run.Revokes == _bounds.Revokes) return false;
         state.Run.Revokes++;
         peer.Revoke = RevokePhase.Sent;
         return true;
     }
 
-    private bool Revoked(ModelState state, int epoch, int at)
+    private bool Revoked(ModelState state, int epoch, int slot)
     {
-        ref var replica = ref state.Replica(at);
-        ref var peer = ref state.Peer(epoch, at);
-        if (replica.IsBlank || replica.Promised != epoch || peer.Revoke == RevokePhase.None) return false;
+        ref var replica = ref state.Replica(slot);
+        ref var peer = ref state.Peer(epoch, slot);
+        if (replica.IsUninitialized || replica.Promised != epoch || peer.Revoke == RevokePhase.None) return false;
         if (peer.Revoke != RevokePhase.Sent && replica.Anchors == 0) return false;
         if (peer.Revoke == RevokePhase.Sent) peer.Revoke = RevokePhase.Answered;
         replica.LeaseEpoch = replica.LeaseAge = 0;
-        if (_mutant == Mutant.RevokeKeepsAnchors) return true;
+        if (_mutant == ModelMutant.RevokeKeepsAnchors) return true;
         for (var sequence = 1; sequence < 8; sequence++)
         {
             if (replica.Anchor(sequence) != 0)
-                replica.SetAnchor(sequence, _mutant == Mutant.RevokeForgetsSeen ? 0 : ReplicaBlock.OldAnchor);
+                replica.SetAnchor(sequence, _mutant == ModelMutant.RevokeForgetsSeen ? 0 : ReplicaBlock.OldAnchor);
         }
 
         return true;
     }
 
-    private bool RevokeAnswer(ModelState state, int epoch, int at)
+    private bool RevokeAnswer(ModelState state, int epoch, int slot)
     {
-        ref var peer = ref state.Peer(epoch, at);
-        var again = _mutant == Mutant.StaleRevoked && peer.Revoke == RevokePhase.Readmitted;
-        if (state.Leader(epoch).Phase != LeaderPhase.Reigning || (peer.Revoke != RevokePhase.Answered && !again)) return false;
+        ref var peer = ref state.Peer(epoch, slot);
+        var again = _mutant == ModelMutant.StaleRevoked && peer.Revoke == RevokePhase.Readmitted;
+        if (state.Leader(epoch).Phase != ModelLeaderPhase.Leading || (peer.Revoke != RevokePhase.Answered && !again)) return false;
         if (!again) peer.Revoke = RevokePhase.Settled;
         peer.Until = 0;
         return true;
     }
 
-    private bool Readmit(ModelState state, int epoch, int at)
+    private bool Readmit(ModelState state, int epoch, int slot)
     {
-        ref var peer = ref state.Peer(epoch, at);
-        if (state.Leader(epoch).Phase != LeaderPhase.Reigning || !peer.IsSuspended) return false;
-        if (_mutant == Mutant.StaleRevoked && peer.Revoke != RevokePhase.Settled) return false; // So that there is an answer to repeat.
+        ref var peer = ref state.Peer(epoch, slot);
+        if (state.Leader(epoch).Phase != ModelLeaderPhase.Leading || !peer.IsSuspended) return false;
+        // So that there is an answer to repeat.
+        if (_mutant == ModelMutant.StaleRevoked && peer.Revoke != RevokePhase.Settled) return false;
         peer.Revoke = RevokePhase.Readmitted;
         return true;
     }

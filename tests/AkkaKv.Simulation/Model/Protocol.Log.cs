@@ -5,33 +5,33 @@ internal sealed partial class Protocol
 {
     private bool Write(ModelState state, int epoch)
     {
-        var at = _bounds.Owners[epoch - 1];
+        var slot = _bounds.Owners[epoch - 1];
         ref var leader = ref state.Leader(epoch);
-        ref var own = ref state.Replica(at);
-        if (leader.Phase != LeaderPhase.Reigning || own.Promised != epoch || state.Run.Writes == _bounds.Writes) return false;
+        ref var own = ref state.Replica(slot);
+        if (leader.Phase != ModelLeaderPhase.Leading || own.Promised != epoch || state.Run.Writes == _bounds.Writes) return false;
         state.Run.Writes++;
         leader.Log = PackedLog.Append(leader.Log, epoch);
-        Take(state, epoch, at, PackedLog.Length(leader.Log));
+        AcceptEntries(state, epoch, slot, PackedLog.Length(leader.Log));
         return true;
     }
 
     /// <summary>
     /// R4. The leader finds the place where the logs agree in as many rounds as it takes: here in one, as the beginning always agrees.
     /// </summary>
-    private bool Replicate(ModelState state, int epoch, int at, int upTo)
+    private bool Replicate(ModelState state, int epoch, int slot, int upTo)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(at);
-        if (replica.IsBlank || replica.Promised != epoch || PackedLog.Length(leader.Log) < upTo) return false;
-        if (leader.Phase is not (LeaderPhase.Reigning or LeaderPhase.Dead) || upTo <= replica.Verified) return false;
-        Take(state, epoch, at, upTo);
+        ref var replica = ref state.Replica(slot);
+        if (replica.IsUninitialized || replica.Promised != epoch || PackedLog.Length(leader.Log) < upTo) return false;
+        if (leader.Phase is not (ModelLeaderPhase.Leading or ModelLeaderPhase.Dead) || upTo <= replica.Verified) return false;
+        AcceptEntries(state, epoch, slot, upTo);
         return true;
     }
 
-    private void Take(ModelState state, int epoch, int at, int upTo)
+    private void AcceptEntries(ModelState state, int epoch, int slot, int upTo)
     {
-        ref var replica = ref state.Replica(at);
-        ref var peer = ref state.Peer(epoch, at);
+        ref var replica = ref state.Replica(slot);
+        ref var peer = ref state.Peer(epoch, slot);
         var sent = PackedLog.Prefix(state.Leader(epoch).Log, upTo);
 
         // Only a conflict truncates: a late short message leaves what came after it.
@@ -39,7 +39,7 @@ internal sealed partial class Protocol
         replica.Verified = (byte)Math.Max(replica.Verified, upTo);
         if (_bounds.CountReceived)
         {
-            peer.ReceivedSaid = Math.Max(peer.ReceivedSaid, (byte)upTo);
+            peer.ReceivedReported = Math.Max(peer.ReceivedReported, (byte)upTo);
             if (!peer.IsStale) peer.Received = Math.Max(peer.Received, (byte)upTo);
         }
 
@@ -47,24 +47,24 @@ internal sealed partial class Protocol
         if (!_bounds.CountReceived || replica.DurableLog == replica.Log) peer.Match = Math.Max(peer.Match, (byte)upTo);
     }
 
-    private bool Sync(ModelState state, int at)
+    private bool Sync(ModelState state, int slot)
     {
-        ref var replica = ref state.Replica(at);
+        ref var replica = ref state.Replica(slot);
         if (replica.DurableLog == replica.Log) return false;
         replica.DurableLog = replica.Log;
         if (replica.Promised == 0) return true;
-        ref var peer = ref state.Peer(replica.Promised, at);
+        ref var peer = ref state.Peer(replica.Promised, slot);
         peer.Match = Math.Max(peer.Match, replica.Verified);
         return true;
     }
 
     /// <summary>Option R: the first word of a new incarnation replaces what the leader believed of the one before.</summary>
-    private bool Received(ModelState state, int epoch, int at)
+    private bool Received(ModelState state, int epoch, int slot)
     {
-        ref var peer = ref state.Peer(epoch, at);
-        if (!peer.IsStale || peer.ReceivedSaid == 0 || state.Leader(epoch).Phase != LeaderPhase.Reigning) return false;
+        ref var peer = ref state.Peer(epoch, slot);
+        if (!peer.IsStale || peer.ReceivedReported == 0 || state.Leader(epoch).Phase != ModelLeaderPhase.Leading) return false;
         peer.IsStale = false;
-        peer.Received = peer.ReceivedSaid;
+        peer.Received = peer.ReceivedReported;
         return true;
     }
 
@@ -72,13 +72,13 @@ internal sealed partial class Protocol
     private bool Commit(ModelState state, int epoch, int index)
     {
         ref var leader = ref state.Leader(epoch);
-        if (leader.Phase != LeaderPhase.Reigning || index <= leader.Commit || 0 < leader.NotBefore) return false;
+        if (leader.Phase != ModelLeaderPhase.Leading || index <= leader.Commit || 0 < leader.NotBefore) return false;
         if (ByMajority(state, epoch) < index) return false;
-        if (PackedLog.EpochAt(leader.Log, index) != epoch && _mutant != Mutant.CommitOldEpoch) return false;
-        for (var replica = 0; replica < _bounds.Replicas && _mutant != Mutant.IgnoreHolders; replica++)
+        if (PackedLog.EpochAt(leader.Log, index) != epoch && _mutant != ModelMutant.CommitOldEpoch) return false;
+        for (var replica = 0; replica < _bounds.Replicas && _mutant != ModelMutant.IgnoreHolders; replica++)
         {
             ref var peer = ref state.Peer(epoch, replica);
-            if (0 < peer.Until && Held(peer) < index) return false;
+            if (0 < peer.Until && HeldIndex(peer) < index) return false;
         }
 
         leader.Commit = (byte)index;
@@ -90,18 +90,18 @@ internal sealed partial class Protocol
     }
 
     /// <summary>How far a replica may apply its log, once the right message arrives. All commits told before were no more.</summary>
-    private int Applicable(ModelState state, int at)
+    private int ApplicableIndex(ModelState state, int slot)
     {
-        ref var replica = ref state.Replica(at);
-        if (replica.IsBlank || replica.Promised == 0) return 0;
+        ref var replica = ref state.Replica(slot);
+        if (replica.IsUninitialized || replica.Promised == 0) return 0;
         ref var leader = ref state.Leader(replica.Promised);
         int commit = leader.Commit;
-        if (_mutant == Mutant.ExposeEarly && leader.Phase == LeaderPhase.Reigning)
+        if (_mutant == ModelMutant.ExposeEarly && leader.Phase == ModelLeaderPhase.Leading)
             commit = Math.Max(commit, ByMajority(state, replica.Promised));
-        return Math.Min(commit, _mutant == Mutant.CommitUnverified ? PackedLog.Length(replica.Log) : replica.Verified);
+        return Math.Min(commit, _mutant == ModelMutant.CommitUnverified ? PackedLog.Length(replica.Log) : replica.Verified);
     }
 
-    private int Held(in PeerBlock peer) => _bounds.CountReceived ? Math.Max(peer.Received, peer.Match) : peer.Match;
+    private int HeldIndex(in PeerBlock peer) => _bounds.CountReceived ? Math.Max(peer.Received, peer.Match) : peer.Match;
 
     /// <summary>The last entry that a majority has on disk.</summary>
     private int ByMajority(ModelState state, int epoch)
@@ -118,8 +118,8 @@ internal sealed partial class Protocol
     {
         ref var run = ref state.Run;
         ref var leader = ref state.Leader(epoch);
-        if (leader.Phase != LeaderPhase.Reigning || run.Reads == _bounds.Reads || run.ReadEpoch != 0) return false;
-        if (!IsBarrierCommitted(leader, epoch) && _mutant != Mutant.ReadBeforeBarrier) return false;
+        if (leader.Phase != ModelLeaderPhase.Leading || run.Reads == _bounds.Reads || run.ReadEpoch != 0) return false;
+        if (!IsBarrierCommitted(leader, epoch) && _mutant != ModelMutant.ReadBeforeBarrier) return false;
         if (PackedLog.LastWrite(run.Chosen, PackedLog.LengthMax) <= leader.Commit) return false;
         run.Reads++;
         run.ReadEpoch = (byte)epoch;
@@ -132,7 +132,7 @@ internal sealed partial class Protocol
     {
         ref var run = ref state.Run;
         if (run.ReadEpoch == 0) return false;
-        var needed = _mutant == Mutant.ReadByOldAcks ? Math.Max((byte)1, run.ReadSequence) : run.ReadSequence + 1;
+        var needed = _mutant == ModelMutant.ReadByOldAcks ? Math.Max((byte)1, run.ReadSequence) : run.ReadSequence + 1;
         return needed <= AckedByMajority(state, run.ReadEpoch);
     }
 

@@ -9,8 +9,8 @@ namespace AkkaKv.Simulation.Model;
 internal sealed partial class Protocol
 {
     private readonly Bounds _bounds;
-    private readonly Mutant _mutant;
-    private readonly Step[] _steps;
+    private readonly ModelMutant _mutant;
+    private readonly ModelStep[] _steps;
 
     public Protocol(Bounds bounds)
     {
@@ -21,7 +21,7 @@ internal sealed partial class Protocol
     }
 
     /// <summary>Every step that could ever happen within the bounds.</summary>
-    public ReadOnlySpan<Step> Steps => _steps;
+    public ReadOnlySpan<ModelStep> Steps => _steps;
 
     public Bounds Bounds => _bounds;
 
@@ -32,7 +32,7 @@ internal sealed partial class Protocol
     {
         var bytes = new byte[ModelState.Size(_bounds)];
         if (!_bounds.Established) return bytes;
-        foreach (var step in Establishing())
+        foreach (var step in StepsToEstablishLeader())
         {
             if (!Try(View(bytes), step)) throw new InvalidOperationException($"The first leader cannot be established: {step}.");
             Normalize(View(bytes));
@@ -42,24 +42,24 @@ internal sealed partial class Protocol
     }
 
     /// <summary>The steps that make the first leader reign undisputed.</summary>
-    public IEnumerable<Step> Establishing()
+    public IEnumerable<ModelStep> StepsToEstablishLeader()
     {
         var owner = _bounds.Owners[0];
-        yield return new Step(StepKind.Start, 1, owner);
-        foreach (var replica in Others(owner)) yield return new Step(StepKind.Promise, 1, replica);
-        yield return new Step(StepKind.Adopt, 1, owner, (1 << _bounds.Replicas) - 1);
-        foreach (var replica in Others(owner)) yield return new Step(StepKind.Replicate, 1, replica, 1);
+        yield return new ModelStep(StepKind.Start, 1, owner);
+        foreach (var replica in Others(owner)) yield return new ModelStep(StepKind.Promise, 1, replica);
+        yield return new ModelStep(StepKind.Adopt, 1, owner, (1 << _bounds.Replicas) - 1);
+        foreach (var replica in Others(owner)) yield return new ModelStep(StepKind.Replicate, 1, replica, 1);
         if (_bounds.SyncsLate)
         {
-            foreach (var replica in Others(owner)) yield return new Step(StepKind.Sync, 0, replica);
+            foreach (var replica in Others(owner)) yield return new ModelStep(StepKind.Sync, 0, replica);
         }
 
-        yield return new Step(StepKind.Commit, 1, owner, 1);
+        yield return new ModelStep(StepKind.Commit, 1, owner, 1);
     }
 
     /// <summary>Takes a step if it can happen.</summary>
     /// <returns>Whether it could; if not, the state is as it was.</returns>
-    public bool Try(ModelState state, Step step)
+    public bool Try(ModelState state, ModelStep step)
     {
         var (_, epoch, replica, argument) = step;
         return step.Kind switch
@@ -72,7 +72,7 @@ internal sealed partial class Protocol
             StepKind.Replicate => Replicate(state, epoch, replica, argument),
             StepKind.Sync => Sync(state, replica),
             StepKind.Commit => Commit(state, epoch, argument),
-            StepKind.Beat => Beat(state, epoch),
+            StepKind.SendHeartbeat => SendHeartbeat(state, epoch),
             StepKind.Heartbeat => Heartbeat(state, epoch, replica, argument),
             StepKind.Grant => Grant(state, epoch, replica, argument),
             StepKind.Lease => Lease(state, epoch, replica, argument),
@@ -83,21 +83,21 @@ internal sealed partial class Protocol
             StepKind.Readmit => Readmit(state, epoch, replica),
             StepKind.Read => Read(state, epoch),
             StepKind.Restart => Restart(state, replica),
-            StepKind.Lose => Lose(state, replica),
+            StepKind.LoseDisk => LoseDisk(state, replica),
             _ => Seed(state, epoch, replica),
         };
     }
 
     private IEnumerable<int> Others(int owner) => Enumerable.Range(0, _bounds.Replicas).Where(replica => replica != owner);
 
-    private IEnumerable<Step> AllSteps()
+    private IEnumerable<ModelStep> AllSteps()
     {
-        if (_bounds.HasLeases) yield return new Step(StepKind.Tick);
+        if (_bounds.HasLeases) yield return new ModelStep(StepKind.Tick);
         for (var replica = 0; replica < _bounds.Replicas; replica++)
         {
-            if (_bounds.SyncsLate) yield return new Step(StepKind.Sync, 0, replica);
-            if (_bounds.Restarts > 0) yield return new Step(StepKind.Restart, 0, replica);
-            if (_bounds.Losses > 0) yield return new Step(StepKind.Lose, 0, replica);
+            if (_bounds.SyncsLate) yield return new ModelStep(StepKind.Sync, 0, replica);
+            if (_bounds.Restarts > 0) yield return new ModelStep(StepKind.Restart, 0, replica);
+            if (_bounds.Losses > 0) yield return new ModelStep(StepKind.LoseDisk, 0, replica);
         }
 
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++)
@@ -110,42 +110,46 @@ internal sealed partial class Protocol
         }
     }
 
-    private IEnumerable<Step> StepsOfLeader(int epoch)
+    private IEnumerable<ModelStep> StepsOfLeader(int epoch)
     {
         var owner = _bounds.Owners[epoch - 1];
-        yield return new Step(StepKind.Start, epoch, owner);
+        yield return new ModelStep(StepKind.Start, epoch, owner);
         for (var slot = 0; slot < _bounds.Replicas && _bounds.Losses > 0; slot++)
-            yield return new Step(StepKind.Start, epoch, owner, slot + 1);
+            yield return new ModelStep(StepKind.Start, epoch, owner, slot + 1);
         for (var quorum = 1; quorum < 1 << _bounds.Replicas; quorum++)
         {
             if (BitOperations.PopCount((uint)quorum) >= _bounds.Majority && (quorum >> owner & 1) != 0)
-                yield return new Step(StepKind.Adopt, epoch, owner, quorum);
+                yield return new ModelStep(StepKind.Adopt, epoch, owner, quorum);
         }
 
-        if (_bounds.Writes > 0) yield return new Step(StepKind.Write, epoch, owner);
-        for (var index = 1; index <= _bounds.Epochs + _bounds.Writes; index++) yield return new Step(StepKind.Commit, epoch, owner, index);
-        if (_bounds.Heartbeats[epoch - 1] > 0) yield return new Step(StepKind.Beat, epoch, owner);
-        if (_bounds.Reads > 0) yield return new Step(StepKind.Read, epoch, owner);
+        if (_bounds.Writes > 0) yield return new ModelStep(StepKind.Write, epoch, owner);
+        for (var index = 1; index <= _bounds.Epochs + _bounds.Writes; index++)
+        {
+            yield return new ModelStep(StepKind.Commit, epoch, owner, index);
+        }
+
+        if (_bounds.Heartbeats[epoch - 1] > 0) yield return new ModelStep(StepKind.SendHeartbeat, epoch, owner);
+        if (_bounds.Reads > 0) yield return new ModelStep(StepKind.Read, epoch, owner);
     }
 
-    private IEnumerable<Step> StepsWithReplica(int epoch, int replica)
+    private IEnumerable<ModelStep> StepsWithReplica(int epoch, int replica)
     {
-        yield return new Step(StepKind.Promise, epoch, replica);
+        yield return new ModelStep(StepKind.Promise, epoch, replica);
         for (var index = 1; index <= _bounds.Epochs + _bounds.Writes; index++)
-            yield return new Step(StepKind.Replicate, epoch, replica, index);
+            yield return new ModelStep(StepKind.Replicate, epoch, replica, index);
         for (var sequence = 1; sequence <= _bounds.Heartbeats[epoch - 1]; sequence++)
         {
-            yield return new Step(StepKind.Heartbeat, epoch, replica, sequence);
-            yield return new Step(StepKind.Grant, epoch, replica, sequence);
-            yield return new Step(StepKind.Lease, epoch, replica, sequence);
+            yield return new ModelStep(StepKind.Heartbeat, epoch, replica, sequence);
+            yield return new ModelStep(StepKind.Grant, epoch, replica, sequence);
+            yield return new ModelStep(StepKind.Lease, epoch, replica, sequence);
         }
 
-        if (_bounds.CountReceived) yield return new Step(StepKind.Received, epoch, replica);
-        if (_bounds.Losses > 0) yield return new Step(StepKind.Seed, epoch, replica);
+        if (_bounds.CountReceived) yield return new ModelStep(StepKind.Received, epoch, replica);
+        if (_bounds.Losses > 0) yield return new ModelStep(StepKind.Seed, epoch, replica);
         if (_bounds.Revokes == 0) yield break;
-        yield return new Step(StepKind.Revoke, epoch, replica);
-        yield return new Step(StepKind.Revoked, epoch, replica);
-        yield return new Step(StepKind.RevokeAnswer, epoch, replica);
-        yield return new Step(StepKind.Readmit, epoch, replica);
+        yield return new ModelStep(StepKind.Revoke, epoch, replica);
+        yield return new ModelStep(StepKind.Revoked, epoch, replica);
+        yield return new ModelStep(StepKind.RevokeAnswer, epoch, replica);
+        yield return new ModelStep(StepKind.Readmit, epoch, replica);
     }
 }

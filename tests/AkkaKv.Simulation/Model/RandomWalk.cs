@@ -10,8 +10,8 @@ internal sealed class RandomWalk(Bounds bounds, ulong seed, int length, long ste
 {
     private readonly Protocol _protocol = new(bounds);
     private readonly Prng _prng = new(seed);
-    private readonly List<Step> _schedule = [];
-    private readonly List<Step> _enabled = [];
+    private readonly List<ModelStep> _schedule = [];
+    private readonly List<ModelStep> _enabled = [];
 
     /// <returns>With the number of steps taken as transitions, and of walks begun as states.</returns>
     public SearchResult Run()
@@ -33,7 +33,7 @@ internal sealed class RandomWalk(Bounds bounds, ulong seed, int length, long ste
                 _schedule.Add(step);
                 _protocol.Try(_protocol.View(state), step);
                 _protocol.Normalize(_protocol.View(state));
-                if (_protocol.Violation(_protocol.View(state)) is { } violation)
+                if (_protocol.FindViolation(_protocol.View(state)) is { } violation)
                     return new SearchResult(bounds, violation, [.. _schedule], false, walks, steps, length, watch.Elapsed);
             }
         }
@@ -41,7 +41,7 @@ internal sealed class RandomWalk(Bounds bounds, ulong seed, int length, long ste
         return new SearchResult(bounds, null, [], false, walks, steps, length, watch.Elapsed);
     }
 
-    private Step? Draw(byte[] state, byte[] scratch)
+    private ModelStep? Draw(byte[] state, byte[] scratch)
     {
         _enabled.Clear();
         var kinds = 0u;
@@ -57,7 +57,7 @@ internal sealed class RandomWalk(Bounds bounds, ulong seed, int length, long ste
         var chosen = _prng.Next(System.Numerics.BitOperations.PopCount(kinds));
         for (; chosen > 0; chosen--) kinds &= kinds - 1;
         var kind = (StepKind)System.Numerics.BitOperations.TrailingZeroCount(kinds);
-        var places = _enabled.Count(step => step.Kind == kind);
-        return _enabled.Where(step => step.Kind == kind).ElementAt(_prng.Next(places));
+        var candidates = _enabled.Count(step => step.Kind == kind);
+        return _enabled.Where(step => step.Kind == kind).ElementAt(_prng.Next(candidates));
     }
 }

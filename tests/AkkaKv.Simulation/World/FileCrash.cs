@@ -15,7 +15,7 @@ internal enum FileWork
     Installation,
 
     /// <summary>The log names a snapshot, and what came before it is deleted.</summary>
-    Tidying,
+    Cleanup,
 }
 
 /// <summary>A death between two calls of such work.</summary>
@@ -46,12 +46,12 @@ internal sealed class FileCrash(FileWork work, int calls, FaultKind fault, Power
         return ++_calls == calls ? new FileFault(fault) : default;
     }
 
-    public void Strike(SimulatedFileSystem disk)
+    public void Apply(SimulatedFileSystem disk)
     {
-        if (loss is { } kept) disk.LosePower(kept);
+        if (loss is { } powerLoss) disk.LosePower(powerLoss);
         else disk.Kill();
     }
 
     public override string ToString() =>
-        $"dies inside its {work}, call {calls} ({fault}, {(loss is { } kept ? $"power {kept}" : "killed")})";
+        $"dies inside its {work}, call {calls} ({fault}, {(loss is { } powerLoss ? $"power {powerLoss}" : "killed")})";
 }

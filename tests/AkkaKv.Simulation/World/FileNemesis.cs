@@ -16,7 +16,7 @@ internal sealed class FileNemesis(SimulatedCluster cluster, Prng random)
     public void Begin()
     {
         if (cluster.Plan.Has(Faults.CrashInside)) Repeat(Crash);
-        if (cluster.Plan.Has(Faults.OlderCopy)) Repeat(PutBack);
+        if (cluster.Plan.Has(Faults.OlderCopy)) Repeat(RollBackDisk);
     }
 
     private void Repeat(Action<SimulatedServer> act) => cluster.Timeline.After(
@@ -31,7 +31,7 @@ internal sealed class FileNemesis(SimulatedCluster cluster, Prng random)
     private void Crash(SimulatedServer server)
     {
         var crash = FileCrash.Draw(random);
-        Note(Faults.CrashInside, server);
+        Record(Faults.CrashInside, server);
         server.CrashInside(crash);
 
         // It starts, or falls behind until it is sent a snapshot.
@@ -41,27 +41,27 @@ internal sealed class FileNemesis(SimulatedCluster cluster, Prng random)
     private void TakeDown(SimulatedServer server)
     {
         if (cluster.Plan.Has(Faults.LostDisk) && cluster.MayLoseDisk(server) && random.Chance(0.5)) server.LoseDisk();
-        else if (cluster.Plan.Has(Faults.Rot) && cluster.MayLoseDisk(server) && random.Chance(0.5)) server.Rot();
+        else if (cluster.Plan.Has(Faults.Rot) && cluster.MayLoseDisk(server) && random.Chance(0.5)) server.FlipBit();
         else server.Kill();
     }
 
     /// <summary>Only when the protocol can promise something still: an older copy may go unnoticed, and then it votes.</summary>
-    private void PutBack(SimulatedServer server)
+    private void RollBackDisk(SimulatedServer server)
     {
         ref var copy = ref _copies[server.Id.Slot];
         if (copy is null || random.Chance(0.3))
         {
             copy = server.HasVoterOnDisk ? server.Disk.Copy() : copy;
         }
-        else if (cluster.MayGoBack(server))
+        else if (cluster.MayRollBackDisk(server))
         {
-            Note(Faults.OlderCopy, server);
-            server.PutBack(copy);
+            Record(Faults.OlderCopy, server);
+            server.RollBackDisk(copy);
             copy = null;
         }
     }
 
-    private void Note(Faults fault, SimulatedServer server)
+    private void Record(Faults fault, SimulatedServer server)
     {
         Count++;
         cluster.Trace.Add(7, (long)fault, server.Id.Slot);

@@ -44,21 +44,21 @@ internal sealed class KeySpace
     /// <summary>A value that some client saw there last.</summary>
     public string? LastSeen(string key) => _seen.GetValueOrDefault(key);
 
-    public void Saw(string key, string? value) => _seen[key] = value;
+    public void RecordSeen(string key, string? value) => _seen[key] = value;
 
     public void CountUnknown(string key)
     {
         _unknown[key] = _unknown.GetValueOrDefault(key) + 1;
         if (_unknown[key] < UnknownMax || Expires(key)) return;
-        var place = Array.IndexOf(_keys, key);
-        if (place >= 0) Renew(place);
+        var index = Array.IndexOf(_keys, key);
+        if (index >= 0) Renew(index);
     }
 
-    private void Renew(int place)
+    private void Renew(int index)
     {
         // The last one expires, as a key or as a field.
-        var kind = place == _keys.Length - 1 ? "xy"[place % 2] : _kinds[place % _kinds.Length];
-        _keys[place] = string.Create(CultureInfo.InvariantCulture, $"{kind}{place}.{_generations[place]++}");
-        _reference.Watch(_keys[place]);
+        var kind = index == _keys.Length - 1 ? "xy"[index % 2] : _kinds[index % _kinds.Length];
+        _keys[index] = string.Create(CultureInfo.InvariantCulture, $"{kind}{index}.{_generations[index]++}");
+        _reference.Watch(_keys[index]);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class Mailbox
     public void Post(Action action) => _waiting.Enqueue(action);
 
     /// <summary>Does everything that waits.</summary>
-    public void Empty()
+    public void Drain()
     {
         while (_waiting.TryDequeue(out var action)) action();
     }

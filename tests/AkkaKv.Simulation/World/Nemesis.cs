@@ -12,15 +12,15 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
     /// <summary>Things that were made go wrong.</summary>
     public int Count { get; private set; }
 
-    public void Begin() => Rest();
+    public void Begin() => ScheduleNext();
 
-    private void Rest() => cluster.Timeline.After(
+    private void ScheduleNext() => cluster.Timeline.After(
         Timeline.Milliseconds(cluster.Plan.MillisecondsBetweenFaults * (0.1 + (2 * random.NextDouble()))), Act);
 
     private void Act()
     {
         if (cluster.IsHealed) return;
-        Rest();
+        ScheduleNext();
         var kind = Kinds[random.Next(Kinds.Length)];
         if (!cluster.Plan.Has(kind)) return;
         var server = cluster.Servers[random.Next(cluster.Servers.Length)];
@@ -35,7 +35,7 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
             case Faults.SlowDisk: SlowDisk(server); break;
             case Faults.FailedSync: server.FailNextSync(); break;
             case Faults.FullDisk: FillDisk(server); break;
-            case Faults.Rot when cluster.MayLoseDisk(server): server.Rot(); break;
+            case Faults.Rot when cluster.MayLoseDisk(server): server.FlipBit(); break;
             case Faults.LostDisk when cluster.MayLoseDisk(server): server.LoseDisk(); break;
             case Faults.ClockRate: server.Clock.SetRate(cluster.Plan.DrawRate(random)); break;
             case Faults.WallClock: SetClock(server); break;
@@ -62,8 +62,8 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
             }
         }
 
-        cluster.Trace.Say("the network is cut");
-        cluster.Timeline.After(Timeline.Milliseconds(50 + random.Next(random.Chance(0.3) ? 5_000 : 800)), cluster.Network.Mend);
+        cluster.Trace.Log("the network is cut");
+        cluster.Timeline.After(Timeline.Milliseconds(50 + random.Next(random.Chance(0.3) ? 5_000 : 800)), cluster.Network.RestoreLinks);
     }
 
     /// <summary>
@@ -72,9 +72,9 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
     /// </summary>
     private void SetClock(SimulatedServer server)
     {
-        var off = (random.Next(20_000) - 10_000) * 10_000L;
+        var offset = (random.Next(20_000) - 10_000) * 10_000L;
         _withWrongClock ??= server;
-        _withWrongClock.Clock.SetWall(Math.Abs(off) > 3_600_000 && cluster.Checks.Entries > 0 ? off : null);
+        _withWrongClock.Clock.SetWall(Math.Abs(offset) > 3_600_000 && cluster.Checks.Entries > 0 ? offset : null);
     }
 
     private void LosePower(SimulatedServer server)

@@ -85,7 +85,7 @@ internal sealed record Plan
     public required int EntriesPerSnapshot { get; init; }
 
     /// <summary>The same, and often enough for what goes wrong with snapshots.</summary>
-    public int EntriesUntilSnapshot =>
+    public int EffectiveEntriesPerSnapshot =>
         Has(Faults.CrashInside) ? Math.Min(EntriesPerSnapshot, EntriesPerSnapshotToCrash) : EntriesPerSnapshot;
 
     public required int SegmentBytes { get; init; }
@@ -93,7 +93,8 @@ internal sealed record Plan
     public required int LogTailBytes { get; init; }
 
     /// <summary>The same, and so little that who falls behind is sent a snapshot, for what goes wrong with those.</summary>
-    public int LogTailBytesKept => Has(Faults.CrashInside) && Scripters == 0 ? Math.Min(LogTailBytes, LogTailBytesToCrash) : LogTailBytes;
+    public int EffectiveLogTailBytes =>
+        Has(Faults.CrashInside) && Scripters == 0 ? Math.Min(LogTailBytes, LogTailBytesToCrash) : LogTailBytes;
 
     public required int MessageBytes { get; init; }
 

@@ -99,8 +99,8 @@ internal abstract class Register
             var call = kind == OperationKind.Delete ? $"redis.call('del', {key})" : $"redis.call('set', {key}, ARGV[#ARGV])";
             var work = $"local t, s = {{}}, '' for i = 1, {9 + number} do t[math.random(99)] = i end "
                 + "for k, v in pairs(t) do s = s .. k + v .. ' ' end ";
-            var keep = number == 0 ? "redis.call('set', 'script', s .. tostring({})) " : "";
-            commands.Add("EVAL", $"{work}{keep}return {call}", number == 0 ? "0" : "1", name, value);
+            var store = number == 0 ? "redis.call('set', 'script', s .. tostring({})) " : "";
+            commands.Add("EVAL", $"{work}{store}return {call}", number == 0 ? "0" : "1", name, value);
         }
     }
 
@@ -178,7 +178,7 @@ internal abstract class Register
         {
             if (item is not CollectionItem list) return null;
             var elements = new List<string>();
-            for (var place = list.Elements.First; place.IsFound; place.MoveNext()) elements.Add(Text(place.Value));
+            for (var cursor = list.Elements.First; cursor.IsFound; cursor.MoveNext()) elements.Add(Text(cursor.Value));
             return string.Join(RegisterModel.Separator, elements);
         }
 

@@ -14,11 +14,11 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
     private SimulatedServer? _server;
 
     /// <summary>Operations that were answered with a result since the faults ended.</summary>
-    public int AnswersSinceHeal { get; private set; }
+    public int RepliesSinceHeal { get; private set; }
 
     public bool IsIdle => _request is null;
 
-    public void Begin() => Rest();
+    public void Begin() => ScheduleNext();
 
     /// <summary>The server died, and with it the connection: what a write did is not known.</summary>
     public void OnServerDied(SimulatedServer server)
@@ -27,10 +27,10 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
         var request = _request;
         _request = null;
         request.Forget();
-        Rest();
+        ScheduleNext();
     }
 
-    private void Rest() => cluster.Timeline.After(
+    private void ScheduleNext() => cluster.Timeline.After(
         Timeline.Milliseconds(cluster.Plan.ThinkMilliseconds * (0.1 + (2 * random.NextDouble()))), Act);
 
     private void Act()
@@ -40,7 +40,7 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
         _server = cluster.Servers[slot];
         if (!_server.IsUp || _server.IsPaused)
         {
-            Rest();
+            ScheduleNext();
             return;
         }
 
@@ -85,14 +85,14 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
         if (kind == OperationKind.SetIfEqual) expected = cluster.Keys.LastSeen(key);
         request.Add(kind, key, RegisterModel.HasInput(kind) ? text : null, expected);
         var isNew = kind == OperationKind.Set && milliseconds is null && register.IsString
-            && cluster.Upgrades.TrySay(_server!, _commands, key, text);
+            && cluster.Upgrades.TryWriteNewCommand(_server!, _commands, key, text);
         if (!isNew) register.Write(_commands, kind, key, text, expected, milliseconds);
     }
 
     private void Done(bool hasResult)
     {
         _request = null;
-        if (hasResult && cluster.IsHealed) AnswersSinceHeal++;
-        Rest();
+        if (hasResult && cluster.IsHealed) RepliesSinceHeal++;
+        ScheduleNext();
     }
 }

@@ -17,31 +17,31 @@ internal sealed class SimulatedCluster
     private readonly Prng _random;
     private readonly Nemesis _nemesis;
     private readonly FileNemesis _fileNemesis;
-    private readonly Oracle _oracle;
+    private readonly LeaderSelector _leaderSelector;
     private readonly SimulatedClient[] _clients;
     private readonly List<RecordedOperation> _history = [];
-    private readonly Lie _lie;
-    private long _moment;
+    private readonly Lie _mutant;
+    private long _logicalTime;
 
     /// <param name="seed">Decides everything.</param>
-    /// <param name="lie">What is broken on purpose; nothing by default.</param>
-    /// <param name="keepsLines">Keeps lines of the trace for people.</param>
+    /// <param name="mutant">What is broken on purpose; nothing by default.</param>
+    /// <param name="recordsLines">Keeps lines of the trace for people.</param>
     /// <param name="change">Changes the plan that the seed drew.</param>
-    public SimulatedCluster(ulong seed, Lie? lie = null, bool keepsLines = false, Func<Plan, Plan>? change = null)
+    public SimulatedCluster(ulong seed, Lie? mutant = null, bool recordsLines = false, Func<Plan, Plan>? change = null)
     {
         _random = new Prng(seed);
-        _lie = lie ?? Lie.None;
+        _mutant = mutant ?? Lie.None;
         var files = new Prng(~seed);
         Plan = Plan.Draw(_random.Fork());
         Plan = Plan with { Faults = Plan.Faults | ((Faults)files.NextBits() & Faults.OfFiles) };
         Plan = Plan with { Upgrades = seed % 7 == 4 && Plan.Budget == EntryBudget.Default };
-        Plan = _lie.Change(Plan);
+        Plan = _mutant.AdjustPlan(Plan);
         if (change is not null) Plan = change(Plan);
-        if (Plan.Restores) Plan = SimulatedRestorer.Suit(Plan);
-        if (Plan.Scripters > 0) Plan = SimulatedScripter.Suit(Plan);
+        if (Plan.Restores) Plan = SimulatedRestorer.AdjustPlan(Plan);
+        if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
         Timeline = new Timeline();
-        Trace = new Trace(Timeline, keepsLines);
-        Network = new SimulatedNetwork(this, Plan, _random.Fork()) { Tamper = _lie.Tamper?.Invoke() };
+        Trace = new Trace(Timeline, recordsLines);
+        Network = new SimulatedNetwork(this, Plan, _random.Fork()) { Tamper = _mutant.Tamper?.Invoke() };
         Checks = new ClusterChecks(this);
         Corruption = new StateCorruption(this);
         Keys = new KeySpace(Plan.Keys, Checks.Reference, seed);
@@ -59,7 +59,7 @@ internal sealed class SimulatedCluster
         Watchers = [.. Enumerable.Range(0, Plan.Watchers).Select(_ => new SimulatedWatcher(this, watchers.Fork()))];
         Restorer = new SimulatedRestorer(this, new Prng(seed + 11));
         _nemesis = new Nemesis(this, _random.Fork());
-        _oracle = new Oracle(this, _random.Fork());
+        _leaderSelector = new LeaderSelector(this, _random.Fork());
         _fileNemesis = new FileNemesis(this, files);
         Upgrades = new Upgrades(this, new Prng(seed + 2));
     }
@@ -91,7 +91,7 @@ internal sealed class SimulatedCluster
     public Upgrades Upgrades { get; }
 
     /// <summary>What is broken on purpose.</summary>
-    public Lie Lie => _lie;
+    public Lie Mutant => _mutant;
 
     /// <summary>What each store had promised before each of its promises. No server knows that of another one; a liar does.</summary>
     public Dictionary<(StoreId Store, Epoch Promised), Epoch> PromisedBefore { get; } = [];
@@ -109,13 +109,13 @@ internal sealed class SimulatedCluster
     public int[] Crashes { get; } = new int[Enum.GetValues<FileWork>().Length];
 
     /// <summary>Older copies of its files that were put back under a server.</summary>
-    public int CopiesPutBack { get; set; }
+    public int DiskRollbacks { get; set; }
 
     /// <summary>How many of them the leader noticed, so that the server ended itself; the others caught up.</summary>
-    public int CopiesNoticed { get; set; }
+    public int DiskRollbacksDetected { get; set; }
 
     /// <summary>From when nothing went wrong any more to when every client had two answers.</summary>
-    public double MillisecondsToAnswers { get; private set; }
+    public double MillisecondsToRecover { get; private set; }
 
     /// <summary>Snapshots that replicas took of themselves.</summary>
     public int Snapshots { get; set; }
@@ -132,8 +132,8 @@ internal sealed class SimulatedCluster
 
         Heal();
         var healed = Timeline.Now;
-        RunUntil(() => Array.TrueForAll(_clients, static client => client.AnswersSinceHeal >= 2), "every client gets answers");
-        MillisecondsToAnswers = (Timeline.Now - healed) / 1e6;
+        RunUntil(() => Array.TrueForAll(_clients, static client => client.RepliesSinceHeal >= 2), "every client gets answers");
+        MillisecondsToRecover = (Timeline.Now - healed) / 1e6;
         ClientsStop = true;
         RunUntil(
             () => Array.TrueForAll(_clients, static client => client.IsIdle)
@@ -152,16 +152,16 @@ internal sealed class SimulatedCluster
     public void Heal()
     {
         IsHealed = Network.IsHealed = true;
-        Network.Mend();
-        Trace.Say("everything is healed");
+        Network.RestoreLinks();
+        Trace.Log("everything is healed");
         foreach (var server in Servers) server.Heal();
         if (Plan.IsScripted)
         {
             foreach (var server in Servers) server.Start();
-            _oracle.Begin();
+            _leaderSelector.Begin();
         }
 
-        _oracle.Settle();
+        _leaderSelector.Settle();
     }
 
     /// <summary>Nobody asks for anything any more: all replicas become the same, and the history is what a single map could tell.</summary>
@@ -174,13 +174,13 @@ internal sealed class SimulatedCluster
     }
 
     /// <summary>Lets events happen until something is so.</summary>
-    public void RunUntil(Func<bool> holds, string what, double millisecondsMax = 60_000)
+    public void RunUntil(Func<bool> condition, string description, double millisecondsMax = 60_000)
     {
         var deadline = Timeline.Now + Timeline.Milliseconds(millisecondsMax);
-        while (!holds())
+        while (!condition())
         {
             if (Timeline.Now > deadline || !Timeline.Step())
-                throw new SafetyViolationException($"liveness: it was not so within a minute of peace that {what}");
+                throw new SafetyViolationException($"liveness: it was not so within a minute of peace that {description}");
         }
     }
 
@@ -191,7 +191,7 @@ internal sealed class SimulatedCluster
         if (Plan.IsScripted) return;
         if (Plan.Has(Faults.ClockRate))
             foreach (var server in Servers) server.Clock.SetRate(Plan.DrawRate(_random));
-        _oracle.Begin();
+        _leaderSelector.Begin();
         foreach (var client in _clients) client.Begin();
         foreach (var client in Transfers) client.Begin();
         foreach (var client in Watchers) client.Begin();
@@ -230,9 +230,9 @@ internal sealed class SimulatedCluster
     /// Whether nothing rests on what this server forgets when an older copy of its files is put back: so many others have its log and have
     /// promised as much that every majority has one of them, as with a disk that is lost.
     /// </summary>
-    public bool MayGoBack(SimulatedServer server)
+    public bool MayRollBackDisk(SimulatedServer server)
     {
-        if (_lie.IgnoresReliance) return server.HasVoterOnDisk;
+        if (_mutant.AllowsUnsafeRollback) return server.HasVoterOnDisk;
         if (!MayLoseDisk(server) || server.Lost is not null) return false;
         var forgotten = server.Durable!;
         var others = Servers.Count(other =>
@@ -242,22 +242,22 @@ internal sealed class SimulatedCluster
     }
 
     /// <summary>Moments of calls and answers: a clock that never stands still.</summary>
-    public long NextMoment() => ++_moment;
+    public long NextLogicalTime() => ++_logicalTime;
 
-    public ulong NextNonce() => _lie.Nonce ?? _random.NextBits();
+    public ulong NextNonce() => _mutant.Nonce ?? _random.NextBits();
 
-    public ProtocolRules RulesFor(Instant start) => _lie.Rules(this, start);
+    public ProtocolRules RulesFor(Instant start) => _mutant.Rules(this, start);
 
     public void OnReplicaStep(SimulatedServer server)
     {
-        _lie.Meddle?.Invoke(server);
+        _mutant.AfterReplicaStep?.Invoke(server);
         Checks.OnReplicaStep(server);
         Corruption.OnReplicaStep(server);
     }
 
-    public IFileSystem DiskFor(SimulatedFileSystem disk) => _lie.Disk(disk);
+    public IFileSystem DiskFor(SimulatedFileSystem disk) => _mutant.Disk(disk);
 
-    public void Keep(RecordedOperation operation) => _history.Add(operation);
+    public void Record(RecordedOperation operation) => _history.Add(operation);
 
     public ReplicationSettings SettingsOf(ReplicaId id) => new()
     {
@@ -266,11 +266,11 @@ internal sealed class SimulatedCluster
         Configuration = 1,
         CountReceived = Plan.CountReceived,
         Reads = Plan.ReadMode,
-        LogTailBytes = Plan.LogTailBytesKept,
+        LogTailBytes = Plan.EffectiveLogTailBytes,
         MessageBytes = Plan.MessageBytes,
         SnapshotChunkBytes = Plan.SnapshotChunkBytes,
         OverlapBytes = Plan.OverlapBytes,
-        Budget = _lie.Budget?.Invoke(id) ?? Plan.Budget,
+        Budget = _mutant.Budget?.Invoke(id) ?? Plan.Budget,
         Operations = Servers[id.Slot].Software,
         Build = Servers[id.Slot].Build,
         RepairAcrossBuilds = Servers[id.Slot].RepairsAcrossBuilds,

@@ -22,11 +22,11 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
     public Func<Outgoing, Outgoing?>? Tamper { get; set; }
 
     /// <summary>Takes a message out of the network's hands (false): a script delivers it when it wants to, or never.</summary>
-    public Func<ReplicaId, Outgoing, bool>? Passes { get; set; }
+    public Func<ReplicaId, Outgoing, bool>? Filter { get; set; }
 
     public void Cut(int from, int to, bool isCut = true) => _cut[(from * plan.Servers) + to] = isCut;
 
-    public void Mend() => Array.Clear(_cut);
+    public void RestoreLinks() => Array.Clear(_cut);
 
     public void Send(ReplicaId from, Outgoing sent)
     {
@@ -36,7 +36,7 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
             sent = changed;
         }
 
-        if (Passes is { } passes && !passes(from, sent)) return;
+        if (Filter is { } passes && !passes(from, sent)) return;
         if (from == sent.To)
         {
             SendLocally(from, sent);
@@ -71,14 +71,14 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
 
     private void SendLocally(ReplicaId from, Outgoing sent)
     {
-        var place = (from.Slot * 2) + (sent.Part == Part.Leader ? 1 : 0);
-        var arrival = Math.Max(_localArrival[place], cluster.Timeline.Now + Timeline.Milliseconds(0.01 + (0.02 * random.NextDouble())));
-        _localArrival[place] = arrival;
+        var index = (from.Slot * 2) + (sent.Part == Part.Leader ? 1 : 0);
+        var arrival = Math.Max(_localArrival[index], cluster.Timeline.Now + Timeline.Milliseconds(0.01 + (0.02 * random.NextDouble())));
+        _localArrival[index] = arrival;
         var server = cluster.Servers[from.Slot];
-        var life = server.Life;
+        var generation = server.Generation;
         cluster.Timeline.At(arrival, () =>
         {
-            if (server.Life == life) server.Deliver(from, sent.Part, sent.Message);
+            if (server.Generation == generation) server.Deliver(from, sent.Part, sent.Message);
         });
     }
 }

@@ -62,8 +62,8 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         }
 
         var scope = _operations.Count == 1 ? ReadScope.Key : ReadScope.WholeStore;
-        var question = new ClientRead(scope, scope == ReadScope.Key ? Keys[0] : default, this);
-        server.PostToReplica(() => replica.Read(question));
+        var clientRead = new ClientRead(scope, scope == ReadScope.Key ? Keys[0] : default, this);
+        server.PostToReplica(() => replica.Read(clientRead));
     }
 
     /// <summary>Submits the commands that belong to what was added.</summary>
@@ -81,7 +81,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
 
     public void Add(OperationKind kind, string key, string? input, string? expected)
     {
-        _operations.Add(new Operation(client, kind, key, input, expected, null, cluster.NextMoment(), Operation.Never));
+        _operations.Add(new Operation(client, kind, key, input, expected, null, cluster.NextLogicalTime(), Operation.Never));
         _fresh.Add(cluster.Checks.Reference.LastChange(key));
         Keys.Add(Register.Of(key).KeyOf(key));
     }
@@ -101,16 +101,16 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         cluster.Corruption.OnServed(_server!);
         for (var i = 0; i < values.Count; i++)
         {
-            var operation = _operations[i] with { Output = values[i], Returned = cluster.NextMoment() };
-            cluster.Keep(operation);
-            cluster.Keys.Saw(operation.Key, values[i]);
+            var operation = _operations[i] with { Output = values[i], Returned = cluster.NextLogicalTime() };
+            cluster.Record(operation);
+            cluster.Keys.RecordSeen(operation.Key, values[i]);
             if (index < _fresh[i])
                 throw new SafetyViolationException($"stale read at {index}, {_fresh[i]} was visible when it began: {operation}");
             if (cluster.Checks.Visible.Index < index)
                 throw new SafetyViolationException($"I7: a read at {index}, which no leader committed: {operation}");
-            var truth = cluster.Checks.Reference.ValueAt(operation.Key, index);
-            if (truth != values[i])
-                throw new SafetyViolationException($"I5: a read at {index}, where it is {truth ?? "(nil)"}: {operation}");
+            var expected = cluster.Checks.Reference.ValueAt(operation.Key, index);
+            if (expected != values[i])
+                throw new SafetyViolationException($"I5: a read at {index}, where it is {expected ?? "(nil)"}: {operation}");
         }
 
         HasResult = true;
@@ -121,7 +121,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     public void OnReply(ClientReply reply)
     {
         var results = reply.Results.Span;
-        if (reply.Status == ReplyStatus.Committed && KeepResults(ref results) is var executed && executed < _operations.Count)
+        if (reply.Status == ReplyStatus.Committed && RecordResults(ref results) is var executed && executed < _operations.Count)
         {
             // The entry's budget was used up, or a script went beyond its keys. What was not executed is asked for again, as sessions do.
             _operations.RemoveRange(0, executed);
@@ -134,28 +134,28 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         HasResult = reply.Status == ReplyStatus.Committed;
         if (HasResult) cluster.Corruption.OnServed(_server!);
         else Refusal = reply.Status;
-        if (reply.Status == ReplyStatus.Uncertain) KeepUnknown();
+        if (reply.Status == ReplyStatus.Uncertain) RecordUnknown();
         done(HasResult);
     }
 
     public void Forget()
     {
         IsDone = true;
-        KeepUnknown();
+        RecordUnknown();
     }
 
-    private void KeepUnknown()
+    private void RecordUnknown()
     {
         foreach (var operation in _operations)
         {
             if (operation.Kind == OperationKind.Get) continue;
-            cluster.Keep(operation);
+            cluster.Record(operation);
             cluster.Keys.CountUnknown(operation.Key);
         }
     }
 
     /// <returns>How many operations have a result.</returns>
-    private int KeepResults(ref ReadOnlySpan<byte> results)
+    private int RecordResults(ref ReadOnlySpan<byte> results)
     {
         var reader = new ReplyReader();
         using var writer = new ReplyWriter { IsResp3 = true };
@@ -169,8 +169,8 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
                 throw new SafetyViolationException($"{reply} for {operation}");
             executed++;
             var output = Register.Of(operation.Key).OutputOf(operation.Kind, reply.IsNull ? null : reply.Text);
-            cluster.Keep(operation with { Output = output, Returned = cluster.NextMoment() });
-            if (operation.Kind is OperationKind.Set) cluster.Keys.Saw(operation.Key, operation.Input);
+            cluster.Record(operation with { Output = output, Returned = cluster.NextLogicalTime() });
+            if (operation.Kind is OperationKind.Set) cluster.Keys.RecordSeen(operation.Key, operation.Input);
         }
 
         if (!results.IsEmpty) throw new SafetyViolationException("too many results");
@@ -178,15 +178,15 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     }
 
     private IEnumerable<string?> ValuesIn(KeyValueState state) =>
-        _operations.Select((operation, i) => ValueOf(Linger(state.Find(Keys[i]), operation), operation));
+        _operations.Select((operation, i) => ValueOf(StartLongRead(state.Find(Keys[i]), operation), operation));
 
     /// <summary>Long reads go on with a collection while others write to it.</summary>
-    private Item? Linger(Item? item, Operation operation)
+    private Item? StartLongRead(Item? item, Operation operation)
     {
         if (item is not CollectionItem) return item;
         var value = ValueOf(item, operation);
-        cluster.Checks.LongRead?.Invoke();
-        cluster.Checks.LongRead = () =>
+        cluster.Checks.RecheckLongRead?.Invoke();
+        cluster.Checks.RecheckLongRead = () =>
         {
             if (ValueOf(item, operation) != value) throw new SafetyViolationException($"R7: {operation.Key} changed under a reader");
         };
@@ -200,6 +200,6 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         if (IsDone) throw new SafetyViolationException($"a request was answered twice: {_operations[0]}");
         IsDone = true;
         cluster.Trace.Add(6, client, how.Length, (int)_operations[0].Kind);
-        if (cluster.Trace.KeepsLines) cluster.Trace.Say($"client {client} {how}: {string.Join(", ", _operations)}");
+        if (cluster.Trace.RecordsLines) cluster.Trace.Log($"client {client} {how}: {string.Join(", ", _operations)}");
     }
 }

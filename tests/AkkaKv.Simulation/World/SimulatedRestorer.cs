@@ -35,7 +35,7 @@ internal sealed class SimulatedRestorer(SimulatedCluster cluster, Prng random) :
     public int Repeated { get; private set; }
 
     /// <summary>Adapts a plan to restores: they replace all keys, which the histories of ordinary clients do not allow for.</summary>
-    public static Plan Suit(Plan plan) => plan with
+    public static Plan AdjustPlan(Plan plan) => plan with
     {
         ClientsPerServer = 0,
         Transfers = 0,

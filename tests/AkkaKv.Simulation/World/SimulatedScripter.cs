@@ -16,7 +16,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
     private const int WorkBytesMax = 512 * 1024;
 
     /// <summary>More than a script may have.</summary>
-    private const string Greed = "\na = ('x'):rep(2 ^ 26)\n";
+    private const string ExcessiveAllocation = "\na = ('x'):rep(2 ^ 26)\n";
 
     private static readonly string[] Keys = ["p string", "p hash", "p list", "p set", "p zset", "p stream"];
 
@@ -42,10 +42,10 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
     public bool IsIdle { get; private set; } = true;
 
     /// <summary>Commands that were answered with a value, and with an error.</summary>
-    public (int Values, int Errors) Answers { get; private set; }
+    public (int Values, int Errors) Replies { get; private set; }
 
     /// <summary>A plan in which there is room for scripts: they are twenty times as long as what others write.</summary>
-    public static Plan Suit(Plan plan) => plan with
+    public static Plan AdjustPlan(Plan plan) => plan with
     {
         Budget = plan.Budget with { AtomicWorkBytes = WorkBytesMax },
         LogTailBytes = Math.Max(plan.LogTailBytes, 20 * Plan.LogTailBytesToCrash),
@@ -53,12 +53,12 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         SnapshotChunkBytes = 20 * plan.SnapshotChunkBytes,
     };
 
-    public void Begin() => Rest();
+    public void Begin() => ScheduleNext();
 
     /// <summary>The server died, and with it the connection.</summary>
     public void OnServerDied(SimulatedServer server)
     {
-        if (!IsIdle && _server == server) Rest();
+        if (!IsIdle && _server == server) ScheduleNext();
     }
 
     public void OnReply(ClientReply reply)
@@ -67,7 +67,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         var executed = reply.Status == ReplyStatus.Committed ? Count(ref results) : _count;
         if (executed == _count)
         {
-            Rest();
+            ScheduleNext();
             return;
         }
 
@@ -88,11 +88,11 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
             ReplyTranscoder.Copy(ref results, skipped);
         }
 
-        Answers = (Answers.Values + values, Answers.Errors + errors);
+        Replies = (Replies.Values + values, Replies.Errors + errors);
         return values + errors;
     }
 
-    private void Rest()
+    private void ScheduleNext()
     {
         IsIdle = true;
         cluster.Timeline.After(Timeline.Milliseconds(cluster.Plan.ThinkMilliseconds * (1 + (4 * random.NextDouble()))), Act);
@@ -104,7 +104,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         _server = cluster.Servers[random.Chance(0.9) ? home : random.Next(cluster.Servers.Length)];
         if (!_server.IsUp || _server.IsPaused)
         {
-            Rest();
+            ScheduleNext();
             return;
         }
 
@@ -139,7 +139,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         // Few programs, so that some are known and others are not.
         var number = random.Next(20);
         var program = "local K = #KEYS > 0 and KEYS or ARGV\n" + RandomProgram.Of(_firstProgram + (ulong)number, Commands);
-        if (number == 7) program = program.Replace("\nreturn {", Greed + "return {", StringComparison.Ordinal);
+        if (number == 7) program = program.Replace("\nreturn {", ExcessiveAllocation + "return {", StringComparison.Ordinal);
         string[] keys = [random.Next(4) > 0 ? $"{Keys.Length}" : "0", .. Keys];
         switch (random.Next(12))
         {

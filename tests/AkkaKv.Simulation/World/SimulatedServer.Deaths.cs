@@ -33,19 +33,19 @@ internal sealed partial class SimulatedServer
         Die("loses its disk", static disk => disk.Kill());
         if (Durable?.Mode == StoreMode.Voter) Lost = Durable;
         Durable = null;
-        IsDamaged = WasPutBack = false;
+        IsDamaged = WasRolledBack = false;
         Disk = new SimulatedFileSystem(_random.NextBits());
     }
 
     /// <summary>The process dies, and before it starts again somebody puts an older image of its disk back.</summary>
-    public void PutBack(SimulatedFileSystem image)
+    public void RollBackDisk(SimulatedFileSystem image)
     {
         Die("is killed, and an older image of its disk is put back", static disk => disk.Kill());
         if (Durable?.Mode == StoreMode.Voter) Lost = Durable;
         Durable = null;
-        WasPutBack = true;
-        _putBackOver = _storeOnDisk;
-        _cluster.CopiesPutBack++;
+        WasRolledBack = true;
+        _storeBeforeRollback = _storeOnDisk;
+        _cluster.DiskRollbacks++;
         IsDamaged = _discards = false;
         Disk = image;
     }
@@ -54,7 +54,7 @@ internal sealed partial class SimulatedServer
     /// A bit flips on the disk of a server that is down. A start and an end come first, as a disk says only with its next batch that the
     /// one before was synced: a bit of the very last batch is told from a torn write by nothing.
     /// </summary>
-    public void Rot()
+    public void FlipBit()
     {
         Die("is killed, and its disk rots", static disk => disk.Kill());
         var capacity = Disk.CapacityBytes;
@@ -72,16 +72,16 @@ internal sealed partial class SimulatedServer
         if (files.Count == 0) return;
         var file = files[_random.Next(files.Count)];
         var content = Disk.Content(file);
-        var used = Array.FindLastIndex(content, static octet => octet != 0) + 1;
+        var used = Array.FindLastIndex(content, static value => value != 0) + 1;
         Disk.FlipBit(file, _random.Next(used * 8));
         IsDamaged = true;
     }
 
     private void RefuseDisk(StoreRolledBackException found)
     {
-        if (!WasPutBack) throw new SafetyViolationException($"H33: {Id} refuses a disk that nobody put back: {found.Message}", found);
+        if (!WasRolledBack) throw new SafetyViolationException($"H33: {Id} refuses a disk that nobody put back: {found.Message}", found);
         _store!.MarkDistrusted(found.Message);
-        _cluster.CopiesNoticed++;
+        _cluster.DiskRollbacksDetected++;
         HasRefusedDisk = IsDamaged = true;
         Durable = null;
         Die($"ends itself: {found.Message}", static disk => disk.Kill());
@@ -104,17 +104,17 @@ internal sealed partial class SimulatedServer
             return;
         }
 
-        _cluster.Trace.Say($"{Id} {how}");
+        _cluster.Trace.Log($"{Id} {how}");
         _cluster.Trace.Add(3, Id.Slot);
-        if (_isWriting && _writing.Count > 0 && !_cluster.Plan.IsScripted && _random.Chance(0.6)) WriteHalf();
+        if (_isWriting && _writing.Count > 0 && !_cluster.Plan.IsScripted && _random.Chance(0.6)) WritePartially();
         Disk.Inject = null;
         loses(Disk);
-        Vanish();
+        EndProcess();
     }
 
     /// <summary>Work on its files in which the process may die.</summary>
     /// <exception cref="SimulatedCrashException">It did.</exception>
-    private void During(FileWork kind, Action work)
+    private void RunFileWork(FileWork kind, Action work)
     {
         if (_crash is not { } crash || crash.Work != kind)
         {
@@ -137,7 +137,7 @@ internal sealed partial class SimulatedServer
 
     /// <summary>Does what touches the files of a process that runs.</summary>
     /// <returns>False if it ended itself because its disk failed, or died in the middle.</returns>
-    private bool Survives(Action work)
+    private bool TryRun(Action work)
     {
         try
         {
@@ -153,7 +153,7 @@ internal sealed partial class SimulatedServer
         {
             _isWriting = false;
             var crash = TakeCrash();
-            Die($"{crash}", crash.Strike);
+            Die($"{crash}", crash.Apply);
         }
 
         return false;
@@ -169,7 +169,7 @@ internal sealed partial class SimulatedServer
     }
 
     /// <summary>The batch that was under way got to some call of the file system, and not further.</summary>
-    private void WriteHalf()
+    private void WritePartially()
     {
         var left = 1 + _random.Next(6);
         var kind = _random.Chance(0.5) ? FaultKind.CrashBefore : FaultKind.CrashAfter;

@@ -20,13 +20,13 @@ internal sealed partial class SimulatedServer
     private DurableStore? _store;
     private bool _isWriting;
     private bool _isFull;
-    private DiskSpace _kept = DiskSpace.Enough;
-    private DiskSpace _room = DiskSpace.Enough;
+    private DiskSpace _spaceAfterCleanup = DiskSpace.Enough;
+    private DiskSpace _reportedSpace = DiskSpace.Enough;
     private bool _discards;
     private bool _failsNextSync;
     private int _discarded;
     private StoreId _storeOnDisk;
-    private StoreId _putBackOver;
+    private StoreId _storeBeforeRollback;
 
     public SimulatedFileSystem Disk { get; private set; }
 
@@ -46,7 +46,7 @@ internal sealed partial class SimulatedServer
     public bool HasVoterOnDisk => Durable?.Mode == StoreMode.Voter && !IsDamaged;
 
     /// <summary>An older copy of its files was put back, and it has not got as far again as it was.</summary>
-    public bool WasPutBack { get; private set; }
+    public bool WasRolledBack { get; private set; }
 
     /// <summary>Syncs take this much longer.</summary>
     public double DiskSlowness { get; set; } = 1;
@@ -64,21 +64,21 @@ internal sealed partial class SimulatedServer
         var options = Options() with { DiscardDamagedInto = _discards ? $"damaged-{++_discarded}" : null };
         try
         {
-            During(FileWork.Start, () => store = DurableStore.Open(_cluster.DiskFor(Disk), options));
+            RunFileWork(FileWork.Start, () => store = DurableStore.Open(_cluster.DiskFor(Disk), options));
         }
         catch (SimulatedCrashException)
         {
             var crash = TakeCrash();
-            _cluster.Trace.Say($"{Id} {crash}");
+            _cluster.Trace.Log($"{Id} {crash}");
             Disk.Inject = null;
-            crash.Strike(Disk);
+            crash.Apply(Disk);
             Timeline.After(Timeline.Milliseconds(5 + _random.Next(200)), Start);
             return;
         }
         catch (DamagedDataException problem)
         {
             if (!IsDamaged) throw new SafetyViolationException($"{Id} refuses files that nobody damaged: {problem.Message}", problem);
-            _cluster.Trace.Say($"{Id} refuses to start: {problem.Message}");
+            _cluster.Trace.Log($"{Id} refuses to start: {problem.Message}");
             _discards = true;
             Disk.Kill();
             Timeline.After(Timeline.Milliseconds(100), Start);
@@ -99,7 +99,7 @@ internal sealed partial class SimulatedServer
     public void Fill(bool isFull)
     {
         Disk.CapacityBytes = isFull ? Disk.UsedBytes : long.MaxValue;
-        if (!isFull) KickDisk();
+        if (!isFull) StartWriting();
     }
 
     /// <summary>Everything is in order with this machine from now on.</summary>
@@ -126,26 +126,26 @@ internal sealed partial class SimulatedServer
             Durable = null;
         }
 
-        if (discarded) WasPutBack = false;
-        if (WasPutBack) Durable ??= new MirrorLog(recovered);
+        if (discarded) WasRolledBack = false;
+        if (WasRolledBack) Durable ??= new MirrorLog(recovered);
         _cluster.Checks.OnRecovered(this, recovered, _writing);
         _writing.Clear();
         _discards = IsDamaged = false;
         Memory = new MirrorLog(recovered);
         Durable = Memory.Copy();
-        Life++;
+        Generation++;
         var nonce = (long)(_random.NextBits() >> 1) | 1;
         Replica = new Replica(_cluster.SettingsOf(Id), recovered, nonce, Clock, _cluster.RulesFor(Clock.Now)) { Changes = Changes };
         _snapshotAt = recovered.Snapshot.Index;
-        _cluster.Trace.Say($"{Id} starts, run {recovered.Incarnation}, {recovered.Mode}, promised {Memory.Promised}, log to {Memory.Last}");
+        _cluster.Trace.Log($"{Id} starts, run {recovered.Incarnation}, {recovered.Mode}, promised {Memory.Promised}, log to {Memory.Last}");
         _cluster.Trace.Add(1, Id.Slot, recovered.Incarnation, Memory.Last.Index.Value);
-        Schedule(_replicaMail, ProcessReplica);
-        Survives(Tidy);
+        Schedule(_replicaMailbox, ProcessReplica);
+        TryRun(CleanUp);
     }
 
     /// <summary>What it holds and has promised is as good as what it had before an older copy of the same store was put back.</summary>
     private bool HasCaughtUp() => Lost is null
-        || (_putBackOver == _storeOnDisk && Lost.Promised <= Durable!.Promised && Durable.Last.IsAtLeast(Lost.Last));
+        || (_storeBeforeRollback == _storeOnDisk && Lost.Promised <= Durable!.Promised && Durable.Last.IsAtLeast(Lost.Last));
 
     private KeyValueState LoadState(SnapshotFileReader? reader)
     {
@@ -157,17 +157,17 @@ internal sealed partial class SimulatedServer
         return content.Complete();
     }
 
-    private void KickDisk()
+    private void StartWriting()
     {
         if (_isWriting || _waiting.Count == 0 || !IsUp) return;
         _isWriting = true;
         _writing.Clear();
         _writing.AddRange(_waiting);
         _waiting.Clear();
-        var life = Life;
+        var generation = Generation;
         Timeline.After(SyncTime(), () =>
         {
-            if (life == Life) FinishWriting();
+            if (generation == Generation) FinishWriting();
         });
     }
 
@@ -188,15 +188,15 @@ internal sealed partial class SimulatedServer
                 : default;
         }
 
-        if (!Survives(Write)) return;
+        if (!TryRun(Write)) return;
         Disk.Inject = null; // A fault that found nothing to sync.
         _isWriting = false;
-        if (!_isFull) KickDisk();
+        if (!_isFull) StartWriting();
     }
 
     private void Write()
     {
-        var needsTidy = false;
+        var needsCleanup = false;
         while (_writing.Count > 0)
         {
             var records = CollectionsMarshal.AsSpan(_writing);
@@ -205,8 +205,8 @@ internal sealed partial class SimulatedServer
             foreach (ref readonly var record in records[..count])
             {
                 Durable!.Apply(record);
-                needsTidy |= record.Kind is DurableRecordKind.Restart or DurableRecordKind.Identity;
-                if (Durable.Mode == StoreMode.Voter && (!WasPutBack || HasCaughtUp())) (Lost, WasPutBack) = (null, false);
+                needsCleanup |= record.Kind is DurableRecordKind.Restart or DurableRecordKind.Identity;
+                if (Durable.Mode == StoreMode.Voter && (!WasRolledBack || HasCaughtUp())) (Lost, WasRolledBack) = (null, false);
             }
 
             var replica = Replica!;
@@ -220,52 +220,52 @@ internal sealed partial class SimulatedServer
         _waiting.InsertRange(0, _writing);
         _writing.Clear();
         SetFull(isFull);
-        if (needsTidy || _store!.IsCleanupDue) Tidy();
-        PutCheckpointInForce();
+        if (needsCleanup || _store!.IsCleanupDue) CleanUp();
+        ActivateCheckpoint();
         if (_waiting.Count == 0 && _random.Chance(0.5)) _store!.Log.MarkDurable();
     }
 
-    private void Tidy() => During(FileWork.Tidying, () =>
+    private void CleanUp() => RunFileWork(FileWork.Cleanup, () =>
     {
-        _kept = _store!.CleanUp();
-        TellRoom();
-        if (_kept != DiskSpace.Enough) Later(() => Survives(Tidy));
+        _spaceAfterCleanup = _store!.CleanUp();
+        ReportDiskSpace();
+        if (_spaceAfterCleanup != DiskSpace.Enough) RetryLater(() => TryRun(CleanUp));
     });
 
     private void SetFull(bool isFull)
     {
-        if (isFull) Later(KickDisk); // Nothing fits: what waits is tried again later, or when something new comes.
+        if (isFull) RetryLater(StartWriting); // Nothing fits: what waits is tried again later, or when something new comes.
         _isFull = isFull;
-        TellRoom();
+        ReportDiskSpace();
     }
 
-    private void Later(Action act)
+    private void RetryLater(Action act)
     {
-        var life = Life;
+        var generation = Generation;
         Timeline.After(Timeline.Milliseconds(NoSpaceRetryMilliseconds), () =>
         {
-            if (life == Life) act();
+            if (generation == Generation) act();
         });
     }
 
-    private void TellRoom()
+    private void ReportDiskSpace()
     {
         var replica = Replica!;
-        var room = _isFull ? DiskSpace.None : _kept;
-        if (_room == room) return;
-        _room = room;
-        _cluster.Trace.Say($"{Id} has room on its disk: {room}");
-        PostToReplica(() => replica.OnDiskSpace(room));
+        var space = _isFull ? DiskSpace.None : _spaceAfterCleanup;
+        if (_reportedSpace == space) return;
+        _reportedSpace = space;
+        _cluster.Trace.Log($"{Id} has room on its disk: {space}");
+        PostToReplica(() => replica.OnDiskSpace(space));
     }
 
-    private void ForgetProcess()
+    private void ClearProcessState()
     {
         _store = null;
         _isWriting = _isFull = _failsNextSync = false;
-        _kept = _room = DiskSpace.Enough;
+        _spaceAfterCleanup = _reportedSpace = DiskSpace.Enough;
         _waiting.Clear();
-        _capture?.Dispose();
-        _capture = null;
+        _view?.Dispose();
+        _view = null;
         _checkpoint = null;
         _readers.Clear();
         _received.Clear();

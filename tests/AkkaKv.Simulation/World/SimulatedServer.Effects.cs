@@ -12,23 +12,23 @@ internal sealed partial class SimulatedServer
 {
     private readonly Dictionary<SnapshotTransfer, SnapshotFileReader> _readers = [];
     private readonly Dictionary<SnapshotTransfer, MemoryStream> _received = [];
-    private PointInTimeView? _capture;
+    private PointInTimeView? _view;
     private LogPosition? _checkpoint;
     private LogIndex _snapshotAt;
     private long _effectsUntil;
 
-    private void Do(Effect effect)
+    private void ScheduleEffect(Effect effect)
     {
-        var life = Life;
+        var generation = Generation;
         var duration = Timeline.Milliseconds(_random.NextDouble() * (_random.Chance(0.1) ? 50 : 2));
         _effectsUntil = Math.Max(_effectsUntil, Timeline.Now + duration); // In order, as on one thread.
         Timeline.At(_effectsUntil, () =>
         {
-            if (life == Life) Survives(() => DoNow(effect, Replica!));
+            if (generation == Generation) TryRun(() => ExecuteEffect(effect, Replica!));
         });
     }
 
-    private void DoNow(Effect effect, Replica replica)
+    private void ExecuteEffect(Effect effect, Replica replica)
     {
         switch (effect)
         {
@@ -39,9 +39,9 @@ internal sealed partial class SimulatedServer
                 OpenSnapshot(open, replica);
                 break;
             case Effect.ReadSnapshot read when _readers.TryGetValue(read.Transfer, out var reader):
-                var piece = new byte[read.Length];
-                var count = reader.Read(read.Offset, piece);
-                PostToReplica(() => replica.OnSnapshotRead(read.Transfer, read.Offset, piece.AsMemory(0, count)));
+                var chunk = new byte[read.Length];
+                var count = reader.Read(read.Offset, chunk);
+                PostToReplica(() => replica.OnSnapshotRead(read.Transfer, read.Offset, chunk.AsMemory(0, count)));
                 break;
             case Effect.CloseSnapshot close:
                 if (_readers.Remove(close.Transfer, out var closed)) closed.Dispose();
@@ -84,8 +84,8 @@ internal sealed partial class SimulatedServer
             entries = _store.Log.Read(read.After.Next, read.BytesMax);
         }
 
-        ImmutableArray<Entry> answer = previous is null ? [] : [.. entries];
-        PostToReplica(() => replica.OnLogRead(read.Ticket, previous ?? default, answer));
+        ImmutableArray<Entry> result = previous is null ? [] : [.. entries];
+        PostToReplica(() => replica.OnLogRead(read.Ticket, previous ?? default, result));
     }
 
     private void OpenSnapshot(Effect.OpenSnapshot open, Replica replica)
@@ -101,7 +101,7 @@ internal sealed partial class SimulatedServer
         }
 
         BeginSnapshot(replica);
-        Do(open); // Until there is one.
+        ScheduleEffect(open); // Until there is one.
     }
 
     private void WriteSnapshot(Effect.WriteSnapshot write, Replica replica)
@@ -124,7 +124,7 @@ internal sealed partial class SimulatedServer
             var reader = new SnapshotReader(loadsItems: false) { SupportedOperations = Software };
             reader.Append(bytes);
             state = reader.Complete();
-            During(FileWork.Installation, () =>
+            RunFileWork(FileWork.Installation, () =>
             {
                 using var writer = _store!.Snapshots.Receive(state.Cluster, install.Position);
                 writer.Append(bytes);
@@ -144,36 +144,36 @@ internal sealed partial class SimulatedServer
     {
         // In peace there are none, or who fell behind never catches up with the end of so short a log.
         if (_cluster.IsHealed && _cluster.Plan.Has(Faults.CrashInside)) return;
-        var isShort = _room <= DiskSpace.Short && replica.State.AppliedIndex > _snapshotAt;
-        if (isShort || replica.State.AppliedIndex - _snapshotAt >= _cluster.Plan.EntriesUntilSnapshot) BeginSnapshot(replica);
+        var isShort = _reportedSpace <= DiskSpace.Short && replica.State.AppliedIndex > _snapshotAt;
+        if (isShort || replica.State.AppliedIndex - _snapshotAt >= _cluster.Plan.EffectiveEntriesPerSnapshot) BeginSnapshot(replica);
     }
 
     /// <summary>Captures the state now; it is written a while later, when the state has moved on.</summary>
     private void BeginSnapshot(Replica replica)
     {
-        if (replica.State.IsHollow || _capture is not null || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
+        if (replica.State.IsHollow || _view is not null || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
         if (replica.State.AppliedIndex == LogIndex.Zero || replica.State.AppliedIndex <= _store!.Log.Base.Index) return;
-        _capture = replica.State.BeginCapture();
-        _snapshotAt = _capture.Position.Index;
-        var (life, check) = (Life, Checks.ReferenceState.WatchCollections(replica.State));
+        _view = replica.State.BeginCapture();
+        _snapshotAt = _view.Position.Index;
+        var (generation, check) = (Generation, Checks.ReferenceState.WatchCollections(replica.State));
         Timeline.After(Timeline.Milliseconds(_random.NextDouble() * 30), () =>
         {
-            if (life != Life) return;
+            if (generation != Generation) return;
             check();
-            Survives(WriteOwnSnapshot);
+            TryRun(WriteOwnSnapshot);
         });
     }
 
     private void WriteOwnSnapshot()
     {
-        var capture = _capture!;
-        _capture = null;
+        var view = _view!;
+        _view = null;
         try
         {
-            During(FileWork.Snapshot, () =>
+            RunFileWork(FileWork.Snapshot, () =>
             {
-                using var writer = _store!.Snapshots.Create(capture.Cluster, capture.Position);
-                var content = new SnapshotWriter(capture);
+                using var writer = _store!.Snapshots.Create(view.Cluster, view.Position);
+                var content = new SnapshotWriter(view);
                 while (content.WriteNext(writer))
                 {
                 }
@@ -183,34 +183,34 @@ internal sealed partial class SimulatedServer
         }
         catch (StorageFailureException failure) when (failure.IsDiskFull)
         {
-            capture.Dispose();
+            view.Dispose();
             return; // The next one tries again.
         }
 
         _cluster.Snapshots++;
-        Checkpoint(capture.Position);
+        Checkpoint(view.Position);
     }
 
     private void Checkpoint(LogPosition position)
     {
         if (_checkpoint is not { } waiting || waiting.Index < position.Index) _checkpoint = position;
-        PutCheckpointInForce();
+        ActivateCheckpoint();
     }
 
     /// <summary>Not while the log on disk still waits to get as far as the snapshot, or to lose other entries in its place.</summary>
-    private void PutCheckpointInForce()
+    private void ActivateCheckpoint()
     {
         if (_checkpoint is not { } position || _store!.Log.Last < position.Index) return;
         if (_writing.Concat(_waiting).Any(record => Replaces(record, position))) return;
         _checkpoint = null;
         if (position.Index <= _store.Log.Base.Index) return;
-        During(FileWork.Tidying, () =>
+        RunFileWork(FileWork.Cleanup, () =>
         {
             if (!_store.Log.TryCheckpoint(position)) return;
-            _cluster.Trace.Say($"{Id} has a snapshot up to {position}");
+            _cluster.Trace.Log($"{Id} has a snapshot up to {position}");
             var replica = Replica!;
             PostToReplica(() => replica.OnSnapshotTaken(position));
-            Tidy();
+            CleanUp();
         });
     }
 

@@ -15,9 +15,9 @@ internal sealed partial class SimulatedServer
 {
     private readonly SimulatedCluster _cluster;
     private readonly Prng _random;
-    private readonly List<(Outgoing Message, long Life)> _held = [];
-    private Mailbox _replicaMail = new();
-    private Mailbox _leaderMail = new();
+    private readonly List<(Outgoing Message, long Generation)> _held = [];
+    private Mailbox _replicaMailbox = new();
+    private Mailbox _leaderMailbox = new();
     private double _pauseMilliseconds;
     private bool _writesBeforePause;
     private bool _isLeaving;
@@ -30,7 +30,7 @@ internal sealed partial class SimulatedServer
         Id = id;
         Clock = new SimulatedClock(cluster.Timeline, (1 + random.Next(1_000_000)) * 1_000_000_000L, (random.Next(5_000) - 2_500) / 50);
         Disk = new SimulatedFileSystem(random.NextBits());
-        Changes = new ChangeFeed { Subscribers = new Transcript(cluster.Checks.Reference.Said) };
+        Changes = new ChangeFeed { Subscribers = new PublishRecorder(cluster.Checks.Reference.Published) };
     }
 
     public ReplicaId Id { get; }
@@ -41,7 +41,7 @@ internal sealed partial class SimulatedServer
     public ChangeFeed Changes { get; }
 
     /// <summary>Counts starts and deaths: what belongs to an earlier life means nothing any more.</summary>
-    public int Life { get; private set; }
+    public int Generation { get; private set; }
 
     /// <summary>What the process that runs knows.</summary>
     public OperationSet Software { get; private set; } = OperationSet.Supported;
@@ -80,16 +80,16 @@ internal sealed partial class SimulatedServer
         }
         else if (Leader is { } leader)
         {
-            _leaderMail.Post(() => leader.Step(from, message));
-            Schedule(_leaderMail, ProcessLeader);
+            _leaderMailbox.Post(() => leader.Step(from, message));
+            Schedule(_leaderMailbox, ProcessLeader);
         }
     }
 
     /// <summary>Something for the replica's thread.</summary>
     public void PostToReplica(Action action)
     {
-        _replicaMail.Post(action);
-        Schedule(_replicaMail, ProcessReplica);
+        _replicaMailbox.Post(action);
+        Schedule(_replicaMailbox, ProcessReplica);
     }
 
     public void StartLeader()
@@ -99,16 +99,16 @@ internal sealed partial class SimulatedServer
             _cluster.SettingsOf(Id), _cluster.NextNonce(), new ClusterId(_random.NextGuid()), Clock, _cluster.RulesFor(Clock.Now));
         Leader = leader;
         LeaderCommitSeen = default;
-        _leaderMail = new Mailbox();
-        _cluster.Trace.Say($"{Id} starts a leader");
-        Schedule(_leaderMail, ProcessLeader);
+        _leaderMailbox = new Mailbox();
+        _cluster.Trace.Log($"{Id} starts a leader");
+        Schedule(_leaderMailbox, ProcessLeader);
     }
 
     /// <summary>The leadership ends here: cleanly, or because its actor is gone.</summary>
     public void StopLeader(bool cleanly)
     {
         if (Leader is not { } leader || IsPaused) return;
-        _cluster.Trace.Say($"{Id} stops its leader{(cleanly ? " cleanly" : "")}");
+        _cluster.Trace.Log($"{Id} stops its leader{(cleanly ? " cleanly" : "")}");
         if (cleanly)
         {
             leader.StandDown();
@@ -128,27 +128,27 @@ internal sealed partial class SimulatedServer
     public void Pause()
     {
         IsPaused = true;
-        _cluster.Trace.Say($"{Id} stands still");
+        _cluster.Trace.Log($"{Id} stands still");
     }
 
     /// <summary>A process that stands still goes on.</summary>
     public void Resume()
     {
         IsPaused = false;
-        foreach (var (message, life) in _held)
-            if (life == Life) _cluster.Network.Send(Id, message);
+        foreach (var (message, generation) in _held)
+            if (generation == Generation) _cluster.Network.Send(Id, message);
         _held.Clear();
-        KickDisk();
-        _replicaMail.TickDue = _leaderMail.TickDue = true;
-        Schedule(_replicaMail, ProcessReplica);
-        Schedule(_leaderMail, ProcessLeader);
+        StartWriting();
+        _replicaMailbox.TickDue = _leaderMailbox.TickDue = true;
+        Schedule(_replicaMailbox, ProcessReplica);
+        Schedule(_leaderMailbox, ProcessLeader);
     }
 
     /// <summary>Gets the next version of the software, and a restart.</summary>
     public void Upgrade(bool cleanly)
     {
         IsUpgraded = true;
-        _cluster.Trace.Say($"{Id} is upgraded");
+        _cluster.Trace.Log($"{Id} is upgraded");
         if (cleanly && IsUp && !IsPaused) StopCleanly();
         else Kill();
     }
@@ -159,33 +159,33 @@ internal sealed partial class SimulatedServer
         if (Replica is not { } replica || IsPaused || _isLeaving) return;
         StopLeader(cleanly: true);
         _isLeaving = true;
-        _cluster.Trace.Say($"{Id} stops cleanly");
-        var life = Life;
+        _cluster.Trace.Log($"{Id} stops cleanly");
+        var generation = Generation;
         Timeline.After(Timeline.Milliseconds(_random.NextDouble() * 20), () =>
         {
-            if (life == Life) PostToReplica(replica.Stop);
+            if (generation == Generation) PostToReplica(replica.Stop);
         });
     }
 
     private void FinishStopping()
     {
-        _cluster.Trace.Say($"{Id} has stopped");
+        _cluster.Trace.Log($"{Id} has stopped");
         FinishWriting();
         FinishWriting(); // What came while the first batch was under way.
         if (!IsUp) return;
         Disk.Kill();
-        Vanish();
+        EndProcess();
     }
 
-    private void Schedule(Mailbox mail, Action process)
+    private void Schedule(Mailbox mailbox, Action process)
     {
-        if (mail.IsScheduled || IsPaused) return;
-        mail.IsScheduled = true;
-        var life = Life;
+        if (mailbox.IsScheduled || IsPaused) return;
+        mailbox.IsScheduled = true;
+        var generation = Generation;
         Timeline.After(Timeline.Milliseconds(0.005 + (_random.NextDouble() * 0.05)), () =>
         {
-            mail.IsScheduled = false;
-            if (life == Life && !IsPaused && (mail == _replicaMail || mail == _leaderMail)) process();
+            mailbox.IsScheduled = false;
+            if (generation == Generation && !IsPaused && (mailbox == _replicaMailbox || mailbox == _leaderMailbox)) process();
         });
     }
 
@@ -194,7 +194,7 @@ internal sealed partial class SimulatedServer
         var replica = Replica!;
         try
         {
-            _replicaMail.Empty();
+            _replicaMailbox.Drain();
         }
         catch (StoreRolledBackException found)
         {
@@ -207,12 +207,12 @@ internal sealed partial class SimulatedServer
         }
 
         if (Replica != replica) return;
-        if (_replicaMail.TickDue) replica.Tick();
+        if (_replicaMailbox.TickDue) replica.Tick();
         else replica.Flush();
-        _replicaMail.TickDue = false;
-        Wake(_replicaMail, replica.NextWake, ProcessReplica);
+        _replicaMailbox.TickDue = false;
+        Wake(_replicaMailbox, replica.NextWake, ProcessReplica);
         MaybePause();
-        CarryOut(replica.Ready);
+        ExecuteReady(replica.Ready);
         _cluster.OnReplicaStep(this);
         if (Replica != replica) return;
         if (replica.HasStopped && !IsPaused) FinishStopping();
@@ -222,30 +222,30 @@ internal sealed partial class SimulatedServer
     private void ProcessLeader()
     {
         if (Leader is not { } leader) return;
-        _leaderMail.Empty();
+        _leaderMailbox.Drain();
         if (Leader != leader) return;
-        if (_leaderMail.TickDue) leader.Tick();
+        if (_leaderMailbox.TickDue) leader.Tick();
         else leader.Flush();
-        _leaderMail.TickDue = false;
-        Wake(_leaderMail, leader.NextWake, ProcessLeader);
+        _leaderMailbox.TickDue = false;
+        Wake(_leaderMailbox, leader.NextWake, ProcessLeader);
         _cluster.Checks.OnLeaderStep(this, leader);
         MaybePause();
         SendAll(leader.Ready);
         if (leader.ShouldStepDown) StopLeader(cleanly: true); // Another server must have the leadership.
     }
 
-    private void Wake(Mailbox mail, Instant instant, Action process)
+    private void Wake(Mailbox mailbox, Instant instant, Action process)
     {
         var at = Clock.TrueTimeOf(instant);
-        if (at >= mail.WakeAt && mail.WakeAt > Timeline.Now) return;
-        mail.WakeAt = at;
-        var life = Life;
+        if (at >= mailbox.WakeAt && mailbox.WakeAt > Timeline.Now) return;
+        mailbox.WakeAt = at;
+        var generation = Generation;
         Timeline.At(at, () =>
         {
-            if (life != Life || mail.WakeAt != at) return;
-            mail.WakeAt = long.MaxValue;
-            mail.TickDue = true;
-            Schedule(mail, process);
+            if (generation != Generation || mailbox.WakeAt != at) return;
+            mailbox.WakeAt = long.MaxValue;
+            mailbox.TickDue = true;
+            Schedule(mailbox, process);
         });
     }
 
@@ -255,16 +255,16 @@ internal sealed partial class SimulatedServer
         IsPaused = true;
         _writesBeforePause = _random.Chance(0.5);
         _sendsBeforePause = _random.Chance(0.5) ? _random.Next(4) : 0;
-        _cluster.Trace.Say($"{Id} stands still for {_pauseMilliseconds:F0} ms");
-        var life = Life;
+        _cluster.Trace.Log($"{Id} stands still for {_pauseMilliseconds:F0} ms");
+        var generation = Generation;
         Timeline.After(Timeline.Milliseconds(_pauseMilliseconds), () =>
         {
-            if (life == Life) Resume();
+            if (generation == Generation) Resume();
         });
         _pauseMilliseconds = 0;
     }
 
-    private void CarryOut(Ready ready)
+    private void ExecuteReady(Ready ready)
     {
         foreach (var record in ready.Persist)
         {
@@ -275,8 +275,8 @@ internal sealed partial class SimulatedServer
             _waiting.Add(record);
         }
 
-        if (ready.Persist.Count > 0 && (!IsPaused || _writesBeforePause)) KickDisk();
-        foreach (var effect in ready.Effects) Do(effect);
+        if (ready.Persist.Count > 0 && (!IsPaused || _writesBeforePause)) StartWriting();
+        foreach (var effect in ready.Effects) ScheduleEffect(effect);
         SendAll(ready);
     }
 
@@ -285,7 +285,7 @@ internal sealed partial class SimulatedServer
         foreach (var sent in ready.Send) _cluster.Corruption.OnSend(this, sent.Message);
         foreach (var notice in ready.Notices)
         {
-            _cluster.Trace.Say($"{Id} notes {notice}");
+            _cluster.Trace.Log($"{Id} notes {notice}");
             _cluster.Checks.OnNotice(notice);
             _cluster.Corruption.OnNotice(this, notice);
         }
@@ -294,25 +294,25 @@ internal sealed partial class SimulatedServer
         {
             _cluster.Checks.OnSend(this, sent.Message);
             _cluster.OnSent(Id, sent);
-            if (IsPaused && --_sendsBeforePause < 0) _held.Add((sent, Life));
+            if (IsPaused && --_sendsBeforePause < 0) _held.Add((sent, Generation));
             else _cluster.Network.Send(Id, sent);
         }
 
         ready.Clear();
     }
 
-    private void Vanish()
+    private void EndProcess()
     {
-        Life++;
+        Generation++;
         Replica = null;
         Leader = null;
         IsPaused = false;
         _isLeaving = false;
         _pauseMilliseconds = 0;
         _held.Clear();
-        _replicaMail = new Mailbox();
-        _leaderMail = new Mailbox();
-        ForgetProcess();
+        _replicaMailbox = new Mailbox();
+        _leaderMailbox = new Mailbox();
+        ClearProcessState();
         _cluster.OnDied(this);
     }
 }

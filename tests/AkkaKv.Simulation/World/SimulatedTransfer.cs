@@ -23,7 +23,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
     public bool IsIdle { get; private set; } = true;
 
     /// <summary>Transfers that took effect.</summary>
-    public int Done { get; private set; }
+    public int Committed { get; private set; }
 
     /// <summary>Transfers that came too late.</summary>
     public int Aborted { get; private set; }
@@ -35,22 +35,22 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
         if (sum != 0) throw new SafetyViolationException($"R21: the accounts at {state.Applied} hold {sum}, and there was never anything");
     }
 
-    public void Begin() => Rest();
+    public void Begin() => ScheduleNext();
 
     /// <summary>The server died, and with it the connection.</summary>
     public void OnServerDied(SimulatedServer server)
     {
         if (IsIdle || _server != server) return;
-        Rest();
+        ScheduleNext();
     }
 
     public void OnReadable(KeyValueState state)
     {
-        Look(state);
-        Decide();
+        ReadBalances(state);
+        StartTransfer();
     }
 
-    public void OnRefused(ReplyStatus status) => Rest();
+    public void OnRefused(ReplyStatus status) => ScheduleNext();
 
     public void OnReply(ClientReply reply)
     {
@@ -64,13 +64,13 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
         {
             Invariant.Holds(new ReplyReader().Read(reply.Results.Span, out var result, out _) == OperationStatus.Done);
             if (result!.IsNull) Aborted++;
-            else Done++;
+            else Committed++;
         }
 
-        Rest();
+        ScheduleNext();
     }
 
-    private void Rest()
+    private void ScheduleNext()
     {
         IsIdle = true;
         cluster.Timeline.After(Timeline.Milliseconds(cluster.Plan.ThinkMilliseconds * (0.1 + random.NextDouble())), Act);
@@ -82,17 +82,17 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
         _server = cluster.Servers[random.Chance(0.9) ? home : random.Next(cluster.Servers.Length)];
         if (!_server.IsUp || _server.IsPaused)
         {
-            Rest();
+            ScheduleNext();
             return;
         }
 
         IsIdle = false;
         var replica = _server.Replica!;
-        if (replica.Reads.TryRead(this, static (state, client) => client.Look(state))) Decide();
+        if (replica.Reads.TryRead(this, static (state, client) => client.ReadBalances(state))) StartTransfer();
         else _server.PostToReplica(() => replica.Read(new ClientRead(ReadScope.WholeStore, default, this)));
     }
 
-    private void Look(KeyValueState state)
+    private void ReadBalances(KeyValueState state)
     {
         for (var i = 0; i < Accounts.Length; i++)
         {
@@ -101,7 +101,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
         }
     }
 
-    private void Decide()
+    private void StartTransfer()
     {
         var sum = _seen.Sum(static account => account.Balance);
         if (sum != 0) throw new SafetyViolationException($"R21: a reader sees {sum} in the accounts: half of a transfer");
@@ -111,13 +111,13 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
         var commands = new OperationWriter();
         Write(commands, from, _seen[from].Balance - amount);
         Write(commands, to, _seen[to].Balance + amount);
-        _request = Compose(commands, cluster.Lie.WatchesNothing ? [] : [from, to]);
+        _request = Compose(commands, cluster.Mutant.IgnoresWatchedKeys ? [] : [from, to]);
 
         // The client thinks, and others are faster.
-        var life = _server!.Life;
+        var generation = _server!.Generation;
         cluster.Timeline.After(Timeline.Milliseconds(random.NextDouble()), () =>
         {
-            if (_server.Life == life) Submit();
+            if (_server.Generation == generation) Submit();
         });
     }
 
@@ -129,7 +129,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
 
     private ClientRequest Compose(OperationWriter commands, int[] watched)
     {
-        if (cluster.Lie.CutsTransactions) return new ClientRequest(commands.Take(), count: 2, this);
+        if (cluster.Mutant.SplitsTransactions) return new ClientRequest(commands.Take(), count: 2, this);
         var writer = new OperationWriter();
         Transaction.Begin(writer, commands, watched.Length);
         foreach (var account in watched) Transaction.Watch(writer, Accounts[account], new(_seen[account].Version), account);

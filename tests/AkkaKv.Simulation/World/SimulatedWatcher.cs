@@ -28,36 +28,36 @@ internal sealed class SimulatedWatcher(SimulatedCluster cluster, Prng random) : 
 
     public int Aborted { get; private set; }
 
-    public void Begin() => Pause();
+    public void Begin() => ScheduleNext();
 
     public void OnServerDied(SimulatedServer server)
     {
-        if (!IsIdle && _server == server) Pause();
+        if (!IsIdle && _server == server) ScheduleNext();
     }
 
     public void OnReadable(KeyValueState state)
     {
         if (state.Level < FeatureLevel.V3)
         {
-            Pause();
+            ScheduleNext();
             return;
         }
 
         _counter = state.Peek("touches"u8) is { } item && RespNumber.TryParse(item.Value, out var counter) ? counter : 0;
         _seen = WatchCondition.Of(state.Peek("flag"u8, Database), state.AppliedIndex, state.Level);
         _request = Compose();
-        var life = _server!.Life;
+        var generation = _server!.Generation;
         cluster.Timeline.After(Timeline.Milliseconds(random.NextDouble()), () =>
         {
-            if (_server.Life == life) Submit();
+            if (_server.Generation == generation) Submit();
         });
     }
 
-    public void OnRefused(ReplyStatus status) => Pause();
+    public void OnRefused(ReplyStatus status) => ScheduleNext();
 
     public void OnReply(ClientReply reply)
     {
-        if (reply.Status != ReplyStatus.Committed) Pause();
+        if (reply.Status != ReplyStatus.Committed) ScheduleNext();
         else if (reply.Results.IsEmpty) Submit(); // Other requests used up the entry's budget.
         else Check(reply.Results.Span);
     }
@@ -73,10 +73,10 @@ internal sealed class SimulatedWatcher(SimulatedCluster cluster, Prng random) : 
                 throw new SafetyViolationException("R21: a transaction ran although its absent watched key was created and removed");
         }
 
-        Pause();
+        ScheduleNext();
     }
 
-    private void Pause()
+    private void ScheduleNext()
     {
         IsIdle = true;
         cluster.Timeline.After(Timeline.Milliseconds(cluster.Plan.ThinkMilliseconds * (0.1 + random.NextDouble())), Watch);
@@ -88,7 +88,7 @@ internal sealed class SimulatedWatcher(SimulatedCluster cluster, Prng random) : 
         _server = cluster.Servers[random.Next(cluster.Servers.Length)];
         if (!_server.IsUp || _server.IsPaused)
         {
-            Pause();
+            ScheduleNext();
             return;
         }
 
@@ -112,7 +112,7 @@ internal sealed class SimulatedWatcher(SimulatedCluster cluster, Prng random) : 
         else Write(commands, "FLUSHDB", Database, "SYNC"u8);
         var writer = new OperationWriter();
         Transaction.Begin(writer, commands, watched: 1);
-        Transaction.Watch(writer, "flag"u8, cluster.Lie.IgnoresRemovals ? new WatchCondition(_seen.Version) : _seen, Database);
+        Transaction.Watch(writer, "flag"u8, cluster.Mutant.IgnoresRemovals ? new WatchCondition(_seen.Version) : _seen, Database);
         return new ClientRequest(writer.Take(), count: 1, this);
     }
 

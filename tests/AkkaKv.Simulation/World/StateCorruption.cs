@@ -13,7 +13,7 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
     private static readonly byte[] Key = "stray key"u8.ToArray();
 
     /// <summary>The run of each server that has raised the alarm and has not reported a repair.</summary>
-    private readonly int?[] _alarmedLife = new int?[cluster.Plan.Servers];
+    private readonly int?[] _alarmedGeneration = new int?[cluster.Plan.Servers];
 
     private readonly List<SimulatedServer> _victims = [];
 
@@ -36,10 +36,10 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
     public void Corrupt(SimulatedServer server)
     {
         var state = server.Replica!.State;
-        var store = Liars.DatabasesOf(state).First;
+        var store = MutantCatalog.DatabasesOf(state).First;
         store.Write(store.LookupForWrite(Key, state.Stamp), "wrong"u8, null, state.AppliedIndex, Item.NoExpiry);
         _victims.Add(server);
-        cluster.Trace.Say($"{server.Id} applies {state.Applied} differently");
+        cluster.Trace.Log($"{server.Id} applies {state.Applied} differently");
     }
 
     public void OnReplicaStep(SimulatedServer server)
@@ -63,13 +63,13 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
             case Notice.ChecksumsDisputed when Count == 0:
                 throw new SafetyViolationException($"I11: {server.Id} has a correct state, and raises the alarm {notice}");
             case Notice.StateDiverged:
-                _alarmedLife[server.Id.Slot] = server.Life;
+                _alarmedGeneration[server.Id.Slot] = server.Generation;
                 Alarms++;
                 break;
             case Notice.StateRepaired:
                 if (IsIn(server.Replica!.State))
                     throw new SafetyViolationException($"R25: {server.Id} reports a repair, and is still wrong");
-                _alarmedLife[server.Id.Slot] = null;
+                _alarmedGeneration[server.Id.Slot] = null;
                 Repairs++;
                 break;
             default:
@@ -92,5 +92,5 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
             throw new SafetyViolationException($"R25: {server.Id} has diverged, and sends its snapshot");
     }
 
-    private bool IsAlarmed(SimulatedServer server) => _alarmedLife[server.Id.Slot] == server.Life;
+    private bool IsAlarmed(SimulatedServer server) => _alarmedGeneration[server.Id.Slot] == server.Generation;
 }

@@ -17,17 +17,17 @@ internal sealed class Timeline
 
     public static long Milliseconds(double milliseconds) => (long)(milliseconds * 1_000_000);
 
-    public void At(long time, Action happens) => _planned.Enqueue(happens, (Math.Max(time, Now), ++_number));
+    public void At(long time, Action action) => _planned.Enqueue(action, (Math.Max(time, Now), ++_number));
 
-    public void After(long nanoseconds, Action happens) => At(Now + nanoseconds, happens);
+    public void After(long nanoseconds, Action action) => At(Now + nanoseconds, action);
 
     /// <summary>Lets the next event happen; false when nothing is planned.</summary>
     public bool Step()
     {
-        if (!_planned.TryDequeue(out var happens, out var when)) return false;
+        if (!_planned.TryDequeue(out var action, out var when)) return false;
         Now = when.Time;
         Steps++;
-        happens();
+        action();
         return true;
     }
 }

@@ -5,7 +5,7 @@ namespace AkkaKv.Simulation.World;
 /// <summary>
 /// What happened: always as a hash, which tells whether two runs were the same, and on demand as lines for people.
 /// </summary>
-internal sealed class Trace(Timeline timeline, bool keepsLines)
+internal sealed class Trace(Timeline timeline, bool recordsLines)
 {
     private const int LinesMax = 20_000;
 
@@ -14,31 +14,31 @@ internal sealed class Trace(Timeline timeline, bool keepsLines)
     /// <summary>FNV-1a over every event.</summary>
     public ulong Hash { get; private set; } = 14695981039346656037;
 
-    public bool KeepsLines => keepsLines;
+    public bool RecordsLines => recordsLines;
 
     public IReadOnlyCollection<string> Lines => _lines;
 
     /// <summary>Where lines go as they come; null for nowhere.</summary>
-    public Action<string>? Follower { get; set; }
+    public Action<string>? LineWritten { get; set; }
 
-    public void Add(long what, long a = 0, long b = 0, long c = 0)
+    public void Add(long kind, long a = 0, long b = 0, long c = 0)
     {
         Fold(timeline.Now);
-        Fold(what);
+        Fold(kind);
         Fold(a);
         Fold(b);
         Fold(c);
     }
 
     /// <summary>A line; not part of the hash.</summary>
-    public void Say(string line)
+    public void Log(string line)
     {
-        if (!keepsLines) return;
+        if (!recordsLines) return;
         if (_lines.Count == LinesMax) _lines.Dequeue();
         var seconds = (timeline.Now / 1e9).ToString("F6", CultureInfo.InvariantCulture);
-        var stamped = $"{seconds,12}  {line}";
-        _lines.Enqueue(stamped);
-        Follower?.Invoke(stamped);
+        var timestamped = $"{seconds,12}  {line}";
+        _lines.Enqueue(timestamped);
+        LineWritten?.Invoke(timestamped);
     }
 
     private void Fold(long value)

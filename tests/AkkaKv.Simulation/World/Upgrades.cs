@@ -15,40 +15,40 @@ internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
     public static OperationSet First { get; } = new([.. OperationTable.All.Where(static operation => operation.Level == 1)]);
 
     /// <summary>What the next version knows.</summary>
-    public static OperationSet Next { get; } = new([.. OperationTable.All, new Novelty()]);
+    public static OperationSet Next { get; } = new([.. OperationTable.All, new NextVersionCommand()]);
 
     /// <summary>How often clients said the new command.</summary>
-    public int Said { get; private set; }
+    public int NewCommandsSent { get; private set; }
 
     /// <summary>Servers that have the next version, or will have it when they start again.</summary>
     public int Count { get; private set; }
 
     public void Begin()
     {
-        if (cluster.Plan.Upgrades) Rest();
+        if (cluster.Plan.Upgrades) ScheduleNext();
     }
 
     /// <summary>Writes a value with the new command, if this server's clients may say it. It does what SET does.</summary>
-    public bool TrySay(SimulatedServer server, OperationWriter commands, string name, string value)
+    public bool TryWriteNewCommand(SimulatedServer server, OperationWriter commands, string name, string value)
     {
         if (server.Software != Next || server.Replica!.State.Level < Next.Level) return false;
-        commands.Begin(Next.Find(Novelty.Number)!, 2);
+        commands.Begin(Next.Find(NextVersionCommand.Number)!, 2);
         commands.Add(Register.Of(name).KeyOf(name));
         commands.Add(System.Text.Encoding.ASCII.GetBytes(value));
-        Said++;
+        NewCommandsSent++;
         return true;
     }
 
-    private void Rest() => cluster.Timeline.After(Timeline.Milliseconds(50 + random.Next(500)), () =>
+    private void ScheduleNext() => cluster.Timeline.After(Timeline.Milliseconds(50 + random.Next(500)), () =>
     {
         var left = cluster.Servers.Where(static server => !server.IsUpgraded).ToList();
         if (cluster.IsHealed || left.Count == 0) return;
-        Rest();
+        ScheduleNext();
         Count++;
         left[random.Next(left.Count)].Upgrade(cleanly: random.Chance(0.5));
     });
 
-    private sealed class Novelty() : Operation(
+    private sealed class NextVersionCommand() : Operation(
         Number, "string", "NOVELTY key value", "What the next version can do.", CommandFlags.Write, KeySpec.One)
     {
         public const int Number = 499;

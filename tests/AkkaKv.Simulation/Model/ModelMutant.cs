@@ -4,7 +4,7 @@ namespace AkkaKv.Simulation.Model;
 /// The protocol, and versions of it that are one line away. All but the equivalent one lose or misreport something, and the model must
 /// find out how. The numbers are those of docs/protocol.md, "Broken on purpose".
 /// </summary>
-internal enum Mutant
+internal enum ModelMutant
 {
     /// <summary>The protocol as it should be.</summary>
     None = 0,
@@ -55,7 +55,7 @@ internal enum Mutant
     ExposeEarly = 15,
 
     /// <summary>R12: a replica that lost its disk votes.</summary>
-    BlankVotes = 16,
+    UninitializedVotes = 16,
 
     /// <summary>R12: the epoch that lets a blank replica in has the promises of a mere majority.</summary>
     RejoinByMajority = 17,

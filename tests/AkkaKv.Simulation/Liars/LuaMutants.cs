@@ -6,7 +6,7 @@ using AkkaKv.Simulation.World;
 namespace AkkaKv.Simulation;
 
 /// <summary>The interpreter with one function that does not do at one server what it does at the others.</summary>
-internal static class OtherLibrary
+internal static class LuaMutants
 {
     private static readonly LuaHostFunction Backwards = new("next", static (ref call) =>
     {
@@ -25,11 +25,11 @@ internal static class OtherLibrary
     });
 
     /// <summary>Draws what it likes.</summary>
-    public static Action<SimulatedServer> WithOwnChance { get; } =
+    public static Action<SimulatedServer> WithDifferentRandom { get; } =
         With("math", "random", static (ref call) => call.Return(call.Count == 0 ? 0.5 : 1.0));
 
     /// <summary>Walks over tables from their end.</summary>
-    public static Action<SimulatedServer> WithOtherOrder { get; } = With(library: null, "pairs", static (ref call) =>
+    public static Action<SimulatedServer> WithReversedPairs { get; } = With(library: null, "pairs", static (ref call) =>
     {
         LuaValue table = call.Table(0);
         call.Push(Backwards);
@@ -45,7 +45,7 @@ internal static class OtherLibrary
         return server =>
         {
             if (server.Id.Slot != 1 || server.Replica?.State is not { } state) return;
-            ref var machine = ref MachineOf(Liars.DatabasesOf(state).Scripts);
+            ref var machine = ref MachineOf(MutantCatalog.DatabasesOf(state).Scripts);
             if (machine.Globals != environment.Globals) machine = new LuaMachine(environment) { Host = machine.Host };
         };
     }

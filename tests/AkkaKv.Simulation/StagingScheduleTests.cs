@@ -3,7 +3,7 @@ using AkkaKv.Simulation.World;
 namespace AkkaKv.Simulation;
 
 /// <summary>Rule R26 under all faults.</summary>
-public sealed class StagingTests
+public sealed class StagingScheduleTests
 {
     [Fact]
     public void Restores_are_atomic_and_abandoned_areas_expire_in_every_schedule()

@@ -11,7 +11,7 @@ internal enum StepKind : byte
     Replicate,
     Sync,
     Commit,
-    Beat,
+    SendHeartbeat,
     Heartbeat,
     Grant,
     Lease,
@@ -22,7 +22,7 @@ internal enum StepKind : byte
     Readmit,
     Read,
     Restart,
-    Lose,
+    LoseDisk,
     Seed,
 }
 
@@ -31,7 +31,7 @@ internal enum StepKind : byte
 /// <param name="Epoch">Whose message, or which leader; 0 where it does not matter.</param>
 /// <param name="Replica">Where.</param>
 /// <param name="Argument">An index, a heartbeat or a set of slots, as the kind has it.</param>
-internal readonly record struct Step(StepKind Kind, int Epoch = 0, int Replica = 0, int Argument = 0)
+internal readonly record struct ModelStep(StepKind Kind, int Epoch = 0, int Replica = 0, int Argument = 0)
 {
     public override string ToString() => Kind switch
     {
@@ -44,7 +44,7 @@ internal readonly record struct Step(StepKind Kind, int Epoch = 0, int Replica =
         StepKind.Replicate => $"replica {Replica} takes the log of e{Epoch} up to {Argument}",
         StepKind.Sync => $"replica {Replica} has synced its disk",
         StepKind.Commit => $"leader e{Epoch} commits up to {Argument}",
-        StepKind.Beat => $"leader e{Epoch} sends a heartbeat",
+        StepKind.SendHeartbeat => $"leader e{Epoch} sends a heartbeat",
         StepKind.Heartbeat => $"replica {Replica} sees heartbeat {Argument} of e{Epoch} and acknowledges it",
         StepKind.Grant => $"leader e{Epoch} grants replica {Replica} a lease from when it saw heartbeat {Argument}",
         StepKind.Lease => $"replica {Replica} gets the grant of heartbeat {Argument} of e{Epoch}",
@@ -55,7 +55,7 @@ internal readonly record struct Step(StepKind Kind, int Epoch = 0, int Replica =
         StepKind.Readmit => $"leader e{Epoch} admits replica {Replica} again",
         StepKind.Read => $"leader e{Epoch} is asked for a read index",
         StepKind.Restart => $"server {Replica} crashes and restarts",
-        StepKind.Lose => $"server {Replica} crashes and restarts without its disk",
+        StepKind.LoseDisk => $"server {Replica} crashes and restarts without its disk",
         StepKind.Seed => $"leader e{Epoch} seeds replica {Replica}",
         _ => Kind.ToString(),
     };

@@ -6,7 +6,7 @@ namespace AkkaKv.Simulation.World;
 /// <summary>
 /// Says who leads, as a cluster singleton would, and is wrong as often as the plan wants: nobody, somebody else, several at once.
 /// </summary>
-internal sealed class Oracle(SimulatedCluster cluster, Prng random)
+internal sealed class LeaderSelector(SimulatedCluster cluster, Prng random)
 {
     public void Begin() => cluster.Timeline.After(Timeline.Milliseconds(1 + random.Next(50)), Act);
 

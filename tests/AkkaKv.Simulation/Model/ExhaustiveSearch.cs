@@ -15,7 +15,7 @@ internal sealed record SearchLimits(TimeSpan Time, long Bytes)
 /// <param name="Schedule">The steps that lead to it, from the initial state.</param>
 /// <param name="IsComplete">Whether every state within the bounds was visited.</param>
 internal sealed record SearchResult(
-    Bounds Bounds, string? Violation, IReadOnlyList<Step> Schedule, bool IsComplete, long States, long Transitions, int Depth,
+    Bounds Bounds, string? Violation, IReadOnlyList<ModelStep> Schedule, bool IsComplete, long States, long Transitions, int Depth,
     TimeSpan Elapsed)
 {
     /// <summary>The result in a few lines, the schedule with the state it ends in.</summary>
@@ -42,7 +42,7 @@ internal sealed record SearchResult(
 }
 
 /// <summary>Visits every state within the bounds, breadth first, so that a violation is found by a shortest schedule.</summary>
-internal sealed class Search(Bounds bounds, SearchLimits limits, Action<SearchResult>? progress = null)
+internal sealed class ExhaustiveSearch(Bounds bounds, SearchLimits limits, Action<SearchResult>? progress = null)
 {
     private readonly Protocol _protocol = new(bounds);
     private readonly StateSet _seen = new();
@@ -93,7 +93,7 @@ internal sealed class Search(Bounds bounds, SearchLimits limits, Action<SearchRe
             _protocol.Normalize(view);
             if (_seen.Add(StateSet.Fingerprint(next), id))
             {
-                if (_protocol.Violation(view) is { } violation) return violation;
+                if (_protocol.FindViolation(view) is { } violation) return violation;
                 _frontier.Push(next);
             }
 
@@ -104,12 +104,12 @@ internal sealed class Search(Bounds bounds, SearchLimits limits, Action<SearchRe
     }
 
     /// <summary>The states on the way are known by their fingerprints only: plays the schedule again to find the steps.</summary>
-    private List<Step> PathTo(int last, byte[] violating)
+    private List<ModelStep> PathTo(int last, byte[] violating)
     {
         var ids = new Stack<int>();
         for (var id = last; id > 0; id = _seen.Parent(id)) ids.Push(id);
 
-        var schedule = new List<Step>();
+        var schedule = new List<ModelStep>();
         var state = _protocol.Initial();
         _protocol.Normalize(_protocol.View(state));
         foreach (var id in ids) schedule.Add(StepTo(state, _seen[id]));
@@ -117,7 +117,7 @@ internal sealed class Search(Bounds bounds, SearchLimits limits, Action<SearchRe
         return schedule;
     }
 
-    private Step StepTo(byte[] state, UInt128 fingerprint)
+    private ModelStep StepTo(byte[] state, UInt128 fingerprint)
     {
         var next = new byte[state.Length];
         foreach (var step in _protocol.Steps)
@@ -133,7 +133,7 @@ internal sealed class Search(Bounds bounds, SearchLimits limits, Action<SearchRe
         throw new UnreachableException("A state has no step from its parent.");
     }
 
-    private SearchResult Result(string? violation, IReadOnlyList<Step> schedule, bool isComplete) =>
+    private SearchResult Result(string? violation, IReadOnlyList<ModelStep> schedule, bool isComplete) =>
         new(bounds, violation, schedule, isComplete, _seen.Count, _transitions, _depth, _watch.Elapsed);
 
     /// <summary>The states not expanded yet, first in, first out.</summary>

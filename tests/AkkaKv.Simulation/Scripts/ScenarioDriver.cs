@@ -12,21 +12,21 @@ namespace AkkaKv.Simulation.Scripts;
 /// starts processes, asks as a client. So it reaches in one run what no thousand seeds do. It may do nothing to a message but delay, repeat
 /// and lose it. The servers, and the checkers that look at all of them after every step, are the same as ever.
 /// </summary>
-internal sealed class Stage
+internal sealed class ScenarioDriver
 {
-    private readonly List<(SimulatedServer Server, SimulatedRequest Request)> _asked = [];
+    private readonly List<(SimulatedServer Server, SimulatedRequest Request)> _requests = [];
     private readonly OperationWriter _commands = new();
     private long _value;
 
-    public Stage(Lie lie, Plan plan, bool keepsLines = false)
+    public ScenarioDriver(Lie mutant, Plan plan, bool recordsLines = false)
     {
-        Cluster = new SimulatedCluster(1, lie, keepsLines, _ => plan);
-        Cluster.Network.Passes = (from, sent) => Fate(new Letter(from, sent)) switch
+        Cluster = new SimulatedCluster(1, mutant, recordsLines, _ => plan);
+        Cluster.Network.Filter = (from, sent) => Filter(new Envelope(from, sent)) switch
         {
-            Handling.Passes => true,
-            Handling.Lost => false,
-            Handling.Copied => Keep(new Letter(from, sent), passes: true),
-            _ => Keep(new Letter(from, sent), passes: false),
+            Delivery.Normal => true,
+            Delivery.Lost => false,
+            Delivery.Duplicated => Hold(new Envelope(from, sent), passes: true),
+            _ => Hold(new Envelope(from, sent), passes: false),
         };
         Cluster.Checks.Reference.Watch("k");
     }
@@ -36,21 +36,21 @@ internal sealed class Stage
     public SimulatedServer[] Servers => Cluster.Servers;
 
     /// <summary>What becomes of each message that is sent.</summary>
-    public Func<Letter, Handling> Fate { get; set; } = static _ => Handling.Passes;
+    public Func<Envelope, Delivery> Filter { get; set; } = static _ => Delivery.Normal;
 
     /// <summary>Messages that were kept back, or of which a copy was kept, in the order in which they were sent.</summary>
-    public List<Letter> Kept { get; } = [];
+    public List<Envelope> Held { get; } = [];
 
     /// <summary>Everybody starts on an empty disk, one server leads, a first value is written, and all hold leases.</summary>
     public void Begin(int leader)
     {
         Cluster.Start();
         Lead(leader);
-        Until(() => Servers.All(static server => server.Replica!.Status.Ready), "all servers are ready");
+        RunUntil(() => Servers.All(static server => server.Replica!.Status.Ready), "all servers are ready");
         var first = Put(leader);
-        Until(() => first.HasResult, "the first value is written");
+        RunUntil(() => first.HasResult, "the first value is written");
         if (Cluster.Plan.ReadMode == ReadMode.Lease)
-            Until(() => Servers.All(static server => server.Replica!.HoldsLease), "all replicas hold leases");
+            RunUntil(() => Servers.All(static server => server.Replica!.HoldsLease), "all replicas hold leases");
     }
 
     public void Lead(int slot) => Servers[slot].StartLeader();
@@ -64,10 +64,10 @@ internal sealed class Stage
     }
 
     /// <summary>Lets time pass until something is so, or until the time is over.</summary>
-    public bool Try(Func<bool> holds, double millisecondsMax)
+    public bool TryRunUntil(Func<bool> condition, double millisecondsMax)
     {
         var deadline = Cluster.Timeline.Now + Timeline.Milliseconds(millisecondsMax);
-        while (!holds())
+        while (!condition())
         {
             if (Cluster.Timeline.Now > deadline || !Cluster.Timeline.Step()) return false;
         }
@@ -76,31 +76,31 @@ internal sealed class Stage
     }
 
     /// <summary>Lets time pass until something is so, as the story needs.</summary>
-    public void Until(Func<bool> holds, string what, double millisecondsMax = 5_000)
+    public void RunUntil(Func<bool> condition, string description, double millisecondsMax = 5_000)
     {
-        if (!Try(holds, millisecondsMax)) throw new ScriptFailedException($"it does not come about that {what}");
+        if (!TryRunUntil(condition, millisecondsMax)) throw new ScenarioFailedException($"it does not come about that {description}");
     }
 
     /// <summary>The process of a server is killed and what it had in memory alone is gone; the script starts it again.</summary>
     public void Kill(int slot)
     {
         Servers[slot].Kill();
-        Forget(slot);
+        Disconnect(slot);
     }
 
     /// <summary>The disk of a server is replaced by an empty one, and the server starts.</summary>
     public void LoseDisk(int slot)
     {
         Servers[slot].LoseDisk();
-        Forget(slot);
+        Disconnect(slot);
         Servers[slot].Start();
     }
 
     /// <summary>The server starts on an older image of its disk.</summary>
-    public void PutBack(int slot, SimulatedFileSystem image)
+    public void RollBackDisk(int slot, SimulatedFileSystem image)
     {
-        Servers[slot].PutBack(image);
-        Forget(slot);
+        Servers[slot].RollBackDisk(image);
+        Disconnect(slot);
         Servers[slot].Start();
     }
 
@@ -108,7 +108,7 @@ internal sealed class Stage
     public SimulatedRequest Put(int slot, string key = "k", int bytes = 0)
     {
         Cluster.Checks.Reference.Watch(key);
-        var request = Ask(slot);
+        var request = CreateRequest(slot);
         var value = (++_value).ToString(System.Globalization.CultureInfo.InvariantCulture).PadLeft(bytes, '0');
         request.Add(OperationKind.Set, key, value, null);
         _commands.Set(System.Text.Encoding.ASCII.GetBytes(key), System.Text.Encoding.ASCII.GetBytes(value));
@@ -119,7 +119,7 @@ internal sealed class Stage
     /// <summary>A client deletes a key.</summary>
     public SimulatedRequest Delete(int slot, string key)
     {
-        var request = Ask(slot);
+        var request = CreateRequest(slot);
         request.Add(OperationKind.Delete, key, null, null);
         _commands.Add("DEL", key);
         request.WriteAt(Servers[slot], _commands.Take());
@@ -129,32 +129,32 @@ internal sealed class Stage
     /// <summary>A client reads.</summary>
     public SimulatedRequest Get(int slot)
     {
-        var request = Ask(slot);
+        var request = CreateRequest(slot);
         request.Add(OperationKind.Get, "k", null, null);
         request.ReadAt(Servers[slot]);
         return request;
     }
 
     /// <summary>Lets go of what was kept, in its order.</summary>
-    public void Release(Func<Letter, bool> which)
+    public void Release(Func<Envelope, bool> predicate)
     {
-        foreach (var letter in Kept.Where(which).ToList())
+        foreach (var envelope in Held.Where(predicate).ToList())
         {
-            Kept.Remove(letter);
-            Deliver(letter);
+            Held.Remove(envelope);
+            Deliver(envelope);
         }
     }
 
-    public void Deliver(Letter letter) => Cluster.Network.DeliverSoon(letter.From, letter.Sent);
+    public void Deliver(Envelope envelope) => Cluster.Network.DeliverSoon(envelope.From, envelope.Sent);
 
     /// <summary>The end of every script: every client gets an answer, all replicas become the same, the history is linearizable.</summary>
     public void Finish()
     {
-        Fate = static _ => Handling.Passes;
-        foreach (var letter in Kept) Deliver(letter);
-        Kept.Clear();
+        Filter = static _ => Delivery.Normal;
+        foreach (var envelope in Held) Deliver(envelope);
+        Held.Clear();
         Cluster.Heal();
-        Cluster.RunUntil(() => _asked.TrueForAll(static asked => asked.Request.IsDone), "every request is answered");
+        Cluster.RunUntil(() => _requests.TrueForAll(static pending => pending.Request.IsDone), "every request is answered");
         for (var slot = 0; slot < Servers.Length; slot++)
         {
             // A server that still finds its way back may say so: its client asks again.
@@ -172,47 +172,47 @@ internal sealed class Stage
         Cluster.Finish();
     }
 
-    private SimulatedRequest Ask(int slot)
+    private SimulatedRequest CreateRequest(int slot)
     {
         var request = new SimulatedRequest(Cluster, slot, static _ => { });
-        _asked.Add((Servers[slot], request));
+        _requests.Add((Servers[slot], request));
         return request;
     }
 
     /// <summary>The connections of a dead server are closed.</summary>
-    private void Forget(int slot)
+    private void Disconnect(int slot)
     {
-        foreach (var (server, request) in _asked)
+        foreach (var (server, request) in _requests)
             if (server == Servers[slot] && !request.IsDone) request.Forget();
     }
 
-    private bool Keep(Letter letter, bool passes)
+    private bool Hold(Envelope envelope, bool passes)
     {
-        Kept.Add(letter);
+        Held.Add(envelope);
         return passes;
     }
 }
 
 /// <summary>What becomes of a message.</summary>
-internal enum Handling
+internal enum Delivery
 {
-    Passes,
-    Kept,
+    Normal,
+    Held,
 
     /// <summary>It passes, and the network has another one for later.</summary>
-    Copied,
+    Duplicated,
     Lost,
 }
 
 /// <summary>A message on its way.</summary>
-internal readonly record struct Letter(ReplicaId From, Outgoing Sent)
+internal readonly record struct Envelope(ReplicaId From, Outgoing Sent)
 {
     public Message Message => Sent.Message;
 
     /// <summary>It is on its way from one server to another.</summary>
-    public bool Goes(int from, int to) => From.Slot == from && Sent.To.Slot == to;
+    public bool IsBetween(int from, int to) => From.Slot == from && Sent.To.Slot == to;
 
-    public bool ComesFrom(int from) => From.Slot == from && Sent.To.Slot != from;
+    public bool IsFrom(int from) => From.Slot == from && Sent.To.Slot != from;
 
-    public bool GoesTo(int to) => From.Slot != to && Sent.To.Slot == to;
+    public bool IsTo(int to) => From.Slot != to && Sent.To.Slot == to;
 }

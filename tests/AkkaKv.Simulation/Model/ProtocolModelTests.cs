@@ -6,10 +6,10 @@ namespace AkkaKv.Simulation.Model;
 /// The protocol holds in every state within these bounds, and each broken variant of it does not: so the search does find what is
 /// wrong where something is. Larger bounds are a matter of the command.
 /// </summary>
-public class ModelTests(Xunit.Abstractions.ITestOutputHelper output)
+public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
 {
     /// <summary>The mutant, the servers of the leaders, their heartbeats, and what else it needs to fail.</summary>
-    public static TheoryData<int, string, string, string> BrokenVariants => new()
+    public static TheoryData<int, string, string, string> MutantBounds => new()
     {
         { 1, "0", "2", "established" },
         { 2, "0,1", "2,0", "established" },
@@ -42,7 +42,7 @@ public class ModelTests(Xunit.Abstractions.ITestOutputHelper output)
     };
 
     /// <summary>Bounds small enough for every run of the tests, so that each kind of trouble meets the protocol.</summary>
-    public static TheoryData<string, string, string> BoundsOfTheProtocol => new()
+    public static TheoryData<string, string, string> ProtocolBounds => new()
     {
         { "0,1", "2,1", "established reads=1" },
         { "0,1", "2,0", "established restarts=1" },
@@ -63,35 +63,35 @@ public class ModelTests(Xunit.Abstractions.ITestOutputHelper output)
     }
 
     [Theory]
-    [MemberData(nameof(BoundsOfTheProtocol))]
-    public void The_protocol_breaks_no_invariant(string owners, string heartbeats, string troubles)
+    [MemberData(nameof(ProtocolBounds))]
+    public void The_protocol_breaks_no_invariant(string owners, string heartbeats, string options)
     {
-        var result = Search(Parse(0, owners, heartbeats, troubles));
+        var result = Search(Parse(0, owners, heartbeats, options));
 
         Assert.Null(result.Violation);
         Assert.True(result.IsComplete);
     }
 
     [Theory]
-    [MemberData(nameof(BrokenVariants))]
-    public void A_broken_variant_is_found_out(int mutant, string owners, string heartbeats, string troubles)
+    [MemberData(nameof(MutantBounds))]
+    public void Search_finds_a_violation_in_each_mutant(int mutant, string owners, string heartbeats, string options)
     {
-        var result = Search(Parse(mutant, owners, heartbeats, troubles));
+        var result = Search(Parse(mutant, owners, heartbeats, options));
 
         Assert.NotNull(result.Violation);
     }
 
     [Fact]
-    public void Every_variant_is_tested()
+    public void Every_mutant_is_tested()
     {
-        var tested = BrokenVariants.Select(row => (Mutant)(int)row[0]).ToHashSet();
+        var tested = MutantBounds.Select(row => (ModelMutant)(int)row[0]).ToHashSet();
 
-        Assert.Equal(Enum.GetValues<Mutant>().Where(mutant => mutant != Mutant.None), tested.Order());
+        Assert.Equal(Enum.GetValues<ModelMutant>().Where(mutant => mutant != ModelMutant.None), tested.Order());
     }
 
     /// <summary>With durable acknowledgements the log survives, and the lease with it might: only option R makes it wrong.</summary>
     [Fact]
-    public void A_lease_that_survives_a_restart_is_harmless_where_all_that_counts_is_durable()
+    public void Lease_that_survives_a_restart_is_harmless_when_only_durable_entries_count()
     {
         var result = Search(Parse(21, "0,1", "2,0", "established restarts=1"));
 
@@ -104,9 +104,10 @@ public class ModelTests(Xunit.Abstractions.ITestOutputHelper output)
     [InlineData(4)]
     [InlineData(8)]
     [InlineData(13)]
-    public void Leaving_out_what_cannot_matter_changes_no_verdict(int mutant)
+    public void Normalization_does_not_change_the_verdict(int mutant)
     {
-        var bounds = new Bounds { Mutant = (Mutant)mutant, Heartbeats = [2, 0], Established = true, Replicas = 3, Writes = 1, Lease = 1 };
+        var bounds =
+            new Bounds { Mutant = (ModelMutant)mutant, Heartbeats = [2, 0], Established = true, Replicas = 3, Writes = 1, Lease = 1 };
 
         var normal = Search(bounds);
         var verbatim = Search(bounds with { Verbatim = true });
@@ -117,7 +118,7 @@ public class ModelTests(Xunit.Abstractions.ITestOutputHelper output)
     }
 
     [Fact]
-    public void Random_walks_break_no_invariant_in_the_protocol_and_find_a_broken_variant()
+    public void Random_walks_find_no_violation_in_the_protocol_and_one_in_a_mutant()
     {
         var bounds = new Bounds
         {
@@ -131,14 +132,14 @@ public class ModelTests(Xunit.Abstractions.ITestOutputHelper output)
         };
 
         var healthy = Walk(bounds, 200_000);
-        var broken = Walk(bounds with { Mutant = Mutant.IgnoreHolders }, 2_000_000);
+        var broken = Walk(bounds with { Mutant = ModelMutant.IgnoreHolders }, 2_000_000);
 
         Assert.Null(healthy.Violation);
         Assert.NotNull(broken.Violation);
     }
 
     [Fact]
-    public void The_command_tells_by_its_exit_code_what_it_found()
+    public void Exit_code_reports_the_outcome_of_the_search()
     {
         Assert.Equal(0, ModelCommand.Run(["--heartbeats", "0,0"]));
         Assert.Equal(1, ModelCommand.Run(["--heartbeats", "0,0", "--mutant", "9"]));
@@ -146,12 +147,12 @@ public class ModelTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.Equal(64, ModelCommand.Run(["--mutant", "22"]));
     }
 
-    private static Bounds Parse(int mutant, string owners, string heartbeats, string troubles)
+    private static Bounds Parse(int mutant, string owners, string heartbeats, string options)
     {
-        var bounds = new Bounds { Mutant = (Mutant)mutant, Owners = Numbers(owners), Heartbeats = Numbers(heartbeats) };
-        foreach (var trouble in troubles.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        var bounds = new Bounds { Mutant = (ModelMutant)mutant, Owners = Numbers(owners), Heartbeats = Numbers(heartbeats) };
+        foreach (var option in options.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
-            var (name, value) = trouble.Split('=') is [var left, var right] ? (left, Numbers(right)[0]) : (trouble, 0);
+            var (name, value) = option.Split('=') is [var left, var right] ? (left, Numbers(right)[0]) : (option, 0);
             bounds = name switch
             {
                 "established" => bounds with { Established = true },
@@ -171,7 +172,7 @@ public class ModelTests(Xunit.Abstractions.ITestOutputHelper output)
 
     private static int[] Numbers(string text) => [.. text.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture))];
 
-    private SearchResult Search(Bounds bounds) => Print(new Search(bounds, SearchLimits.None).Run());
+    private SearchResult Search(Bounds bounds) => Print(new ExhaustiveSearch(bounds, SearchLimits.None).Run());
 
     private SearchResult Walk(Bounds bounds, long steps) =>
         Print(new RandomWalk(bounds, seed: 1, length: 80, steps, TimeSpan.MaxValue).Run());

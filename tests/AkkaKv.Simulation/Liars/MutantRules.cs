@@ -4,15 +4,15 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Simulation;
 
 /// <summary>The rules of the protocol with any of them replaced; null leaves a rule as it is.</summary>
-internal sealed class LyingRules : ProtocolRules
+internal sealed class MutantRules : ProtocolRules
 {
     public Func<bool>? Vote { get; init; }
 
     public Func<long, long, bool>? Durable { get; init; }
 
-    public Func<Instant, Instant, TimeSpan>? Ago { get; init; }
+    public Func<Instant, Instant, TimeSpan>? TimeSinceAck { get; init; }
 
-    public Func<LogIndex, LogIndex, LogIndex>? Believe { get; init; }
+    public Func<LogIndex, LogIndex, LogIndex>? CommitLimit { get; init; }
 
     public bool LeaseSurvivesPromise { get; init; }
 
@@ -24,13 +24,13 @@ internal sealed class LyingRules : ProtocolRules
 
     public bool RevokeKeepsAnchors { get; init; }
 
-    public bool NumbersQuestionsAnew { get; init; }
+    public bool ReusesReadIds { get; init; }
 
     public bool ReadsIgnorePending { get; init; }
 
     public Func<Message.Promised, Message.Promised, bool>? Better { get; init; }
 
-    public bool StampsByOwnClock { get; init; }
+    public bool UsesOwnWallClock { get; init; }
 
     public bool WaitsForNoLease { get; init; }
 
@@ -42,9 +42,9 @@ internal sealed class LyingRules : ProtocolRules
 
     public Func<ulong, ulong, bool>? Evidence { get; init; }
 
-    public bool GrantsToLaggards { get; init; }
+    public bool GrantsToLaggingReplicas { get; init; }
 
-    public Func<Instant, TimeSpan, Instant>? Reckon { get; init; }
+    public Func<Instant, TimeSpan, Instant>? LeaseEnd { get; init; }
 
     public bool KnowsCommitAtOnce { get; init; }
 
@@ -58,10 +58,10 @@ internal sealed class LyingRules : ProtocolRules
 
     public override bool IsDurable(long ticket, long persisted) => Durable?.Invoke(ticket, persisted) ?? base.IsDurable(ticket, persisted);
 
-    public override TimeSpan SinceAck(Instant now, Instant lastAck) => Ago?.Invoke(now, lastAck) ?? base.SinceAck(now, lastAck);
+    public override TimeSpan SinceAck(Instant now, Instant lastAck) => TimeSinceAck?.Invoke(now, lastAck) ?? base.SinceAck(now, lastAck);
 
     public override LogIndex CommitUpTo(LogIndex announced, LogIndex verified) =>
-        Believe?.Invoke(announced, verified) ?? base.CommitUpTo(announced, verified);
+        CommitLimit?.Invoke(announced, verified) ?? base.CommitUpTo(announced, verified);
 
     public override bool PromiseEndsLease => !LeaseSurvivesPromise;
 
@@ -74,11 +74,11 @@ internal sealed class LyingRules : ProtocolRules
 
     public override bool RevokeForgetsAnchors => !RevokeKeepsAnchors;
 
-    public override long FirstReadId(long nonce) => NumbersQuestionsAnew ? 0 : base.FirstReadId(nonce);
+    public override long FirstReadId(long nonce) => ReusesReadIds ? 0 : base.FirstReadId(nonce);
 
     public override LogIndex ReadIndexOf(LogIndex pending) => ReadsIgnorePending ? LogIndex.Zero : base.ReadIndexOf(pending);
 
-    public override long TimestampOf(long time, long wall) => StampsByOwnClock ? wall : base.TimestampOf(time, wall);
+    public override long TimestampOf(long time, long wall) => UsesOwnWallClock ? wall : base.TimestampOf(time, wall);
 
     public override bool IsBetter(Message.Promised candidate, Message.Promised best) =>
         Better?.Invoke(candidate, best) ?? base.IsBetter(candidate, best);
@@ -98,10 +98,10 @@ internal sealed class LyingRules : ProtocolRules
         Evidence?.Invoke(acknowledgedByMajority, sentWhenAcknowledged) ?? base.HasEvidence(acknowledgedByMajority, sentWhenAcknowledged);
 
     public override bool IsCaughtUp(LogIndex held, LogIndex commit, LogIndex barrier) =>
-        GrantsToLaggards ? barrier <= commit : base.IsCaughtUp(held, commit, barrier);
+        GrantsToLaggingReplicas ? barrier <= commit : base.IsCaughtUp(held, commit, barrier);
 
     public override Instant AssumeLeaseUntil(Instant acknowledged, TimeSpan wait) =>
-        Reckon?.Invoke(acknowledged, wait) ?? base.AssumeLeaseUntil(acknowledged, wait);
+        LeaseEnd?.Invoke(acknowledged, wait) ?? base.AssumeLeaseUntil(acknowledged, wait);
 
     public override bool KnowsCommit(LogIndex commit, LogIndex barrier) => KnowsCommitAtOnce || base.KnowsCommit(commit, barrier);
 

@@ -1,0 +1,294 @@
+using System.Runtime.CompilerServices;
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+using AkkaKv.Simulation.World;
+
+namespace AkkaKv.Simulation;
+
+/// <summary>
+/// Every rule of the protocol broken on its own, with the numbers of its broken variants, and machines that do not keep what the
+/// protocol relies on.
+/// </summary>
+internal static class MutantCatalog
+{
+    private const Faults CommonFaults = Faults.Loss | Faults.Delay | Faults.Partition | Faults.Pause | Faults.Kill;
+    private const Faults DelayFaults = Faults.Delay | Faults.Partition | Faults.ManyLeaders;
+    private const Faults CompetingLeaders = CommonFaults | Faults.ManyLeaders;
+
+    public static IReadOnlyList<Lie> All { get; } =
+    [
+        WithRules("1 lease counted from the grant", new MutantRules { CountsLeaseFromGrant = true }, DelayFaults, lateShare: 0.1),
+        WithRules("2 grant without evidence", new MutantRules { Evidence = static (_, _) => true }, CompetingLeaders),
+        WithRules("3 evidence not later than the anchor", new MutantRules { Evidence = static (by, sent) => sent <= by }, DelayFaults,
+            lateShare: 0.1),
+        WithRules("4 new leader does not wait", new MutantRules { WaitsForNoLease = true }, CompetingLeaders),
+        WithRules("4b a majority of promises counts as all",
+            new MutantRules { All = static (promised, replicas) => promised * 2 > replicas }, CompetingLeaders),
+        WithRules("5 entries of old epochs are counted",
+            new MutantRules { CountsOldEntries = true }, Faults.Partition | Faults.ManyLeaders | Faults.Kill),
+        new("6 log of the latest promise is the best")
+        {
+            Rules = static (cluster, _) => new MutantRules
+            {
+                Better = (one, best) => Rank(cluster, best).CompareTo(Rank(cluster, one)) < 0,
+            },
+            AdjustPlan = static plan => Intensify(plan, CompetingLeaders),
+        },
+        WithRules("6b own log is the best", new MutantRules { Better = static (_, _) => false }, CompetingLeaders),
+        WithRules("7 longest log is the best", new MutantRules { Better = static (one, best) => best.Last.Index < one.Last.Index },
+            CompetingLeaders),
+        WithRules("8 commit on a majority only", new MutantRules { IgnoresHolders = true }, CommonFaults),
+        WithRules(
+            "9 commit beyond what was checked", new MutantRules { CommitLimit = static (announced, _) => announced }, CompetingLeaders),
+        WithRules("10 grant without catching up", new MutantRules { GrantsToLaggingReplicas = true }, CommonFaults),
+        WithRules("11 leader stops counting early", new MutantRules { LeaseEnd = static (acknowledged, _) => acknowledged }, CommonFaults),
+        WithRules("11b leader counts a little too fast",
+            new MutantRules { LeaseEnd = static (acknowledged, wait) => acknowledged + (wait * 0.95) }, CommonFaults | Faults.ClockRate),
+        new("12 start forgets that it acknowledged")
+        {
+            Rules = static (_, start) =>
+                new MutantRules { TimeSinceAck = (now, last) => last == start ? TimeSpan.FromHours(1) : now - last },
+            AdjustPlan = static plan => Intensify(plan, Faults.Partition | Faults.ManyLeaders | Faults.Kill) with
+            {
+                Servers = 3,
+                MillisecondsBetweenFaults = 40,
+            },
+        },
+        WithRules("13 read ignores pending entries", new MutantRules { ReadsIgnorePending = true }, CommonFaults),
+        WithRules("14 lease survives a promise", new MutantRules { LeaseSurvivesPromise = true }, CompetingLeaders),
+        new("15 commit told before lease holders agreed")
+        {
+            Tamper = static () => new EagerLeader().Change,
+            AdjustPlan = static plan => Intensify(plan, CommonFaults),
+        },
+        WithRules("16 blank store votes", new MutantRules { Vote = static () => true }, CompetingLeaders | Faults.LostDisk),
+        WithRules("17 blank store filled by a majority",
+            new MutantRules { Seed = static (_, promised, _, all) => promised * 2 > all }, CompetingLeaders | Faults.LostDisk, servers: 5),
+        WithRules("18 reads before the barrier", new MutantRules { KnowsCommitAtOnce = true }, CompetingLeaders, reads: ReadMode.ReadIndex),
+        WithRules("19 reads confirmed by old heartbeats", new MutantRules { ConfirmsByOldHeartbeats = true }, CompetingLeaders,
+            reads: ReadMode.ReadIndex),
+        WithRules("19b questions are numbered anew by every run",
+            new MutantRules { ReusesReadIds = true }, CompetingLeaders, reads: ReadMode.ReadIndex),
+        WithRules(
+            "20, 23 answers before the disk has it", new MutantRules { Durable = static (_, _) => true }, CommonFaults | Faults.PowerLoss),
+        WithRules("21 grants of earlier runs",
+            new MutantRules { TakesGrantsOfEarlierRuns = true }, CommonFaults | Faults.Repetition, countReceived: true),
+        WithRules(
+            "22 repeated heartbeats count again", new MutantRules { CountsRepeatedHeartbeats = true }, CommonFaults | Faults.Repetition),
+        WithRules("24 what was received survives the run",
+            new MutantRules { KeepsReceivedOfEarlierRuns = true }, CommonFaults | Faults.PowerLoss | Faults.SlowDisk, countReceived: true),
+        WithRules("25 revoke keeps anchors", new MutantRules { RevokeKeepsAnchors = true }, CommonFaults | Faults.SlowDisk),
+        WithRules("leader stamps by its own clock", new MutantRules { UsesOwnWallClock = true }, Faults.Kill | Faults.WallClock),
+        new("clocks beyond the bound")
+        {
+            AdjustPlan = static plan => Intensify(plan, CompetingLeaders | Faults.ClockRate) with { ClockSpreadPerMillion = 600_000 },
+        },
+        new("one replica does more of an entry than the others")
+        {
+            Budget = static id => id.Slot == 1 ? EntryBudget.Default : null,
+            AdjustPlan = static plan =>
+                Intensify(plan, CommonFaults) with { Budget = new EntryBudget(WorkBytes: 18, SessionResultBytes: 28) },
+        },
+        new("transactions look at no watched keys")
+        {
+            IgnoresWatchedKeys = true,
+            AdjustPlan = static plan => Intensify(plan, Faults.None) with { Transfers = 4 },
+        },
+        new("transactions ignore the removal history")
+        {
+            IgnoresRemovals = true,
+            AdjustPlan = static plan => Intensify(plan, Faults.None) with { Watchers = 3 },
+        },
+        new("transactions are cut in two")
+        {
+            SplitsTransactions = true,
+            AdjustPlan = static plan => Intensify(plan, Faults.None) with
+            {
+                Transfers = 4,
+                Budget = new EntryBudget(WorkBytes: 1, SessionResultBytes: 28),
+            },
+        },
+        new("a request that is in a log gets another number where it lies")
+        {
+            AfterReplicaStep = static server =>
+            {
+                if (server.LastSubmission is var (request, frame)) request.Frame = frame;
+            },
+            AdjustPlan = static plan =>
+                Intensify(plan, CommonFaults) with { Budget = new EntryBudget(WorkBytes: 1, SessionResultBytes: 28) },
+        },
+        new("one replica removes keys to make room as it likes")
+        {
+            AfterReplicaStep = static server => LocalStateMutations.EvictLocally(server),
+            AdjustPlan = static plan => Intensify(plan, CommonFaults),
+        },
+        new("one replica writes in place to collections that others have")
+        {
+            AfterReplicaStep = LocalStateMutations.ResetClaims,
+            AdjustPlan = static plan => Intensify(plan, Faults.None),
+        },
+        new("one replica takes back what it has lent to a snapshot")
+        {
+            AfterReplicaStep = static server => (server.Replica is { } replica ? DatabasesOf(replica.State) : null)?.Writer.EndBorrows(),
+            AdjustPlan = static plan => Intensify(plan, CommonFaults),
+        },
+        new("a step more for a function of scripts at one replica")
+        {
+            AfterReplicaStep = LuaMutants.WithCostlyFloor,
+            AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
+        },
+        new("scripts of one replica draw what they like")
+        {
+            AfterReplicaStep = LuaMutants.WithDifferentRandom,
+            AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
+        },
+        new("scripts of one replica walk over tables from the end")
+        {
+            AfterReplicaStep = LuaMutants.WithReversedPairs,
+            AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
+        },
+        new("a server that starts says again what scripts have published")
+        {
+            AfterReplicaStep = static server => server.Replica?.State.OldUpTo = LogIndex.Zero,
+            AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
+        },
+        new("a staging commit marks no keys")
+        {
+            AfterReplicaStep = StagingMutants.MarkNoKeys,
+            AdjustPlan = static plan => Intensify(plan, Faults.None) with { Restores = true },
+        },
+        new("snapshots do not store the staging area")
+        {
+            AfterReplicaStep = StagingMutants.ForgetAreaAtStart,
+            AdjustPlan = static plan => Intensify(plan, Faults.Kill | Faults.CrashInside) with { Restores = true },
+        },
+        new("staged data is visible before the commit")
+        {
+            AfterReplicaStep = StagingMutants.PublishEarly,
+            AdjustPlan = static plan => Intensify(plan, Faults.None) with { Restores = true },
+        },
+        new("a server claims to know what the next version knows")
+        {
+            Tamper = static () => static sent => sent.Message is Message.HeartbeatAcknowledged { Levels: var levels } acknowledged
+                ? sent with { Message = acknowledged with { Levels = levels with { Known = Upgrades.Next.Level } } }
+                : sent,
+            AdjustPlan = static plan => Intensify(plan, Faults.None) with { Upgrades = true },
+        },
+        new("a replica declines leases for ever")
+        {
+            AfterReplicaStep = static server =>
+            {
+                if (server.Replica is { Status: { Id.Slot: 1, Leader: { } leader } status } replica)
+                    replica.Ready.ToLeader(leader, new Message.DeclineLease(status.Epoch));
+            },
+            AdjustPlan = static plan => Intensify(plan, Faults.None),
+        },
+        new("two leaders with one nonce") { Nonce = 7, AdjustPlan = static plan => Intensify(plan, CompetingLeaders) },
+        new("disk acknowledges what it did not sync")
+        {
+            Disk = static disk => new NoSyncDisk(disk),
+            AdjustPlan = static plan => Intensify(plan, Faults.PowerLoss),
+        },
+        new("snapshot is in force before it is synced")
+        {
+            Disk = static disk => new LateSnapshotDisk(disk),
+            AdjustPlan = static plan => Intensify(plan, Faults.CrashInside),
+        },
+        new("older snapshot goes before the newer one is in force")
+        {
+            Disk = static disk => new EarlyCleanupDisk(disk),
+            AdjustPlan = static plan => Intensify(plan, Faults.CrashInside),
+        },
+        new("older copy under a server that others rely on")
+        {
+            AllowsUnsafeRollback = true,
+            AdjustPlan = static plan => Intensify(plan, CompetingLeaders | Faults.OlderCopy),
+        },
+        new("new store has its name before its log is synced")
+        {
+            Disk = static disk => new EarlyIdentityDisk(disk),
+            AdjustPlan = static plan => Intensify(plan, Faults.CrashInside | Faults.LostDisk),
+        },
+    ];
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_databases")]
+    internal static extern ref readonly Databases DatabasesOf(KeyValueState state);
+
+    private static Lie WithRules(
+        string name, MutantRules rules, Faults faults, int? servers = null, ReadMode reads = ReadMode.Lease, bool countReceived = false,
+        double lateShare = 0.01) =>
+        new(name)
+        {
+            Rules = (_, _) => rules,
+            AdjustPlan = plan => Intensify(plan, faults) with
+            {
+                Servers = servers ?? plan.Servers,
+                ReadMode = reads,
+                CountReceived = countReceived,
+                LateShare = lateShare,
+            },
+        };
+
+    /// <summary>By what its store had promised before, as all of these promises are to the same epoch; then by length.</summary>
+    private static (Epoch, LogIndex) Rank(SimulatedCluster cluster, Message.Promised promise) =>
+        (cluster.PromisedBefore.GetValueOrDefault((promise.Store, promise.Epoch), Epoch.None), promise.Last.Index);
+
+    private static Plan Intensify(Plan plan, Faults faults) =>
+        plan with
+        {
+            Faults = faults,
+            MillisecondsBetweenFaults = 80,
+            ThinkMilliseconds = 3,
+            ReadMode = ReadMode.Lease,
+            OverlapBytes = 0,
+            Budget = EntryBudget.Default,
+            EvictionPolicy = EvictionPolicy.NoEviction,
+            Upgrades = false,
+        };
+
+    /// <summary>What one server does alone.</summary>
+    private static class LocalStateMutations
+    {
+        public static void ResetClaims(SimulatedServer server)
+        {
+            if (server.Id.Slot != 1 || server.Replica?.State is not { } state) return;
+            var items = new List<Item>();
+            state.Scan(0, int.MaxValue, items);
+            foreach (var item in items.OfType<CollectionItem>()) item.Ownership = new TreeOwnership(isPinned: false);
+        }
+
+        /// <summary>Makes room now and then.</summary>
+        public static void EvictLocally(SimulatedServer server)
+        {
+            if (server.Id.Slot != 1 || server.Replica?.State is not { Count: > 0 } state || state.AppliedIndex.Value % 20 != 0) return;
+            var items = new List<Item>();
+            state.Scan(0, 1, items);
+            DatabasesOf(state).First.Remove(items[0]);
+        }
+    }
+
+    /// <summary>Tells everybody that everything it ever sent is committed.</summary>
+    private sealed class EagerLeader
+    {
+        private readonly Dictionary<Epoch, LogIndex> _sent = [];
+
+        public Outgoing? Change(Outgoing outgoing)
+        {
+            switch (outgoing.Message)
+            {
+                case Message.Replicate { Entries.IsEmpty: false } replicate:
+                    _sent[replicate.Epoch] = LogIndex.Max(_sent.GetValueOrDefault(replicate.Epoch), replicate.Entries[^1].Index);
+                    break;
+                case Message.Advance advance when _sent.TryGetValue(advance.Epoch, out var sent):
+                    return outgoing with { Message = advance with { Commit = sent } };
+                case Message.Heartbeat heartbeat when _sent.TryGetValue(heartbeat.Epoch, out var sent):
+                    return outgoing with { Message = heartbeat with { Commit = sent } };
+                default:
+                    break;
+            }
+
+            return outgoing;
+        }
+    }
+}

@@ -1,0 +1,28 @@
+using AkkaKv.Core;
+using AkkaKv.Simulation.Checks;
+
+namespace AkkaKv.Simulation;
+
+/// <summary>The alarm rings: with each rule broken on its own, the same schedules and the same checkers find something.</summary>
+public sealed class MutantTests
+{
+    public static TheoryData<string> MutantsWithSeed =>
+        [.. MutantCatalog.All.Where(static mutant => mutant.CatchingSeed is not null).Select(static mutant => mutant.Name)];
+
+    [Theory]
+    [MemberData(nameof(MutantsWithSeed))]
+    public void Mutant_is_caught_by_its_recorded_seed(string name)
+    {
+        var mutant = MutantCatalog.All.Single(mutant => mutant.Name == name);
+
+        var failure = Schedules.Run(Schedules.Create(mutant.CatchingSeed!.Value, mutant: mutant));
+
+        Assert.NotNull(failure);
+        Assert.True(failure is SafetyViolationException or InvariantException, failure.ToString());
+    }
+
+    [Fact]
+    public void Every_mutant_has_a_seed_or_a_scenario_that_catches_it() =>
+        Assert.All(MutantCatalog.All, static mutant =>
+            Assert.True(mutant.CatchingSeed is not null || ScenarioTests.HasScenario(mutant), mutant.Name));
+}
