@@ -8,7 +8,7 @@ namespace AkkaKv.Server.Commands;
 internal static class StatusCommand
 {
     private static readonly string[] Headers =
-        ["server", "role", "epoch", "index", "behind", "reads", "keys", "data", "process", "clients", "version", "clock"];
+        ["server", "role", "epoch", "index", "lag", "reads", "keys", "data", "memory", "clients", "version", "clock"];
 
     /// <returns>0 if all serve, 1 if some do not or their data is disputed, 2 if none answers.</returns>
     public static async Task<int> RunAsync(ImmutableArray<ServerAddress> servers, TextWriter output)

@@ -20,9 +20,9 @@ public sealed class StatusCommandTests
 
         Assert.Equal(
             """
-            server  role                 epoch   index  behind  reads       keys     data  process  clients  version  clock
-            a:1     leader                   2  12,345       0  local          5  3.0 MiB  100 MiB        7    0.1.0      ?
-            b:2     follower, not ready      2  12,340       5  via leader     4      0 B      0 B        0               ?
+            server  role                 epoch   index  lag  reads       keys     data   memory  clients  version  clock
+            a:1     leader                   2  12,345    0  local          5  3.0 MiB  100 MiB        7    0.1.0      ?
+            b:2     follower, not ready      2  12,340    5  via leader     4      0 B      0 B        0               ?
             c:3     unreachable
 
             c:3 is unreachable: Connection refused
