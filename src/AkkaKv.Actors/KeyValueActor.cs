@@ -257,7 +257,7 @@ public sealed class KeyValueActor : ReplicationShell
                 _stopAsker.Tell(new Stop.Done());
             }
         }
-        else if (!replica.State.IsHollow && _schedule.IsDue)
+        else if (!replica.State.IsMetadataOnly && _schedule.IsDue)
         {
             TakeSnapshot(replica);
         }
@@ -271,7 +271,7 @@ public sealed class KeyValueActor : ReplicationShell
     private void TakeSnapshot(Replica replica)
     {
         _schedule.OnStarted();
-        var capture = replica.State.BeginCapture();
+        var capture = replica.State.OpenView();
         var (work, cluster) = (_snapshots!, replica.Status.ClusterId);
 
         // Use a dedicated thread. A snapshot takes long, and remoting and clients need the thread pool's few threads.

@@ -1,11 +1,11 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// What the gateway of one server says to those of all others: the actors carry it and do not read it. It arrives in the order in which it
-/// was said, or not at all when a server cannot be reached or does not keep up.
+/// A message from the gateway of one server to the gateways of all others. The actors forward it without reading it. Messages arrive in
+/// order, but are dropped if a server is unreachable or too slow.
 /// </summary>
-/// <param name="bytes">In a form that gateways alone know; nobody writes to this memory any more.</param>
-/// <param name="onSent">Called once, on any thread, when the next one may follow: it is quick and does not throw.</param>
+/// <param name="bytes">The immutable payload, in a format that only gateways know.</param>
+/// <param name="onSent">Called once, on any thread, when the next message may be sent. It must be fast and must not throw.</param>
 public sealed class Broadcast(ReadOnlyMemory<byte> bytes, Action onSent)
 {
     public ReadOnlyMemory<byte> Bytes { get; } = bytes;
@@ -13,5 +13,5 @@ public sealed class Broadcast(ReadOnlyMemory<byte> bytes, Action onSent)
     public void OnSent() => onSent();
 }
 
-/// <summary>Says to a server's replica that whoever sends this wants to hear what other gateways say.</summary>
+/// <summary>Asks a server's replica to forward the broadcasts of other gateways to the sender.</summary>
 public sealed record SubscribeToBroadcasts;

@@ -1,24 +1,24 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// Learns what the log changes, on the replica's thread: it is quick, does not throw and does not call back. While nobody listens, changes
-/// cost nothing.
+/// Observes the changes that applied entries make. All members are called on the replica's thread, and must be fast, must not throw and
+/// must not call back. Without an active listener, tracking changes costs nothing.
 /// </summary>
 /// <remarks>
-/// Who waits for a change and must not miss it begins to listen first, and reads then. A change that the read does not show is applied
-/// later, and <see cref="Wants"/> is asked about it after the listener had begun (see <see cref="State.KeyValueState"/>).
+/// To wait for a change without missing it, start listening first and read afterwards. A change that the read does not see is applied
+/// later, and <see cref="Wants"/> is then called for it (see <see cref="State.KeyValueState"/>).
 /// </remarks>
 public interface IChangeListener
 {
-    /// <summary>False when nothing that happens now is of interest.</summary>
+    /// <summary>False if the listener is currently not interested in any change.</summary>
     bool IsListening { get; }
 
-    /// <summary>Whether to tell of a change that is just being made. It may still be taken back.</summary>
+    /// <summary>Returns true if a change that is being made should be reported. The change may still be rolled back.</summary>
     bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent);
 
     /// <summary>
-    /// The entry that is being applied has made a change that it wants, and nobody has an answer for that yet. Said once for an entry;
-    /// <see cref="OnApplied"/> follows, with no change if all were taken back.
+    /// Called once per entry, at the first wanted change and before any client has the reply to it. <see cref="OnApplied"/> always follows,
+    /// without changes if all were rolled back.
     /// </summary>
     void OnChanging()
     {
@@ -32,18 +32,16 @@ public interface IChangeListener
     {
     }
 
-    /// <summary>
-    /// An entry was applied, and every reader sees it from now on: what it changed, in order, as far as this one wanted it.
-    /// </summary>
+    /// <summary>Reports the wanted changes of an entry, in order, after the entry has become visible to all readers.</summary>
     void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes);
 
-    /// <summary>A snapshot took the place of the data: anything may have changed, and nobody knows how.</summary>
+    /// <summary>Reports that a snapshot replaced the state. Any key may have changed, and no details are known.</summary>
     void OnReplaced();
 }
 
 /// <summary>
-/// Those who listen to one server's replica; it outlives the replica. They may come and go on any thread, and each is told all that is
-/// applied while it is here.
+/// The change listeners of one server. The feed outlives restarts of the replica. Listeners may be added and removed on any thread, and are
+/// notified of everything that is applied while they are registered.
 /// </summary>
 public sealed class ChangeFeed
 {
@@ -51,14 +49,14 @@ public sealed class ChangeFeed
     private volatile IChangeListener[] _listeners = [];
     private volatile IScriptSubscribers? _subscribers;
 
-    /// <summary>Who is told what scripts publish; null for nobody.</summary>
+    /// <summary>The receiver of the messages that scripts publish; null if there is none.</summary>
     public IScriptSubscribers? Subscribers
     {
         get => _subscribers;
         set => _subscribers = value;
     }
 
-    /// <summary>Those who are here now.</summary>
+    /// <summary>The currently registered listeners.</summary>
     internal ReadOnlySpan<IChangeListener> Listeners => _listeners;
 
     public void Add(IChangeListener listener)
@@ -71,17 +69,18 @@ public sealed class ChangeFeed
         lock (_lock) _listeners = Array.FindAll(_listeners, other => other != listener);
     }
 
-    /// <summary>True if anybody listens to the entry that is about to be applied.</summary>
+    /// <summary>Returns true if any listener is active for the entry that is about to be applied.</summary>
     internal bool HasActiveListener()
     {
         if (_listeners.Length == 0) return false;
 
-        // The marks of the entry were stored before this: whoever did not see them when he read began to listen before what is loaded now.
+        // The entry's pending marks were stored before this fence. A client that started listening and then read without seeing them is
+        // therefore seen as listening here.
         Interlocked.MemoryBarrier();
         return Array.Exists(_listeners, static listener => listener.IsListening);
     }
 
-    /// <summary>The data is another one.</summary>
+    /// <summary>Notifies all listeners that a snapshot replaced the state.</summary>
     public void NotifyReplaced()
     {
         foreach (var listener in _listeners) listener.OnReplaced();

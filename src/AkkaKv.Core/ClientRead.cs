@@ -2,20 +2,22 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core;
 
-/// <summary>How much of the map a read looks at.</summary>
+/// <summary>The part of the state that a read depends on.</summary>
 public enum ReadScope : byte
 {
     /// <summary>One key.</summary>
     Key = 1,
 
-    /// <summary>Several keys or all of them, at one moment: MGET, DBSIZE, KEYS, SCAN.</summary>
+    /// <summary>Several keys or all of them, at one instant: MGET, DBSIZE, KEYS, SCAN.</summary>
     WholeStore,
 }
 
-/// <summary>A read that <see cref="ILocalReads"/> could not serve at once: it waits for a commit, or asks the leader.</summary>
-/// <param name="scope">How much it looks at.</param>
-/// <param name="key">The key when the scope is one key; nobody writes to this memory before the answer.</param>
-/// <param name="sink">Receives the one answer.</param>
+/// <summary>
+/// A read that <see cref="ILocalReads"/> could not serve immediately. It waits for a commit or for a read index from the leader.
+/// </summary>
+/// <param name="scope">The part of the state that the read depends on.</param>
+/// <param name="key">The key, if the scope is one key. The memory must not change until the sink is called.</param>
+/// <param name="sink">Receives the result.</param>
 public sealed class ClientRead(ReadScope scope, ReadOnlyMemory<byte> key, IClientReadSink sink)
 {
     public ReadScope Scope { get; } = scope;
@@ -25,15 +27,15 @@ public sealed class ClientRead(ReadScope scope, ReadOnlyMemory<byte> key, IClien
     public IClientReadSink Sink { get; } = sink;
 }
 
-/// <summary>Where the answer to a read goes. Exactly one of the two is called, once, and does not throw.</summary>
+/// <summary>Receives the result of a read. Exactly one method is called, once, and it must not throw.</summary>
 public interface IClientReadSink
 {
     /// <summary>
-    /// Called on the replica's thread at a linearizable moment: what <paramref name="state"/> says now is the answer. It takes
-    /// what it needs, quickly, and leaves the rest for another thread (<see cref="Operations.ReadSet"/>).
+    /// Called on the replica's thread when reading <paramref name="state"/> is linearizable. The method must quickly collect what it needs
+    /// and leave the remaining work to another thread.
     /// </summary>
     void OnReadable(KeyValueState state);
 
-    /// <summary>The read was not served; reads have no effect, so the client may always retry.</summary>
+    /// <summary>Called if the read was not served. Reads have no effect, so the client may always retry.</summary>
     void OnRefused(ReplyStatus status);
 }

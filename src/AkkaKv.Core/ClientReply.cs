@@ -3,10 +3,12 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core;
 
-/// <summary>What became of a submission, and so what a client may conclude.</summary>
+/// <summary>The outcome of a write request, which determines what the client may assume.</summary>
 public enum ReplyStatus : byte
 {
-    /// <summary>On disk at a majority and applied, exactly once; the results are there. Survives any minority of failures.</summary>
+    /// <summary>
+    /// Durable on a majority and applied exactly once; the results are available. The write survives the failure of any minority.
+    /// </summary>
     Committed = 1,
 
     /// <summary>Never executed: this server is still recovering or catching up.</summary>
@@ -21,47 +23,48 @@ public enum ReplyStatus : byte
     /// <summary>Unknown: the outcome could not be learned within the request timeout. It may take effect, at most once.</summary>
     Uncertain,
 
-    /// <summary>Never executed: a queue is full; a client may retry a little later.</summary>
+    /// <summary>Never executed: a queue is full. The client may retry after a short delay.</summary>
     Busy,
 
-    /// <summary>Never executed: the disks have no room. Reads go on.</summary>
+    /// <summary>Never executed: disk space is exhausted. Reads are still served.</summary>
     DiskFull,
 
-    /// <summary>Never executed: the data takes all the memory that it may. What needs none, such as a deletion, is executed.</summary>
+    /// <summary>Never executed: the memory limit is reached. Commands that need no memory, such as deletions, are still executed.</summary>
     OutOfMemory,
 
-    /// <summary>Never executed: there was a script among the commands, and somebody had it withdrawn.</summary>
+    /// <summary>Never executed: the request contained a script and was withdrawn, see <see cref="KillScripts"/>.</summary>
     Killed,
 
     /// <summary>Never executed: this server's state differs from the majority's (rule R25). Another server can execute it.</summary>
     Diverged,
 }
 
-/// <summary>The answer to one <see cref="ClientRequest"/>.</summary>
-/// <param name="Status">What became of it.</param>
+/// <summary>The reply to one <see cref="ClientRequest"/>.</summary>
+/// <param name="Status">The outcome.</param>
 /// <param name="Results">
-/// When <see cref="ReplyStatus.Committed"/>: one reply for each command that was executed, in order and in RESP3; otherwise
-/// empty. The commands behind them asked for too much at once: they were not executed, and may be submitted anew. The memory is immutable
-/// and stays valid for ever.
+/// For <see cref="ReplyStatus.Committed"/>, one RESP3 reply per executed command, in order; otherwise empty. Commands without a reply
+/// exceeded the entry's budget, were not executed, and may be submitted again. The memory is immutable and stays valid.
 /// </param>
-/// <param name="Times">Where the time went; null while nobody traces commands.</param>
-/// <param name="WasExpensive">It made all servers work for long: the next request of this session gives way to those of others.</param>
+/// <param name="Times">The timings of the entry; null unless commands are traced.</param>
+/// <param name="WasExpensive">
+/// True if the request took much work to apply. The session's next request then yields to those of other clients.
+/// </param>
 public readonly record struct ClientReply(
     ReplyStatus Status, ReadOnlyMemory<byte> Results, EntryTimes? Times = null, bool WasExpensive = false);
 
-/// <summary>Where the answer to a submission goes.</summary>
+/// <summary>Receives the reply to a write request.</summary>
 public interface IClientReplySink
 {
-    /// <summary>Called exactly once, on the replica's thread: it is quick and does not throw.</summary>
+    /// <summary>Called exactly once, on the replica's thread. It must be fast and must not throw.</summary>
     void OnReply(ClientReply reply);
 
-    /// <summary>Learns what the scripts and transactions of the submission read; null for nobody.</summary>
+    /// <summary>The observer of the reads made by the request's scripts and transactions; null if there is none.</summary>
     IReadObserver? Observer => null;
 }
 
-/// <summary>Learns what is read by a client's scripts and transactions, each time before it is. It is quick and does not throw.</summary>
+/// <summary>Observes the reads made by a client's scripts and transactions. It must be fast and must not throw.</summary>
 public interface IReadObserver
 {
-    /// <summary>What a command names is about to be read.</summary>
+    /// <summary>Called before a command reads the keys in its arguments.</summary>
     void OnRead(Operation operation, RequestArguments arguments);
 }

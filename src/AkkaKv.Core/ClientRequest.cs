@@ -1,14 +1,13 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// One submission of one session: <paramref name="count"/> write commands, encoded back to back by <c>OperationWriter</c>. These
-/// very bytes are forwarded, logged, replicated and applied. Its commands take effect in their order with no other command
-/// between them. Two submissions that are under way together may take effect in either order: a session that owes its
-/// client an order sends the next one when the previous one is answered.
+/// A batch of write commands from one client session, encoded consecutively by <c>OperationWriter</c>. The same bytes are forwarded,
+/// logged, replicated and applied. The commands take effect in order, with no other command between them. Two requests in flight may take
+/// effect in either order, so a session that needs ordering waits for one reply before it sends the next request.
 /// </summary>
-/// <param name="commands">The encoded commands; nobody writes to this memory before the answer.</param>
-/// <param name="count">How many commands there are, 1 or more.</param>
-/// <param name="sink">Receives the one answer.</param>
+/// <param name="commands">The encoded commands. The memory must not change until the reply arrives.</param>
+/// <param name="count">The number of commands, at least 1.</param>
+/// <param name="sink">Receives the reply.</param>
 public sealed class ClientRequest(ReadOnlyMemory<byte> commands, int count, IClientReplySink sink)
 {
     public ReadOnlyMemory<byte> Commands { get; } = commands;
@@ -17,12 +16,15 @@ public sealed class ClientRequest(ReadOnlyMemory<byte> commands, int count, ICli
 
     public IClientReplySink Sink { get; } = sink;
 
-    /// <summary>The one before <see cref="ClientReply.WasExpensive"/>, and this one is likely to.</summary>
+    /// <summary>
+    /// True if the request yields to others, because the session's previous one was expensive (<see cref="ClientReply.WasExpensive"/>).
+    /// </summary>
     public bool IsLowPriority { get; init; }
 
     /// <summary>
-    /// The memory of <see cref="Commands"/> and <c>RequestCodec.HeaderBytes</c> in front of it, for a request too long to be copied on
-    /// the replica's thread; or empty. The replica writes the header there once, and sets this to empty: the bytes may be in a log then.
+    /// For a request too long to copy on the replica's thread, the memory of <see cref="Commands"/> preceded by
+    /// <c>RequestCodec.HeaderBytes</c> of free space; otherwise empty. The replica writes the header there once and then clears this
+    /// property, because the bytes may be in a log from then on.
     /// </summary>
     public Memory<byte> Frame { get; set; }
 }

@@ -4,15 +4,15 @@ using System.Numerics;
 namespace AkkaKv.Core;
 
 /// <summary>
-/// CRC-32C (Castagnoli, reflected, as in iSCSI and ext4): the checksum of every record and block. The processor's own
-/// instruction does it where there is one, eight bytes at a time.
+/// CRC-32C (Castagnoli, reflected, as in iSCSI and ext4), the checksum of every record and block. It uses the CPU instruction where
+/// available, eight bytes at a time.
 /// </summary>
 public static class Crc32C
 {
-    /// <summary>Checksum of one span.</summary>
+    /// <summary>Returns the checksum of a span.</summary>
     public static uint Compute(ReadOnlySpan<byte> data) => Append(0, data);
 
-    /// <summary>Checksum of what <paramref name="checksum"/> covers followed by <paramref name="data"/>; 0 covers nothing.</summary>
+    /// <summary>Extends a checksum with more data. The checksum of no data is 0.</summary>
     public static uint Append(uint checksum, ReadOnlySpan<byte> data)
     {
         var state = ~checksum;

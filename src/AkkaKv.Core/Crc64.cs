@@ -2,15 +2,15 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core;
 
-/// <summary>The CRC-64 at the end of what Redis's DUMP answers (Jones, reflected), eight bytes at a time by a table for each.</summary>
+/// <summary>The CRC-64 (Jones, reflected) that ends a Redis DUMP payload, computed with slicing-by-8 tables.</summary>
 public static class Crc64
 {
     private const ulong Polynomial = 0x95ac9329ac4bc9b5;
 
     private static readonly ulong[] Tables = MakeTables();
 
-    /// <param name="data">What it is of.</param>
-    /// <param name="state">That of what stands before the data; 0 for nothing.</param>
+    /// <param name="data">The bytes to checksum.</param>
+    /// <param name="state">The checksum of the preceding bytes; 0 if there are none.</param>
     public static ulong Compute(ReadOnlySpan<byte> data, ulong state = 0)
     {
         var tables = Tables;
@@ -27,7 +27,7 @@ public static class Crc64
         return state;
     }
 
-    /// <summary>Table n says what a byte does that n zeros follow.</summary>
+    /// <summary>Builds the eight tables. Table n holds the CRC of a byte followed by n zero bytes.</summary>
     private static ulong[] MakeTables()
     {
         var tables = new ulong[sizeof(ulong) << 8];

@@ -1,17 +1,17 @@
 namespace AkkaKv.Core;
 
-/// <summary>What a server's disk has room for. Each includes what is below it.</summary>
+/// <summary>The level of free space on a server's disk. Each level allows everything that the lower ones allow.</summary>
 public enum DiskSpace : byte
 {
-    /// <summary>Not even for what frees room: what is to be written waits.</summary>
+    /// <summary>No space even for writes that would free space. All writes wait.</summary>
     None,
 
-    /// <summary>For promises, deletions, and the snapshot after which the log before it can go. Not for more data.</summary>
+    /// <summary>Space for promises, deletions and the snapshot that allows log compaction, but not for more data.</summary>
     Short,
 
-    /// <summary>For data, but for little more: time for a snapshot.</summary>
+    /// <summary>Space for data, but so little that a snapshot is due.</summary>
     Low,
 
-    /// <summary>For everything.</summary>
+    /// <summary>Space for all writes.</summary>
     Enough,
 }

@@ -1,26 +1,26 @@
 namespace AkkaKv.Core;
 
-/// <summary>What an entry carries.</summary>
+/// <summary>The kind of payload of a log entry.</summary>
 public enum EntryKind : byte
 {
     /// <summary>The first entry of an epoch: it carries the registry of store ids and no request.</summary>
     Barrier = 1,
 
     /// <summary>
-    /// Requests of a version that executed all of them, whatever they cost. Their results were given out, so they are executed as far as a
-    /// server can. Each command has a layout of its own there, see <c>LegacyRequestFormat</c>.
+    /// Requests logged by a version without entry budgets. Clients have seen their results, so they are executed with a much larger budget.
+    /// They use the legacy per-command encoding.
     /// </summary>
     UnboundedRequests = 2,
 
-    /// <summary>Requests, back to back, in the layout of <c>RequestCodec</c>.</summary>
+    /// <summary>Consecutive requests in the format of <c>RequestCodec</c>.</summary>
     Requests = 3,
 }
 
-/// <summary>One entry of the log. Immutable: the same object may be logged, sent and applied by several threads.</summary>
-/// <param name="position">Its name; the epoch is that of the leader that created it, for ever.</param>
-/// <param name="timestamp">The cluster's time then, in Unix milliseconds, never less than the previous entry's (rule R14).</param>
-/// <param name="kind">What the payload is.</param>
-/// <param name="payload">The bytes; nobody writes to them any more.</param>
+/// <summary>An entry of the replicated log. It is immutable, so several threads may log, send and apply the same object.</summary>
+/// <param name="position">The index of the entry and the epoch of the leader that created it, which never changes.</param>
+/// <param name="timestamp">The cluster time in Unix milliseconds, never less than that of the previous entry (rule R14).</param>
+/// <param name="kind">The kind of payload.</param>
+/// <param name="payload">The payload, which must not be modified.</param>
 public sealed class Entry(LogPosition position, long timestamp, EntryKind kind, ReadOnlyMemory<byte> payload)
 {
     public LogPosition Position { get; } = position;
@@ -35,7 +35,7 @@ public sealed class Entry(LogPosition position, long timestamp, EntryKind kind, 
 
     public Epoch Epoch => Position.Epoch;
 
-    /// <summary>Bytes of its binary form, see <see cref="EntryCodec"/>.</summary>
+    /// <summary>The length of the encoded entry, see <see cref="EntryCodec"/>.</summary>
     public int EncodedLength => EntryCodec.HeaderBytes + Payload.Length;
 
     public override string ToString() => $"{Position} {Kind} {Payload.Length} B";

@@ -4,26 +4,26 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core;
 
 /// <summary>
-/// The one binary form of an entry, for disk and wire alike. Little-endian:
+/// The binary format of an entry, on disk and on the wire. Numbers are little-endian:
 /// <code>
 /// offset bytes field
 ///      0     8 epoch round, unsigned
 ///      8     1 epoch slot
 ///      9     8 epoch nonce, unsigned
 ///     17     8 index, 1 or more
-///     25     8 stamp, Unix ms
+///     25     8 timestamp, Unix ms
 ///     33     1 kind
 ///     34     4 payload length P, 0 or more
 ///     38     P payload
 /// </code>
-/// It carries no checksum: disk records and wire frames have their own.
+/// An entry has no checksum, because disk records and wire frames have their own.
 /// </summary>
 public static class EntryCodec
 {
     public const int HeaderBytes = 38;
 
-    /// <summary>Writes the header alone, for writers that gather the payload from where it is.</summary>
-    /// <returns>The bytes written: <see cref="HeaderBytes"/>.</returns>
+    /// <summary>Writes only the header, for callers that send the payload with a gather write.</summary>
+    /// <returns>The number of bytes written, <see cref="HeaderBytes"/>.</returns>
     public static int WriteHeader(Entry entry, Span<byte> destination)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(destination, entry.Epoch.Round);
@@ -53,10 +53,10 @@ public static class EntryCodec
     }
 
     /// <summary>
-    /// Reads one entry from the front of <paramref name="input"/>, copying its payload. No bytes can make it throw, and a
-    /// payload longer than <paramref name="payloadBytesMax"/> is refused before anything is allocated.
+    /// Reads one entry from the start of <paramref name="input"/> and copies its payload. It never throws, and rejects a payload longer
+    /// than <paramref name="payloadBytesMax"/> before allocating.
     /// </summary>
-    /// <returns>Done; NeedMoreData for a proper prefix of an entry; InvalidData for bytes that can never become one.</returns>
+    /// <returns>Done; NeedMoreData for an incomplete entry; InvalidData for a malformed one.</returns>
     public static OperationStatus TryRead(ReadOnlySpan<byte> input, int payloadBytesMax, out Entry? entry, out int consumed)
     {
         entry = null;
@@ -70,7 +70,7 @@ public static class EntryCodec
         return OperationStatus.Done;
     }
 
-    /// <summary>As the other overload, but the payload stays where it is: nobody may write to <paramref name="input"/> any more.</summary>
+    /// <summary>Reads one entry without copying its payload. The caller must not modify <paramref name="input"/> afterwards.</summary>
     public static OperationStatus TryRead(ReadOnlyMemory<byte> input, int payloadBytesMax, out Entry? entry, out int consumed)
     {
         entry = null;
@@ -84,9 +84,7 @@ public static class EntryCodec
         return OperationStatus.Done;
     }
 
-    /// <summary>
-    /// As <see cref="TryRead(ReadOnlySpan{byte}, int, out Entry?, out int)"/>, for an entry of which only the position is wanted.
-    /// </summary>
+    /// <summary>Reads only the position of an entry, with the same validation as a full read.</summary>
     public static OperationStatus TryReadPosition(
         ReadOnlySpan<byte> input, int payloadBytesMax, out LogPosition position, out int consumed)
     {
@@ -99,7 +97,7 @@ public static class EntryCodec
         return OperationStatus.Done;
     }
 
-    /// <summary>The position alone, from a header that is known to be good.</summary>
+    /// <summary>Reads the position from a header that has been validated.</summary>
     internal static LogPosition ReadPosition(ReadOnlySpan<byte> header)
     {
         var epoch = new Epoch(

@@ -1,7 +1,9 @@
 namespace AkkaKv.Core;
 
-/// <summary>How far a command's entry had come at this server, how long before the command had its result: for traces.</summary>
-/// <param name="Received">It was in this server's log: before that, it waited for others at the leader, and travelled.</param>
-/// <param name="Durable">It was on this server's disk; null where that was not waited for.</param>
-/// <param name="Committed">It was known to be on enough disks.</param>
+/// <summary>
+/// The milestones of a command's entry on this server, for tracing. Each is measured backwards from the time of the result.
+/// </summary>
+/// <param name="Received">The entry was appended to the local log. Earlier time was spent queuing at the leader and in transit.</param>
+/// <param name="Durable">The entry was on the local disk; null if the result did not wait for that.</param>
+/// <param name="Committed">The entry was known to be committed.</param>
 public sealed record EntryTimes(TimeSpan Received, TimeSpan? Durable, TimeSpan Committed);

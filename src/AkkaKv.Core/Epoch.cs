@@ -1,15 +1,15 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// The reign of one leader instance. Ordered by round, then slot, then nonce; the nonce is fresh for every instance, so two
-/// leaders never share an epoch even when both picked the same round.
+/// Identifies the term of one leader instance, like a Raft term. Epochs are ordered by round, slot and nonce. Every instance draws a new
+/// nonce, so two leaders never share an epoch even if they pick the same round.
 /// </summary>
 public readonly record struct Epoch(ulong Round, byte Slot, ulong Nonce) : IComparable<Epoch>
 {
-    /// <summary>Before every reign: what an empty store has promised, and the epoch of the position before the first entry.</summary>
+    /// <summary>The epoch before all others: the promise of an empty store, and the epoch of the position before the first entry.</summary>
     public static Epoch None => default;
 
-    /// <summary>The replica beside the leader of this epoch.</summary>
+    /// <summary>The replica on the server that runs the leader of this epoch.</summary>
     public ReplicaId Leader => new(Slot);
 
     public int CompareTo(Epoch other)

@@ -2,37 +2,37 @@ using System.Numerics;
 
 namespace AkkaKv.Core;
 
-/// <summary>How long something took, very many times: counted in classes that are an eighth of a power of two wide.</summary>
+/// <summary>A latency histogram with logarithmic buckets, eight per power of two.</summary>
 public sealed class Histogram
 {
     private const int PartBits = 3;
 
-    /// <summary>The last class has what took longer than 36 minutes.</summary>
+    /// <summary>The number of powers of two covered. The last bucket also counts durations above 36 minutes.</summary>
     private const int Octaves = 41;
 
     private readonly long[] _counts = new long[Octaves << PartBits];
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of samples.</summary>
     public long Total => _counts.Sum();
 
-    /// <summary>Those that took something, class by class: nanoseconds in which each was over, and how many they are.</summary>
+    /// <summary>The non-empty buckets, each as its upper bound in nanoseconds and its number of samples.</summary>
     public IEnumerable<(long Nanoseconds, long Count)> Buckets =>
         _counts.Select(static (count, bucket) => (EndOf(bucket), count)).Where(static counted => counted.count > 0);
 
-    /// <summary>Callable from any thread.</summary>
+    /// <summary>Records a duration <paramref name="times"/> times. May be called from any thread.</summary>
     public void Add(long nanoseconds, int times) => Interlocked.Add(ref _counts[BucketOf(nanoseconds)], times);
 
-    /// <summary>One that took from one moment to another.</summary>
+    /// <summary>Records the duration between two instants.</summary>
     public void Add(Instant from, Instant to) => Add(to.Nanoseconds - from.Nanoseconds, 1);
 
-    /// <summary>Adds all that another one has by now.</summary>
+    /// <summary>Adds the current samples of another histogram.</summary>
     public void Add(Histogram other)
     {
         for (var i = 0; i < _counts.Length; i++)
             _counts[i] += other._counts[i];
     }
 
-    /// <summary>The time within which so many percent were done, in nanoseconds, or up to an eighth more.</summary>
+    /// <summary>Returns a percentile in nanoseconds. The result may be up to one eighth too high.</summary>
     public long Percentile(double percent)
     {
         var left = Math.Max(1, (long)Math.Ceiling(Total * percent / 100));
@@ -46,7 +46,7 @@ public sealed class Histogram
         return 0;
     }
 
-    /// <summary>How many took no longer than 1.024 microseconds, 2.048 and so on, from the first that says something to the last.</summary>
+    /// <summary>Returns cumulative counts for the bounds 1.024 µs, 2.048 µs and so on, omitting bounds that add no samples.</summary>
     public IEnumerable<(long Microseconds, long Count)> GetCumulativeBuckets()
     {
         const int FirstOctave = 10;

@@ -1,14 +1,14 @@
 namespace AkkaKv.Core;
 
-/// <summary>The two clocks of a machine, as the core sees them. Safe to call from any thread.</summary>
+/// <summary>The monotonic clock and the wall clock of the machine. May be called from any thread.</summary>
 public interface IClock
 {
     /// <summary>
-    /// CLOCK_BOOTTIME: it goes on while the machine is suspended, which CLOCK_MONOTONIC does not (hole H23). Its rate is
-    /// trusted to 10 %, its value not at all.
+    /// The current CLOCK_BOOTTIME, which unlike CLOCK_MONOTONIC advances while the machine is suspended (hazard H23). Its rate is trusted
+    /// to within 10 %; its absolute value has no meaning.
     /// </summary>
     Instant Now { get; }
 
-    /// <summary>Wall clock in Unix milliseconds: one vote on the cluster's time (rule R14), and nothing else.</summary>
+    /// <summary>The wall clock in Unix milliseconds. It is used only as one vote on the cluster time (rule R14).</summary>
     long UnixMilliseconds { get; }
 }

@@ -3,27 +3,28 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core;
 
 /// <summary>
-/// Linearizable reads from this server's own memory, under its lease (rule R7). Callable from any thread, without locks.
+/// Linearizable reads from this server's memory under its read lease (rule R7). Lock-free; may be called from any thread.
 /// </summary>
 public interface ILocalReads
 {
     /// <summary>Looks up one key.</summary>
     /// <param name="key">The key.</param>
     /// <param name="read">
-    /// Takes what is wanted from what the key holds, or from null when it holds nothing. It may run more than once; what it took in a
-    /// run before the last, or if the result is false, must be forgotten. It looks at the value only once and does not throw on one that
-    /// changes under it.
+    /// Extracts the result from the item, which is null if the key is absent. It may run several times; only its last run counts, and only
+    /// if the method returns true. It must read the value only once and must not throw if the value changes concurrently.
     /// </param>
-    /// <param name="database">Where the key is.</param>
+    /// <param name="database">The database of the key.</param>
     /// <returns>
-    /// False when this cannot be answered at once: no lease, or an uncommitted entry on the key. Send a <see cref="ClientRead"/>.
+    /// False if there is no lease or an unapplied entry affects the key. The caller then sends a <see cref="ClientRead"/>.
     /// </returns>
     bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0);
 
     /// <summary>
-    /// Reads several keys as of one moment. <paramref name="read"/> may run more than once, and what it collected in a run
-    /// before the last must be forgotten; it does not throw on a state that changes under it.
+    /// Reads several keys at one instant. <paramref name="read"/> may run several times, and only its last run counts. It must not throw if
+    /// the state changes concurrently.
     /// </summary>
-    /// <returns>False when this cannot be answered at once. Send a <see cref="ClientRead"/> of the whole store.</returns>
+    /// <returns>
+    /// False if the read cannot be served immediately. The caller then sends a <see cref="ClientRead"/> for the whole store.
+    /// </returns>
     bool TryRead<TArg>(TArg arg, Action<KeyValueState, TArg> read);
 }

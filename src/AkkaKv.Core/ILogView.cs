@@ -1,22 +1,24 @@
 namespace AkkaKv.Core;
 
-/// <summary>What this server's disk has of the log. Any thread may ask, but none that others wait for: it reads files.</summary>
+/// <summary>
+/// Read access to the log on this server's disk. It is thread-safe but blocks on file I/O, so latency-sensitive threads must not call it.
+/// </summary>
 public interface ILogView
 {
-    /// <summary>The oldest entry that is there; null when none is.</summary>
+    /// <summary>The index of the oldest entry on disk; null if there is none.</summary>
     LogIndex? First { get; }
 
     /// <summary>
-    /// Reads entries that follow each other. What is not committed yet may be undone, and for a moment what was undone may still be there:
-    /// <see cref="State.KeyValueState"/> knows which are the ones that were applied.
+    /// Reads consecutive entries. Uncommitted entries may later be truncated, and truncated ones may briefly remain readable;
+    /// <see cref="State.KeyValueState"/> knows which were applied.
     /// </summary>
-    /// <param name="from">The first one.</param>
-    /// <param name="bytesMax">Where to stop; one entry is always read.</param>
-    /// <returns>None when the first one is not there.</returns>
+    /// <param name="from">The index of the first entry.</param>
+    /// <param name="bytesMax">The size at which to stop. The first entry is read even if it is larger.</param>
+    /// <returns>The entries; empty if the first one is not on disk.</returns>
     IReadOnlyList<Entry> Read(LogIndex from, int bytesMax);
 }
 
-/// <summary>That of a server whose store is not open.</summary>
+/// <summary>The log view of a server whose store is not open.</summary>
 public sealed class EmptyLog : ILogView
 {
     public static readonly EmptyLog Instance = new();

@@ -3,28 +3,28 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core;
 
 /// <summary>
-/// What the other parts of a server hold of its replica. A replica that restarts in the same process is another view: holders
-/// ask for the current one each time.
+/// The interface through which other components of a server access its replica. A replica that restarts in the same process has a new view,
+/// so callers must not cache it.
 /// </summary>
 public interface IReplicaView
 {
     ILocalReads Reads { get; }
 
-    /// <summary>The state as last published, at most a heartbeat old.</summary>
+    /// <summary>The last published status, at most one heartbeat old.</summary>
     ReplicaStatus Status { get; }
 
     /// <summary>
-    /// The cluster's time, by which keys expire (rule R14): the same at all servers, but for the way of a message. It hardly ever is off by
-    /// more than the clocks of most servers are, and never goes by this server's alone.
+    /// The cluster time by which keys expire (rule R14). It is the same on all servers except for message latency. Its error hardly ever
+    /// exceeds that of the majority's clocks, and it never depends on the local clock alone.
     /// </summary>
     long UnixMicroseconds { get; }
 
-    /// <summary>What its disk has of the log.</summary>
+    /// <summary>The log on this server's disk.</summary>
     ILogView Log { get; }
 
-    /// <summary>Who is told of what is applied.</summary>
+    /// <summary>The feed of applied changes.</summary>
     ChangeFeed Changes { get; }
 
-    /// <summary>For approximate figures from any thread; linearizable answers come from <see cref="Reads"/> alone.</summary>
+    /// <summary>The state, for approximate statistics from any thread. Only <see cref="Reads"/> is linearizable.</summary>
     KeyValueState State { get; }
 }

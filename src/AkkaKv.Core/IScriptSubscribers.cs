@@ -1,20 +1,22 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// Those who listen to channels at one server. What scripts publish they are told by the replica beside them, which runs the same scripts
-/// as all others. Called on the replica's thread: it is quick, does not throw and does not call back.
+/// The pub/sub subscribers of one server. Every replica runs every script, so each delivers published messages to its local subscribers.
+/// Members are called on the replica's thread, and must be fast, must not throw and must not call back.
 /// </summary>
 public interface IScriptSubscribers
 {
-    /// <summary>Whether anybody may listen to a channel. No script ever learns it: it is not the same at all servers.</summary>
+    /// <summary>
+    /// Returns true if a channel may have subscribers. The result differs between servers, so it is never exposed to a script.
+    /// </summary>
     bool HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel);
 
-    /// <summary>An entry was applied, and its scripts have said this, in order, as far as it is heard.</summary>
+    /// <summary>Delivers, in order, the messages that the scripts of an applied entry published to subscribed channels.</summary>
     void OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages);
 }
 
-/// <summary>What a script has published.</summary>
-/// <param name="IsSharded">For those who listen to shard channels.</param>
-/// <param name="Channel">Nobody writes to it.</param>
-/// <param name="Content">Nor to this.</param>
+/// <summary>A message that a script has published.</summary>
+/// <param name="IsSharded">True for a shard channel.</param>
+/// <param name="Channel">The channel, which must not be modified.</param>
+/// <param name="Content">The payload, which must not be modified.</param>
 public readonly record struct ScriptMessage(bool IsSharded, byte[] Channel, byte[] Content);

@@ -1,12 +1,12 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// A moment on this machine's CLOCK_BOOTTIME, in nanoseconds. Only the distance between two moments of one machine means
-/// anything; moments never travel between machines.
+/// A reading of this machine's CLOCK_BOOTTIME, in nanoseconds. Only the difference between two instants of one machine has a meaning, so
+/// instants are never sent to other machines.
 /// </summary>
 public readonly record struct Instant(long Nanoseconds) : IComparable<Instant>
 {
-    /// <summary>Later than every moment: for timers that are not set.</summary>
+    /// <summary>A value later than every instant, for timers that are not set.</summary>
     public static Instant Never => new(long.MaxValue);
 
     public int CompareTo(Instant other) => Nanoseconds.CompareTo(other.Nanoseconds);
@@ -19,7 +19,7 @@ public readonly record struct Instant(long Nanoseconds) : IComparable<Instant>
 
     public static Instant operator -(Instant instant, TimeSpan distance) => new(instant.Nanoseconds - (distance.Ticks * 100));
 
-    /// <summary>The time between two moments, cut to the 100 ns of a TimeSpan.</summary>
+    /// <summary>Returns the time between two instants, truncated to the 100 ns resolution of a <c>TimeSpan</c>.</summary>
     public static TimeSpan operator -(Instant left, Instant right) => new((left.Nanoseconds - right.Nanoseconds) / 100);
 
     public static bool operator <(Instant left, Instant right) => left.Nanoseconds < right.Nanoseconds;

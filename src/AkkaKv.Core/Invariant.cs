@@ -3,10 +3,12 @@ using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Core;
 
-/// <summary>Claims that stay on in production: a replica that is wrong must stop, because going on would spread the damage.</summary>
+/// <summary>
+/// Assertions that stay enabled in production. A replica in an invalid state must stop, because continuing would spread the damage.
+/// </summary>
 public static class Invariant
 {
-    /// <summary>Ends the step with an <see cref="InvariantException"/> that quotes the claim, unless it holds.</summary>
+    /// <summary>Throws an <see cref="InvariantException"/> that quotes the condition, if it is false.</summary>
     public static void Holds(
         [DoesNotReturnIf(false)] bool condition, [CallerArgumentExpression(nameof(condition))] string expression = "")
     {
@@ -18,8 +20,7 @@ public static class Invariant
 }
 
 /// <summary>
-/// A claim of the core did not hold. The host stops the process (rule R13): it never retries, and never restarts an actor
-/// around the same objects.
+/// An assertion of the core failed. The host stops the process (rule R13); it never retries or restarts an actor with the same objects.
 /// </summary>
 public sealed class InvariantException : Exception
 {
@@ -27,7 +28,7 @@ public sealed class InvariantException : Exception
     {
     }
 
-    /// <param name="message">The claim, as it stands in the code.</param>
+    /// <param name="message">The source text of the failed condition.</param>
     public InvariantException(string message)
         : base(message)
     {

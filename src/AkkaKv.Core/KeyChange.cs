@@ -2,14 +2,14 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core;
 
-/// <summary>What happened to keys, as Redis's keyspace notifications sort it.</summary>
+/// <summary>The classes of keyspace events, as in Redis's keyspace notifications.</summary>
 [Flags]
 public enum KeyEvents
 {
-    /// <summary>Nothing that clients are notified of.</summary>
+    /// <summary>An event of which clients are not notified.</summary>
     None = 0,
 
-    /// <summary>What all types have in common: del, expire, rename_to and the like.</summary>
+    /// <summary>Events that apply to all types, such as del, expire and rename_to.</summary>
     Generic = 1 << 0,
     String = 1 << 1,
     List = 1 << 2,
@@ -18,26 +18,26 @@ public enum KeyEvents
     SortedSet = 1 << 5,
     Stream = 1 << 6,
 
-    /// <summary>The time of the key was over.</summary>
+    /// <summary>The key expired.</summary>
     Expired = 1 << 7,
 
-    /// <summary>It made room for others.</summary>
+    /// <summary>The key was evicted.</summary>
     Evicted = 1 << 8,
 
-    /// <summary>It had been absent.</summary>
+    /// <summary>The key was created.</summary>
     New = 1 << 9,
 
-    /// <summary>Another value took the place of the one that it had.</summary>
+    /// <summary>The whole value of the key was replaced.</summary>
     Overwritten = 1 << 10,
 
-    /// <summary>The same, and that is of another type.</summary>
+    /// <summary>The value was replaced by one of another type.</summary>
     TypeChanged = 1 << 11,
 
-    /// <summary>Somebody has read it, and it is absent. No change: the log knows nothing of it.</summary>
+    /// <summary>A read found the key absent. This is not a change and never comes from the log.</summary>
     Missed = 1 << 12,
 }
 
-/// <summary>An event and its name, such as <c>set</c> or <c>lpush</c>.</summary>
+/// <summary>A keyspace event and its name, such as <c>set</c> or <c>lpush</c>.</summary>
 public readonly record struct KeyEvent(string Name, KeyEvents Kind)
 {
     internal static readonly KeyEvent New = new("new", KeyEvents.New);
@@ -50,16 +50,16 @@ public readonly record struct KeyEvent(string Name, KeyEvents Kind)
     internal static readonly KeyEvent ExpiryRemoved = new("persist", KeyEvents.Generic);
     internal static readonly KeyEvent FieldsExpired = new("hexpired", KeyEvents.Hash);
 
-    /// <summary>All keys of a database at once.</summary>
+    /// <summary>All keys of a database were replaced or removed.</summary>
     internal static readonly KeyEvent Replaced = new("", KeyEvents.None);
 }
 
-/// <summary>One change that an entry of the log has made. A key may have several in one entry, in their order.</summary>
-/// <param name="Database">Where the key is.</param>
-/// <param name="Key">The key; null when all keys of the database are concerned, by FLUSHDB or SWAPDB. Nobody writes to it.</param>
-/// <param name="Event">What happened.</param>
-/// <param name="Type">What the key has held since then; null when it was gone.</param>
+/// <summary>One change made by a log entry. An entry may change a key several times.</summary>
+/// <param name="Database">The database of the key.</param>
+/// <param name="Key">The key, which must not be modified; null if FLUSHDB or SWAPDB changed the whole database.</param>
+/// <param name="Event">The keyspace event.</param>
+/// <param name="Type">The type of the key after the change; null if it was removed.</param>
 /// <param name="Origin">
-/// The sink of the request that made it, if that came from a client of this server who still waits for the answer; otherwise null.
+/// The sink of the request that made the change, if a client of this server is still waiting for its reply; otherwise null.
 /// </param>
 public readonly record struct KeyChange(int Database, byte[]? Key, KeyEvent Event, ItemType? Type, IClientReplySink? Origin = null);

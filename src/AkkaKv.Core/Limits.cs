@@ -1,170 +1,177 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// The bounds of the core, together so that they can be compared. Sizes of keys and values are settings with these as
-/// defaults and ceilings; everything here holds for bytes that peers send as well.
+/// The limits of the core, in one file so that they can be compared. Key and value sizes are settings, for which these are the defaults and
+/// ceilings. All limits also apply to data received from peers.
 /// </summary>
 public static class Limits
 {
-    /// <summary>Servers of one cluster: 3, 5 or 7; 1 for a lone server.</summary>
+    /// <summary>The maximum number of servers in a cluster. Supported sizes are 1, 3, 5 and 7.</summary>
     public const int ReplicasMax = 7;
 
-    /// <summary>Databases that a client can choose from.</summary>
+    /// <summary>The number of databases that a client can select.</summary>
     public const int DatabasesMax = 16;
 
-    /// <summary>Longest key, in bytes, unless the settings say less.</summary>
+    /// <summary>The maximum key length in bytes. The settings may lower it.</summary>
     public const int KeyBytesMax = 64 * 1024;
 
-    /// <summary>Longest value, in bytes, unless the settings say otherwise.</summary>
+    /// <summary>The default for the maximum value length, in bytes.</summary>
     public const int ValueBytesDefault = 8 * 1024 * 1024;
 
-    /// <summary>Longest value that can be configured.</summary>
+    /// <summary>The highest value length that can be configured.</summary>
     public const int ValueBytesMax = 64 * 1024 * 1024;
 
-    /// <summary>Payload to which an open entry grows from several requests. One larger request may travel alone.</summary>
+    /// <summary>The payload size up to which requests are batched into one entry. A larger request gets its own entry.</summary>
     public const int EntryBytesTarget = 1024 * 1024;
 
     /// <summary>
-    /// A request that is longer travels alone, and gives way to shorter ones: disks and network have to do with it for longer than with all
-    /// that others ask for.
+    /// A longer request gets its own entry and yields to shorter ones, because it occupies disks and network longer than all of them
+    /// together.
     /// </summary>
     public const int ShortRequestBytesMax = EntryBytesTarget / 4;
 
-    /// <summary>Bytes of entries that may be uncommitted when one with a long request begins: so others never wait for several.</summary>
+    /// <summary>
+    /// The maximum bytes of uncommitted entries when an entry with a long request starts. Other requests thus never wait behind several
+    /// long ones.
+    /// </summary>
     public const int BytesBeforeLongRequestMax = 2 * 1024 * 1024;
 
     /// <summary>
-    /// Bytes that the commands of one entry may make, in values and results, before the rest of them is left for a later entry. A few bytes
-    /// of a command can ask for megabytes: without this bound, a request of 5 KB took more memory than any server has, and took it again at
-    /// every start. So much takes a few milliseconds, and then others have their turn. Who uses it up gives way to them the next time, too.
+    /// The bytes of values and replies that the commands of one entry may produce before the rest is deferred to a later entry. This takes
+    /// a few milliseconds. A short command can produce megabytes, so without the limit a 5 KB request could exhaust the memory of every
+    /// server, again on each replay. A session that exhausts the budget yields to others with its next request.
     /// </summary>
     public const int EntryWorkBytesMax = 4 * 1024 * 1024;
 
     /// <summary>
-    /// What a look at one element counts for in that bound: it takes some 10 ns, like so many bytes of a new value. Looking at much costs
-    /// others their time, too, and is asked for with as few bytes.
+    /// The budget charge for visiting one element, which takes about 10 ns, like writing this many bytes. Visits are charged because a
+    /// short command can request many and delay other clients.
     /// </summary>
     public const int ElementWorkBytes = 32;
 
-    /// <summary>So many bytes of a string, looked at in a row, take as long as one element of a collection.</summary>
+    /// <summary>The number of sequentially scanned string bytes that cost as much as visiting one collection element.</summary>
     public const int ElementBytes = 64;
 
     /// <summary>
-    /// Elements that one command may look at: some 20 ms, or strings of 128 MiB. Whoever multiplies (many long strings, two long texts)
-    /// is refused beyond that, because the first command of an entry always runs.
+    /// The maximum number of elements that one command may visit: about 20 ms, or 128 MiB of strings. The first command of an entry always
+    /// runs, so a command whose cost multiplies (many long strings, LCS of two long texts) is rejected beyond this.
     /// </summary>
     public const int CommandElementsMax = 2 * 1024 * 1024;
 
     /// <summary>
-    /// The bound of an entry for one transaction, which cannot be cut in two; also the most bytes that it may have. Beyond that nothing of
-    /// it is executed. So much takes some 50 ms.
+    /// The work limit and the maximum size of one transaction, which cannot be split across entries. A transaction that exceeds it has no
+    /// effect. This much work takes about 50 ms.
     /// </summary>
     public const int TransactionWorkBytesMax = 32 * 1024 * 1024;
 
     /// <summary>
-    /// What an element of a collection that is written counts for in that bound: a page is copied, and the nodes above it. How much that is
-    /// differs between replicas, what it counts for must not.
+    /// The budget charge for writing one collection element, which copies a page and the nodes above it. The actual cost differs between
+    /// replicas, but the charge must not.
     /// </summary>
     public const int ElementWriteBytes = 1024;
 
-    /// <summary>Expired fields of a hash that one entry removes, some milliseconds' work.</summary>
+    /// <summary>The number of expired hash fields that one entry removes, a few milliseconds of work.</summary>
     public const int FieldsPerSweep = 1024;
 
     /// <summary>
-    /// Entries of streams that one command delivers to a consumer, or claims for him: some 50 ms. Their bytes are bounded by
+    /// The maximum number of stream entries that one command delivers or claims, about 50 ms of work. Their bytes are limited by
     /// <see cref="EntryWorkBytesMax"/>.
     /// </summary>
     public const int DeliveriesMax = 10_000;
 
-    /// <summary>Longest script: several times as long as those of large libraries, and compiled in some milliseconds.</summary>
+    /// <summary>
+    /// The maximum script length. It is several times that of large script libraries, and compiles in a few milliseconds.
+    /// </summary>
     public const int ScriptBytesMax = 256 * 1024;
 
-    /// <summary>Scripts that SCRIPT LOAD has the servers know; the same for libraries of functions.</summary>
+    /// <summary>The maximum number of scripts stored by SCRIPT LOAD, and also of function libraries.</summary>
     public const int ScriptsMax = 10_000;
 
-    /// <summary>Bytes of them.</summary>
+    /// <summary>The maximum total size of the scripts stored by SCRIPT LOAD, and also of function libraries.</summary>
     public const int ScriptsBytesMax = 32 * 1024 * 1024;
 
-    /// <summary>Scripts of EVAL that are remembered.</summary>
+    /// <summary>The maximum number of cached EVAL scripts.</summary>
     public const int RecentScriptsMax = 1000;
 
-    /// <summary>Bytes of them.</summary>
+    /// <summary>The maximum total size of the cached EVAL scripts.</summary>
     public const int RecentScriptsBytesMax = 4 * 1024 * 1024;
 
-    /// <summary>Bytes of results that are remembered of one session, unless a single one is larger.</summary>
+    /// <summary>The bytes of results that one session retains for retries, unless a single result is larger.</summary>
     public const int SessionResultBytesMax = 32 * 1024 * 1024;
 
-    /// <summary>The largest payload any entry may have: one command with the largest key and value, and room for its frame.</summary>
+    /// <summary>The maximum payload of an entry: one command with the largest key and value, plus framing.</summary>
     public const int EntryBytesMax = ValueBytesMax + KeyBytesMax + (1024 * 1024);
 
-    /// <summary>Write commands of one request: what one read from a pipelining client can bring.</summary>
+    /// <summary>The maximum number of write commands in one request, enough for one socket read from a pipelining client.</summary>
     public const int CommandsPerRequestMax = 64 * 1024;
 
     /// <summary>
-    /// Arguments of one command that changes a collection: a microsecond or two each, so that others wait for some 50 ms at most. Clients
-    /// that load more do it in several commands.
+    /// The maximum number of arguments of a command that modifies a collection. Each takes a microsecond or two, so other clients wait at
+    /// most about 50 ms. Larger loads need several commands.
     /// </summary>
     public const int CollectionArgumentsMax = 32 * 1024;
 
-    /// <summary>Elements of a list that RESTORE takes, some 50 ms' work; members and fields count for several.</summary>
+    /// <summary>
+    /// The maximum number of list elements that RESTORE accepts, about 50 ms of work. Members and fields each count as several elements.
+    /// </summary>
     public const int RestoredElementsMax = 1024 * 1024;
 
-    /// <summary>
-    /// The same for commands that write many keys, at half a microsecond for each argument or less.
-    /// </summary>
+    /// <summary>The maximum number of arguments of a command that writes many keys, at up to half a microsecond each.</summary>
     public const int KeyArgumentsMax = 128 * 1024;
 
-    /// <summary>Arguments of one command, the most that clients may send: memory is taken for the place of each.</summary>
+    /// <summary>The maximum number of arguments of any command. It bounds the memory for the argument offsets.</summary>
     public const int ArgumentsMax = 1024 * 1024;
 
-    /// <summary>Bytes of entries that one message carries, unless a single entry is larger.</summary>
+    /// <summary>The bytes of entries in one message, unless a single entry is larger.</summary>
     public const int MessageBytesTarget = 1024 * 1024;
 
-    /// <summary>Bytes of one piece of a snapshot on its way to another replica: small, so that heartbeats get between.</summary>
+    /// <summary>The size of a snapshot chunk sent to another replica. It is small so that heartbeats are not delayed.</summary>
     public const int SnapshotChunkBytes = 64 * 1024;
 
-    /// <summary>Pieces of a snapshot that may be under way before one is acknowledged: 1 MiB.</summary>
+    /// <summary>The maximum number of unacknowledged snapshot chunks, 1 MiB in total.</summary>
     public const int SnapshotChunksInFlightMax = 16;
 
     /// <summary>
-    /// Bytes of entries under way to one replica before one is acknowledged; a larger message travels alone. More would keep
-    /// heartbeats, which share the way, waiting for longer than a lease lasts.
+    /// The maximum bytes of unacknowledged entries in flight to one replica; a larger message is sent alone. More would delay heartbeats,
+    /// which share the connection, beyond the lease duration.
     /// </summary>
     public const int EntryBytesInFlightMax = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Bytes of requests under way to the leader from one server before one is answered; a larger request travels alone. The rest
-    /// waits where it arrived.
+    /// The maximum bytes of unanswered requests in flight from one server to the leader; a larger request is sent alone. Further requests
+    /// wait on the forwarding server.
     /// </summary>
     public const int ForwardedBytesInFlightMax = 4 * 1024 * 1024;
 
     /// <summary>
-    /// The least that network and disk are taken to carry, in bytes a second: for so much longer is an answer waited for before
-    /// something large is sent again.
+    /// The lowest assumed throughput of network and disk, in bytes per second. The retransmission timeout of a large message is extended
+    /// accordingly.
     /// </summary>
     public const int SlowestBytesPerSecond = 16 * 1024 * 1024;
 
-    /// <summary>Recent entries that stay in memory for followers that are a little behind; older ones are read from disk.</summary>
+    /// <summary>The bytes of recent entries kept in memory for lagging followers. Older entries are read from disk.</summary>
     public const int LogTailBytes = 32 * 1024 * 1024;
 
-    /// <summary>Bytes of client requests waiting in one server before it answers Busy, unless a single one is larger.</summary>
+    /// <summary>The bytes of queued client requests at which a server replies Busy, unless a single request is larger.</summary>
     public const int PendingRequestBytesMax = 64 * 1024 * 1024;
 
-    /// <summary>So much more for short ones, or whoever writes long values could have all others refused.</summary>
+    /// <summary>
+    /// Additional queue capacity for short requests, so that clients with large values cannot cause all others to be rejected.
+    /// </summary>
     public const int ShortRequestsReserveBytes = 8 * 1024 * 1024;
 
-    /// <summary>Client requests waiting in one server before it answers Busy: several for each of 10,000 clients.</summary>
+    /// <summary>The number of queued client requests at which a server replies Busy: several for each of 10,000 clients.</summary>
     public const int PendingRequestsMax = 64 * 1024;
 
-    /// <summary>Reads waiting in one server before it answers Busy.</summary>
+    /// <summary>The number of queued reads at which a server replies Busy.</summary>
     public const int PendingReadsMax = 64 * 1024;
 
-    /// <summary>Bytes of forwarded requests a leader holds that are not in an entry yet, before it refuses more.</summary>
+    /// <summary>The bytes of forwarded requests, not yet in an entry, at which a leader rejects more.</summary>
     public const int LeaderQueueBytesMax = 128 * 1024 * 1024;
 
     /// <summary>
-    /// Expired keys that one round proposes to remove, if they fit in <see cref="EntryBytesTarget"/>: a millisecond or two of work. Nobody
-    /// waits for it but the memory that they take.
+    /// The number of expired keys that one round proposes to remove, if they fit in <see cref="EntryBytesTarget"/>. This takes a
+    /// millisecond or two. A backlog only delays freeing memory, because expired keys are already invisible.
     /// </summary>
     public const int ExpiriesPerRound = 4096;
 }

@@ -1,11 +1,11 @@
 namespace AkkaKv.Core;
 
-/// <summary>Place of an entry in the log: dense, from 1. <see cref="Zero"/> is the place before the first entry.</summary>
+/// <summary>The index of a log entry. Indexes are consecutive from 1, and <see cref="Zero"/> precedes the first entry.</summary>
 public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     public static LogIndex Zero => default;
 
-    /// <summary>After every entry: a bound that is never reached.</summary>
+    /// <summary>An upper bound that no entry reaches.</summary>
     public static LogIndex End => new(long.MaxValue);
 
     public LogIndex Next => new(Value + 1);
@@ -20,7 +20,7 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 
     public static LogIndex operator +(LogIndex index, long distance) => new(index.Value + distance);
 
-    /// <summary>How many entries lie between two places.</summary>
+    /// <summary>Returns the distance between two indexes.</summary>
     public static long operator -(LogIndex left, LogIndex right) => left.Value - right.Value;
 
     public static bool operator <(LogIndex left, LogIndex right) => left.Value < right.Value;

@@ -1,14 +1,14 @@
 namespace AkkaKv.Core;
 
-/// <summary>Names one entry for ever: no two leaders share an epoch, and one leader never reuses an index.</summary>
+/// <summary>Identifies one entry uniquely: no two leaders share an epoch, and a leader never reuses an index.</summary>
 public readonly record struct LogPosition(Epoch Epoch, LogIndex Index)
 {
-    /// <summary>The place before the first entry; every log agrees on it.</summary>
+    /// <summary>The position before the first entry, on which all logs agree.</summary>
     public static LogPosition Start => default;
 
     /// <summary>
-    /// The order in which a log is more up to date: a later epoch of its last entry wins, then a longer log. Comparing what
-    /// the logs promised, or their lengths alone, loses committed entries (hole H4).
+    /// Returns true if a log ending here is at least as up to date as one ending at <paramref name="other"/>, as in Raft: the later epoch
+    /// wins, then the higher index. Comparing promises, or lengths alone, would lose committed entries (hazard H4).
     /// </summary>
     public bool IsAtLeast(LogPosition other) =>
         other.Epoch < Epoch || (Epoch == other.Epoch && other.Index <= Index);

@@ -1,8 +1,8 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// The log for hundreds of followers at once: who is up to date asks for the same few entries as all others, and they are read and verified
-/// once. Callable from any thread.
+/// Caches the newest log entries for change stream readers. Readers that are up to date all request the same few entries, which are thus
+/// read and verified only once. May be called from any thread.
 /// </summary>
 /// <param name="view">The server's replica.</param>
 public sealed class RecentLog(IReplicaView view) : ILogView
@@ -21,7 +21,7 @@ public sealed class RecentLog(IReplicaView view) : ILogView
             if (TryFind(from) is { } found) return found;
             var entries = view.Log.Read(from, bytesMax);
 
-            // If the last one is what was applied, so are those before it. Others may be undone, and must not be remembered.
+            // If the last entry was applied, so were those before it. Unapplied entries may be truncated and must not be cached.
             if (entries is [.., var end] && view.State.Outcomes.TryFind(end.Position, out _) && end.Index <= view.State.AppliedIndex)
                 _newest = entries;
             return entries;

@@ -1,8 +1,8 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// Names one copy of the data: the place of its server in the configured list, from 0. Slots are static; the disk behind a
-/// slot is named by its <see cref="StoreId"/>.
+/// Identifies a replica by its slot, the zero-based position of its server in the configured list. Slots are static; the disk behind a slot
+/// is identified by its <see cref="StoreId"/>.
 /// </summary>
 public readonly record struct ReplicaId(byte Slot) : IComparable<ReplicaId>
 {
@@ -16,6 +16,5 @@ public readonly record struct ReplicaId(byte Slot) : IComparable<ReplicaId>
 
     public static bool operator >=(ReplicaId left, ReplicaId right) => left.Slot >= right.Slot;
 
-    /// <summary>The slot's number, as logs show it.</summary>
     public override string ToString() => $"r{Slot}";
 }

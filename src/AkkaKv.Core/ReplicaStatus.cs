@@ -6,30 +6,32 @@ namespace AkkaKv.Core;
 /// <summary>Whether a replica's store may vote (rule R12).</summary>
 public enum StoreMode : byte
 {
-    /// <summary>New, or lost: no promises, no acknowledgements, no lease, cannot lead until it was seeded.</summary>
+    /// <summary>
+    /// The store is uninitialized, because it is new or was lost. It cannot promise, acknowledge, hold a lease or lead until it is seeded.
+    /// </summary>
     Blank = 1,
 
-    /// <summary>Its promises and entries count.</summary>
+    /// <summary>The promises and entries of the store count towards majorities.</summary>
     Voter,
 }
 
-/// <summary>What a replica is to its current epoch.</summary>
+/// <summary>The role of a replica in its current epoch.</summary>
 public enum ReplicaRole : byte
 {
-    /// <summary>No leader was heard from lately.</summary>
+    /// <summary>The replica has had no recent contact with a leader.</summary>
     Searching = 1,
 
-    /// <summary>Another server leads.</summary>
+    /// <summary>Another server is the leader.</summary>
     Follower,
 
     /// <summary>The leader of the epoch runs on this server.</summary>
     Leader,
 }
 
-/// <summary>One moment of a replica, for INFO, HTTP and metrics. Nothing is decided by it.</summary>
+/// <summary>The status of a replica at one instant, for INFO, HTTP and metrics. No protocol decision depends on it.</summary>
 public sealed record ReplicaStatus
 {
-    /// <summary>When it was so.</summary>
+    /// <summary>The instant at which the status was taken.</summary>
     internal Instant AsOf { get; init; }
 
     public required ReplicaId Id { get; init; }
@@ -42,26 +44,26 @@ public sealed record ReplicaStatus
 
     public required Epoch Epoch { get; init; }
 
-    /// <summary>When this server promised that epoch, or started in it: Unix microseconds of the cluster's time.</summary>
+    /// <summary>The cluster time, in Unix microseconds, at which this server promised the epoch or started in it.</summary>
     public long EpochSince { get; init; }
 
-    /// <summary>The replica beside the leader; null while none was heard from.</summary>
+    /// <summary>The replica on the leader's server; null while no leader is known.</summary>
     public required ReplicaId? Leader { get; init; }
 
-    /// <summary>Everything up to here is committed and applied.</summary>
+    /// <summary>The index up to which the log is committed and applied.</summary>
     public required LogIndex Commit { get; init; }
 
     public required LogPosition Last { get; init; }
 
-    /// <summary>Where the newest snapshot stands; older entries may be gone.</summary>
+    /// <summary>The index of the newest snapshot. Older entries may have been compacted.</summary>
     public required LogIndex Snapshot { get; init; }
 
-    /// <summary>This server may answer reads by itself now.</summary>
+    /// <summary>True if this server holds a read lease and may serve reads locally.</summary>
     public required bool LeaseValid { get; init; }
 
     /// <summary>
-    /// Reads and writes are served: a leader whom a majority follows and who commits was heard from lately, and this replica has caught up
-    /// with it.
+    /// True if reads and writes are served: the replica is in recent contact with a leader that has a majority and commits, and has caught
+    /// up with it.
     /// </summary>
     public required bool Ready { get; init; }
 
@@ -74,37 +76,35 @@ public sealed record ReplicaStatus
     /// <summary>The servers' checksums differ and none has a majority, so it is unknown which state is correct.</summary>
     public bool IsChecksumDisputed { get; init; }
 
-    /// <summary>What this server's disk has room for.</summary>
+    /// <summary>The level of free space on this server's disk.</summary>
     public required DiskSpace Room { get; init; }
 
-    /// <summary>
-    /// Too few servers have room for more data, and commands that need memory (<c>CommandFlags.DenyOutOfMemory</c>) are refused everywhere.
-    /// </summary>
+    /// <summary>True if too few servers have disk space for more data, so that all servers reject commands that add data.</summary>
     public required bool RefusesGrowth { get; init; }
 
     public required int PendingRequests { get; init; }
 
     public required int ParkedReads { get; init; }
 
-    /// <summary>What the data takes in memory, and may take.</summary>
+    /// <summary>The memory that the data uses, and its limit.</summary>
     public MemoryStatus Memory { get; init; }
 
-    /// <summary>Commands that need memory are refused, because the data takes what it may (rule R23).</summary>
+    /// <summary>True if commands that need memory are rejected because the memory limit is reached (rule R23).</summary>
     public bool IsOutOfMemory { get; init; }
 
-    /// <summary>The most that it took in this run of the server.</summary>
+    /// <summary>The peak memory of the data since the server started, in bytes.</summary>
     public long MemoryPeak { get; init; }
 
-    /// <summary>What goes when it takes more.</summary>
+    /// <summary>The policy that selects keys to evict at the memory limit.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }
 
-    /// <summary>What the leader last said of every replica, in the order of slots; empty while none was heard from.</summary>
+    /// <summary>The leader's last report on every replica, in slot order; empty while no leader is known.</summary>
     public required ImmutableArray<PeerStatus> Peers { get; init; }
 }
 
-/// <summary>What the leader knows of one replica.</summary>
+/// <summary>The leader's view of one replica.</summary>
 /// <param name="Id">The replica.</param>
-/// <param name="Match">Its disk agrees with the leader's log up to here.</param>
-/// <param name="LeaseGranted">It holds, or may hold, a read lease.</param>
-/// <param name="Reachable">It answered a heartbeat not longer ago than a lease lasts.</param>
+/// <param name="Match">The index up to which the replica's disk matches the leader's log.</param>
+/// <param name="LeaseGranted">True if the replica may hold a read lease.</param>
+/// <param name="Reachable">True if the replica acknowledged a heartbeat within the lease duration.</param>
 public readonly record struct PeerStatus(ReplicaId Id, LogIndex Match, bool LeaseGranted, bool Reachable);

@@ -1,8 +1,8 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// The data may hold what only newer software understands (rule R22). Nothing is damaged: the host ends the process, and the server starts
-/// again with the version that it had, or a later one.
+/// The data has a feature level that only a newer version supports (rule R22). Nothing is damaged. The host ends the process, and the
+/// server must be started with a version that supports the level.
 /// </summary>
 public sealed class SoftwareTooOldException : Exception
 {
@@ -21,7 +21,7 @@ public sealed class SoftwareTooOldException : Exception
     }
 
     /// <param name="needed">The feature level of the data.</param>
-    /// <param name="supported">That of the software.</param>
+    /// <param name="supported">The highest level that this build supports.</param>
     public SoftwareTooOldException(int needed, int supported)
         : this($"This version of the software is too old for the data of this cluster, which has feature level {needed}: it knows only "
             + $"{supported}. Nothing is damaged: start the server with the version that the others have")

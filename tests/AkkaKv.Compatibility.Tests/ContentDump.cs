@@ -95,7 +95,7 @@ internal static class ContentDump
         var request = new OwnedRequest(command[0], RespClient.Encode(command[1..]));
         using var reply = new ReplyWriter();
         var operation = OperationTable.Named(command[0] == "XINFO" ? "xinfo|stream" : command[0].ToLowerInvariant());
-        operation.Read(request.Arguments, item, reply, new ReadEnvironment(int.MaxValue, state.Stamp));
+        operation.Read(request.Arguments, item, reply, new ReadEnvironment(int.MaxValue, state.Timestamp));
         new ReplyReader().Read(reply.Written.Span, out var value, out _);
         return value!;
     }

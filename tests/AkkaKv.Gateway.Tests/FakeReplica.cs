@@ -258,7 +258,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             var index = new LogIndex(_replica.State.AppliedIndex.Value + 1);
             var entry = new Entry(
                 new LogPosition(new Epoch(1, 0, 1), index),
-                Math.Max(_replica.State.Stamp, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()),
+                Math.Max(_replica.State.Timestamp, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()),
                 EntryKind.Requests,
                 payload.WrittenMemory);
             lock (_replica.Entries)

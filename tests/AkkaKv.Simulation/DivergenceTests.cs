@@ -104,7 +104,7 @@ public sealed class DivergenceTests
         Diverge(stage, Leader);
         var state = stage.Servers[Leader].Replica!.State;
         var store = MutantCatalog.DatabasesOf(state).First;
-        store.Write(store.LookupForWrite("expired"u8, state.Stamp), "wrong"u8, null, state.AppliedIndex, state.Stamp + 1);
+        store.Write(store.LookupForWrite("expired"u8, state.Timestamp), "wrong"u8, null, state.AppliedIndex, state.Timestamp + 1);
         var visible = stage.Cluster.Checks.Visible;
 
         stage.RunUntil(() => stage.Servers[Leader].Leader is null, "the leader steps down", millisecondsMax: 10_000);

@@ -48,7 +48,7 @@ internal sealed class HeapCare(IHeap heap, IClock clock)
     /// <summary>Does one bounded step of work if one is due. Call it between log entries; it needs no timer of its own.</summary>
     public void Step(KeyValueState state)
     {
-        if (clock.Now < _next || state.IsHollow)
+        if (clock.Now < _next || state.IsMetadataOnly)
             return;
 
         if (_place == 0)
@@ -97,7 +97,7 @@ internal sealed class HeapCare(IHeap heap, IClock clock)
 
     private void Move(KeyValueState state)
     {
-        _place = state.Move(_place, ItemsAtOnce, _upTo);
+        _place = state.Relocate(_place, ItemsAtOnce, _upTo);
         if (_place > 0)
             return;
         _collectionsLeft = CollectionsToGiveBack;

@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.Access;
 
-/// <summary>The categories of commands, in Redis's words and order. Most follow from what a command declares.</summary>
+/// <summary>The ACL categories of commands, with Redis's names and order. Most are derived from the specification of a command.</summary>
 [Flags]
 public enum Categories
 {

@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Access;
 
-/// <summary>One rule about commands: <c>+get</c>, <c>-@write</c>, <c>+config|get</c>, <c>+select|0</c>.</summary>
+/// <summary>One ACL command rule, such as <c>+get</c>, <c>-@write</c>, <c>+config|get</c> or <c>+select|0</c>.</summary>
 public sealed class CommandRule
 {
     private readonly Categories _categories;
@@ -18,23 +18,23 @@ public sealed class CommandRule
         else Command = Name;
     }
 
-    /// <summary>Allows all of them, or none.</summary>
+    /// <summary>Returns the rule <c>+@all</c> or <c>-@all</c>.</summary>
     public static CommandRule ForAll(bool isAllowed) => new(isAllowed ? "+@all" : "-@all", Categories.All);
 
-    /// <summary>In lower case.</summary>
+    /// <summary>The rule in lower case.</summary>
     public string Text { get; }
 
     public bool IsAllowed => Text[0] == '+';
 
     public bool AppliesToAll => _categories == Categories.All;
 
-    /// <summary>What it is about: a command, a subcommand behind a bar, or a category.</summary>
+    /// <summary>The subject of the rule: a command, a command with a subcommand or first argument, or a category.</summary>
     public string Name { get; }
 
-    /// <summary>The same without what stands behind the bar.</summary>
+    /// <summary>The <see cref="Name"/> without the subcommand or first argument.</summary>
     public string Command { get; }
 
-    /// <summary>Null for what is no rule. Whether there is such a command, others know.</summary>
+    /// <summary>Parses a rule. Returns null if it is malformed. It does not check that the command exists.</summary>
     public static CommandRule? Parse(string text)
     {
         text = text.ToLowerInvariant();
@@ -44,11 +44,11 @@ public sealed class CommandRule
             && categories != Categories.None ? new(text, categories) : null;
     }
 
-    /// <summary>True when a later rule of this name says all that this one says.</summary>
+    /// <summary>Returns true if a later rule overrides this one completely.</summary>
     public bool IsReplacedBy(CommandRule later) =>
         later.AppliesToAll || Name == later.Name || (_argument is not null && Command == later.Name);
 
-    /// <summary>True for a request that it is about.</summary>
+    /// <summary>Returns true if the rule applies to a request.</summary>
     public bool Matches(CommandSpec command, RequestArguments arguments)
     {
         if (_categories != Categories.None) return (command.Categories & _categories) != 0;

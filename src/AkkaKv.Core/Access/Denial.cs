@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.Access;
 
-/// <summary>What a user has no right to. The later ones say more: the others were allowed.</summary>
+/// <summary>The kind of permission that is missing. A higher value is more specific, because the earlier checks passed.</summary>
 public enum DenialKind : byte
 {
     Command,
@@ -9,12 +9,12 @@ public enum DenialKind : byte
     Channel,
 }
 
-/// <summary>Why a user may not do something.</summary>
-/// <param name="Kind">What the rights are missing for.</param>
-/// <param name="Name">That of the command, the key or the channel.</param>
+/// <summary>The reason why a request is not authorized.</summary>
+/// <param name="Kind">The kind of permission that is missing.</param>
+/// <param name="Name">The name of the command, key or channel.</param>
 public sealed record Denial(DenialKind Kind, string Name)
 {
-    /// <summary>What ACL LOG says of it.</summary>
+    /// <summary>The reason as ACL LOG reports it.</summary>
     public string Reason => Kind switch
     {
         DenialKind.Command => "command",
@@ -22,7 +22,7 @@ public sealed record Denial(DenialKind Kind, string Name)
         _ => "key",
     };
 
-    /// <summary>The error for the client: who has no right to a key is not told which one it was.</summary>
+    /// <summary>Returns the error for the client. It does not reveal which key or channel was denied.</summary>
     public string ToError(string user) => Kind switch
     {
         DenialKind.Command => $"NOPERM User {user} has no permissions to run the '{Name}' command",
@@ -31,7 +31,7 @@ public sealed record Denial(DenialKind Kind, string Name)
         _ => "NOPERM No permissions to access a channel",
     };
 
-    /// <summary>The same for who asks about others.</summary>
+    /// <summary>Returns a description that names the key or channel, as ACL DRYRUN reports it.</summary>
     public string ToText(string user) => Kind switch
     {
         DenialKind.Command => $"User {user} has no permissions to run the '{Name}' command",

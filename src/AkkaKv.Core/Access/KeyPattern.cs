@@ -1,9 +1,9 @@
 namespace AkkaKv.Core.Access;
 
-/// <summary>Keys, and what may be done with them: <c>~orders:*</c>, <c>%R~orders:*</c>.</summary>
+/// <summary>An ACL key pattern with its permissions, such as <c>~orders:*</c> or <c>%R~orders:*</c>.</summary>
 public sealed record KeyPattern(NamePattern Pattern, KeyPermissions Permissions)
 {
-    /// <summary>Null for what is no pattern.</summary>
+    /// <summary>Parses a key rule. Returns null if it is malformed.</summary>
     public static KeyPattern? Parse(string text)
     {
         var (permissions, tilde) = (KeyPermissions.None, text.IndexOf('~', StringComparison.Ordinal));

@@ -1,28 +1,30 @@
 namespace AkkaKv.Core.Access;
 
-/// <summary>What a command does with a key, or a user may do.</summary>
+/// <summary>The access to a key that a command needs or that a user is granted.</summary>
 [Flags]
 public enum KeyPermissions : byte
 {
-    /// <summary>It learns no more than whether the key exists, of what type it is and how much it holds.</summary>
+    /// <summary>Access to metadata only: the existence, type and size of the key.</summary>
     None = 0,
     Read = 1,
     Write = 2,
     Both = Read | Write,
 }
 
-/// <summary>Which of its keys a command writes, where that is not the same for all.</summary>
+/// <summary>Describes which keys a command writes and which it reads.</summary>
 public enum KeyRoles : byte
 {
-    /// <summary>The same for all; a target that does not stand with them is written, and they are only read then.</summary>
+    /// <summary>
+    /// All keys need the same access. If there is a separate destination key, it is written and the others are only read.
+    /// </summary>
     Uniform,
 
-    /// <summary>It makes the first one of the others.</summary>
+    /// <summary>The first key is computed from the others.</summary>
     IntoFirst,
 
-    /// <summary>It copies the first one to the last.</summary>
+    /// <summary>The first key is copied to the last.</summary>
     IntoLast,
 
-    /// <summary>It moves the first one, or a part of it, to the last.</summary>
+    /// <summary>The first key, or a part of it, is moved to the last.</summary>
     MovesToLast,
 }

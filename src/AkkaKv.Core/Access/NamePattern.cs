@@ -3,21 +3,21 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Access;
 
-/// <summary>A pattern for names of keys or channels, in Redis's way. Most are <c>*</c> behind some letters: that is quick.</summary>
+/// <summary>A Redis glob pattern for keys or channels. The common case, a literal prefix followed by <c>*</c>, has a fast path.</summary>
 public sealed class NamePattern
 {
-    /// <summary>What a look at one more pattern counts for, beside the bytes that are compared.</summary>
+    /// <summary>The steps charged for trying a pattern, in addition to the bytes compared.</summary>
     private const int StepsPerPattern = 8;
 
     private readonly byte[] _bytes;
 
-    /// <summary>What all names that fit begin with.</summary>
+    /// <summary>The literal prefix of all matching names.</summary>
     private readonly byte[] _prefix;
 
-    /// <summary>And all that begin with it do.</summary>
+    /// <summary>True if every name with the prefix matches.</summary>
     private readonly bool _isPrefix;
 
-    /// <param name="text">As Latin-1.</param>
+    /// <param name="text">The pattern, one Latin-1 character per byte.</param>
     public NamePattern(string text)
     {
         Text = text;
@@ -35,8 +35,9 @@ public sealed class NamePattern
 
     public bool Is(ReadOnlySpan<byte> pattern) => pattern.SequenceEqual(_bytes);
 
-    /// <param name="name">Of a key or a channel.</param>
-    /// <param name="steps">How much may still be compared; less afterwards. When it is used up, nothing fits.</param>
+    /// <summary>Returns true if a name matches.</summary>
+    /// <param name="name">The key or channel.</param>
+    /// <param name="steps">The remaining step budget, which the match reduces. Nothing matches once it is exhausted.</param>
     public bool Matches(ReadOnlySpan<byte> name, ref int steps)
     {
         steps -= StepsPerPattern;
@@ -44,6 +45,6 @@ public sealed class NamePattern
         return _isPrefix || GlobPattern.Match(_bytes, name, ref steps) == GlobMatch.Yes;
     }
 
-    /// <summary>True when all names fit that begin so.</summary>
+    /// <summary>Returns true if every name with this prefix matches.</summary>
     public bool Covers(ReadOnlySpan<byte> prefix) => _isPrefix && prefix.StartsWith(_prefix);
 }

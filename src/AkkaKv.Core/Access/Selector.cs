@@ -6,29 +6,29 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Access;
 
 /// <summary>
-/// Rights that are used together: commands, the keys for them, and channels. Immutable. Every user has one such set, and may have more,
-/// each of which allows what it allows whatever the others say.
+/// An immutable ACL selector: command rules, key patterns and channel patterns that apply together. A user has a root selector and may have
+/// more. A request is allowed if any one selector allows it.
 /// </summary>
 public sealed record Selector
 {
-    /// <summary>Longest pattern.</summary>
+    /// <summary>The maximum length of a pattern.</summary>
     public const int PatternBytesMax = Glob.PatternBytesMax;
 
-    /// <summary>Of each kind.</summary>
+    /// <summary>The maximum number of command rules, of key patterns and of channel patterns.</summary>
     private const int RulesMax = 1024;
 
     /// <summary>
-    /// Comparisons of bytes for one request, some ten milliseconds: what needs more is refused, so that long keys and devious patterns keep
-    /// nobody waiting.
+    /// The limit on byte comparisons for one request, about ten milliseconds. A request that needs more is denied, so that long keys and
+    /// pathological patterns cannot delay other clients.
     /// </summary>
     private const int StepsMax = 4_000_000;
 
     private const string TooMany = "Too many rules for one user";
 
-    /// <summary>Allows nothing.</summary>
+    /// <summary>The selector that allows nothing.</summary>
     public static readonly Selector None = new();
 
-    /// <summary>Allows everything.</summary>
+    /// <summary>The selector that allows everything.</summary>
     public static readonly Selector All = new()
     {
         Commands = [CommandRule.ForAll(isAllowed: true)],
@@ -36,14 +36,14 @@ public sealed record Selector
         Channels = [NamePattern.All],
     };
 
-    /// <summary>The last one that fits decides.</summary>
+    /// <summary>The command rules. The last matching rule decides.</summary>
     public ImmutableArray<CommandRule> Commands { get; private init; } = [CommandRule.ForAll(isAllowed: false)];
 
     public ImmutableArray<KeyPattern> Keys { get; private init; } = [];
 
     public ImmutableArray<NamePattern> Channels { get; private init; } = [];
 
-    /// <summary>There is nothing that it does not allow.</summary>
+    /// <summary>True if the selector allows all commands, keys and channels.</summary>
     public bool AllowsAll => Commands is [{ IsAllowed: true }] && AllowsAllKeys(KeyPermissions.Both) && AllowsAllChannels;
 
     private bool AllowsAllChannels => Channels is [{ IsAll: true }];
@@ -61,7 +61,9 @@ public sealed record Selector
         return false;
     }
 
-    /// <summary>Adds a rule. Null if it is none; otherwise why it cannot be added, "" for no reason.</summary>
+    /// <summary>
+    /// Adds a rule. Returns an empty string on success, null for a syntax error, and otherwise the reason for the failure.
+    /// </summary>
     public string? TryAdd(string rule, out Selector changed)
     {
         changed = this;
@@ -85,7 +87,7 @@ public sealed record Selector
         };
     }
 
-    /// <summary>Null when the request is allowed.</summary>
+    /// <summary>Returns null if the request is allowed; otherwise the reason for the denial.</summary>
     public Denial? Authorize(CommandSpec command, RequestArguments arguments)
     {
         if (command.ImpliedCommand(arguments) is { } implied && Authorize(implied, arguments) is { } denial) return denial;
@@ -101,7 +103,9 @@ public sealed record Selector
         return AuthorizeKeys(command, arguments) ?? AuthorizeChannels(command, arguments);
     }
 
-    /// <summary>True for a channel that may be listened to, or spoken in. A pattern must be one of those of the rules.</summary>
+    /// <summary>
+    /// Returns true if a channel may be subscribed or published to. A subscription pattern must equal one of the allowed patterns.
+    /// </summary>
     public bool AllowsChannel(ReadOnlySpan<byte> name, bool isPattern)
     {
         if (AllowsAllChannels) return true;
@@ -109,7 +113,7 @@ public sealed record Selector
         return AllowsChannel(name, isPattern, ref steps);
     }
 
-    /// <summary>True when all keys that begin so may be read.</summary>
+    /// <summary>Returns true if all keys with this prefix may be read.</summary>
     public bool AllowsPrefix(ReadOnlySpan<byte> prefix)
     {
         foreach (var pattern in Keys)

@@ -7,28 +7,30 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Access;
 
 /// <summary>
-/// Who a client says it is, how it proves that, and what it may do then. Immutable: what is changed is another user. The rules are those
-/// of Redis's ACL SETUSER, but no password is ever kept: <c>#</c> and its hash (SHA-256, in hexadecimal digits) stand for it.
+/// An immutable ACL user with its passwords and permissions. The rules are those of Redis's ACL SETUSER. Passwords are stored only as
+/// SHA-256 hashes, written as <c>#</c> and hexadecimal digits.
 /// </summary>
 public sealed record User(string Name)
 {
-    /// <summary>Who a client is before it says anything.</summary>
+    /// <summary>The user of a client that has not authenticated.</summary>
     public const string DefaultName = "default";
 
     private const int HashDigits = 64;
     private const int SelectorsMax = 32;
     private const int PasswordsMax = 32;
 
-    /// <summary>Nobody can log in as a user who is not; who has, stays.</summary>
+    /// <summary>
+    /// True if clients may authenticate as this user. Disabling a user does not affect clients that are already authenticated.
+    /// </summary>
     public bool IsEnabled { get; private init; }
 
-    /// <summary>Any password will do.</summary>
+    /// <summary>True if any password is accepted.</summary>
     public bool NeedsNoPassword { get; private init; }
 
-    /// <summary>Hashes.</summary>
+    /// <summary>The password hashes.</summary>
     public ImmutableArray<string> Passwords { get; private init; } = [];
 
-    /// <summary>The first one is that of the user itself.</summary>
+    /// <summary>The selectors, starting with the root selector.</summary>
     public ImmutableArray<Selector> Selectors
     {
         get;
@@ -36,19 +38,19 @@ public sealed record User(string Name)
             (value, value.Any(static selector => selector.AllowsAll), value.Sum(static selector => selector.Keys.Length));
     } = [Selector.None];
 
-    /// <summary>How many of them a key may have to be held against.</summary>
+    /// <summary>The number of key patterns in all selectors, which bounds the work of checking one key.</summary>
     public int KeyPatternCount { get; private init; }
 
-    /// <summary>Nothing need be checked.</summary>
+    /// <summary>True if the user may do everything, so that authorization can be skipped.</summary>
     public bool IsUnrestricted { get; private init; }
 
-    /// <summary>A client need not say who it is.</summary>
+    /// <summary>True if a client can act as this user without authenticating.</summary>
     public bool IsOpen => IsEnabled && NeedsNoPassword;
 
-    /// <summary>Hash of a password, as it is kept.</summary>
+    /// <summary>Returns the stored form of a password.</summary>
     public static string HashOf(ReadOnlySpan<byte> password) => Convert.ToHexStringLower(SHA256.HashData(password));
 
-    /// <summary>The rule in the form in which it may be kept and shown: without the password that may be in it.</summary>
+    /// <summary>Returns the rule with any clear-text password replaced by its hash, so that it may be stored and shown.</summary>
     public static string WithoutPassword(string rule) => rule switch
     {
         ['>', ..] => "#" + HashOf(Encoding.Latin1.GetBytes(rule[1..])),
@@ -56,7 +58,7 @@ public sealed record User(string Name)
         _ => rule,
     };
 
-    /// <summary>Takes the same time for all wrong ones.</summary>
+    /// <summary>Returns true if the password is correct and the user is enabled. The hashes are compared in constant time.</summary>
     public bool IsPassword(ReadOnlySpan<byte> password)
     {
         var hash = Encoding.Latin1.GetBytes(HashOf(password));
@@ -65,9 +67,12 @@ public sealed record User(string Name)
         return isMatch && IsEnabled;
     }
 
-    /// <summary>Null when the request is allowed. Every command of a client is looked at before anything else is done about it.</summary>
-    /// <param name="command">What it is.</param>
-    /// <param name="arguments">The arguments; the name does not matter.</param>
+    /// <summary>
+    /// Returns null if the request is allowed; otherwise the most specific denial. Every client command is authorized before any other
+    /// processing.
+    /// </summary>
+    /// <param name="command">The command.</param>
+    /// <param name="arguments">The arguments. The command name among them is ignored.</param>
     public Denial? Authorize(CommandSpec command, RequestArguments arguments)
     {
         if (IsUnrestricted) return null;
@@ -81,7 +86,7 @@ public sealed record User(string Name)
         return denial;
     }
 
-    /// <summary>Whether the user may listen to a channel, or to a pattern for channels.</summary>
+    /// <summary>Returns true if the user may subscribe to a channel or channel pattern.</summary>
     public bool MaySubscribe(ReadOnlySpan<byte> channel, bool isPattern)
     {
         foreach (var selector in Selectors)
@@ -89,7 +94,7 @@ public sealed record User(string Name)
         return false;
     }
 
-    /// <summary>Whether the user may read all keys that begin so.</summary>
+    /// <summary>Returns true if the user may read all keys with this prefix.</summary>
     public bool MayReadAll(ReadOnlySpan<byte> prefix)
     {
         foreach (var selector in Selectors)
@@ -97,9 +102,9 @@ public sealed record User(string Name)
         return false;
     }
 
-    /// <summary>The same user with other rights and passwords.</summary>
-    /// <param name="rules">Those of ACL SETUSER, one after another.</param>
-    /// <param name="changed">This one, if the result says what is wrong: all rules hold, or none.</param>
+    /// <summary>Applies ACL SETUSER rules, all or none. Returns an error message, or null on success.</summary>
+    /// <param name="rules">The rules, in order.</param>
+    /// <param name="changed">The modified user; this user after an error.</param>
     public string? Change(IEnumerable<string> rules, out User changed)
     {
         (changed, var user) = (this, this);
@@ -113,7 +118,7 @@ public sealed record User(string Name)
         return null;
     }
 
-    /// <summary>The line of ACL LIST, from which <see cref="UserList.Read"/> makes the same user.</summary>
+    /// <summary>Returns the user's line of ACL LIST, which <see cref="UserList.Read"/> parses back to an equal user.</summary>
     public override string ToString()
     {
         var line = new StringBuilder("user ").Append(Name).Append(IsEnabled ? " on" : " off").Append(NeedsNoPassword ? " nopass" : "");
@@ -131,7 +136,9 @@ public sealed record User(string Name)
         return line.Append(selector.CommandsText);
     }
 
-    /// <summary>Null for no rule, otherwise what is wrong with it, "" for nothing.</summary>
+    /// <summary>
+    /// Applies one rule. Returns an empty string on success, null for a syntax error, and otherwise the reason for the failure.
+    /// </summary>
     private string? Add(string rule, out User changed)
     {
         changed = this;
@@ -143,7 +150,7 @@ public sealed record User(string Name)
             case "resetpass": changed = this with { NeedsNoPassword = false, Passwords = [] }; return "";
             case "clearselectors": changed = this with { Selectors = [Selectors[0]] }; return "";
             case "reset": changed = new User(Name); return "";
-            case "sanitize-payload" or "skip-sanitize-payload": return ""; // What RESTORE gets is always looked at.
+            case "sanitize-payload" or "skip-sanitize-payload": return ""; // RESTORE payloads are always validated.
         }
 
         switch (rule)

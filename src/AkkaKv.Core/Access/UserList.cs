@@ -4,12 +4,15 @@ using System.Text;
 namespace AkkaKv.Core.Access;
 
 /// <summary>
-/// All users: part of the replicated state, so that a change holds at all servers. Immutable. As long as nobody has changed anything, the
-/// state has none, and servers go by their configuration.
+/// The immutable set of ACL users. It is part of the replicated state, so a change takes effect on all servers. Until the first change the
+/// state has no list, and each server uses its configuration.
 /// </summary>
 public sealed class UserList
 {
-    /// <summary>All lines together: so much is read in a few milliseconds, and travels with every change before the first.</summary>
+    /// <summary>
+    /// The maximum size of the list as text. This much is parsed in a few milliseconds, which matters because the first change carries the
+    /// whole configured list.
+    /// </summary>
     public const int TextBytesMax = 1024 * 1024;
 
     private readonly ImmutableSortedDictionary<string, User> _users;
@@ -17,26 +20,26 @@ public sealed class UserList
 
     private UserList(ImmutableSortedDictionary<string, User> users, int length) => (_users, _length) = (users, length);
 
-    /// <summary>Everybody may do everything.</summary>
+    /// <summary>The list with only an unrestricted default user without a password.</summary>
     public static UserList Open { get; } = new UserList(ImmutableSortedDictionary.Create<string, User>(StringComparer.Ordinal), 0)
         .With(CreateUser(User.DefaultName, "on", "nopass", "~*", "&*", "+@all"));
 
-    /// <summary>Everybody may do everything who has the password.</summary>
+    /// <summary>Returns the list with only an unrestricted default user that requires a password.</summary>
     public static UserList WithPassword(string password) =>
         Open.With(CreateUser(User.DefaultName, "on", "#" + User.HashOf(Encoding.UTF8.GetBytes(password)), "~*", "&*", "+@all"));
 
-    /// <summary>In the order of their names.</summary>
+    /// <summary>The users, ordered by name.</summary>
     public IEnumerable<User> Users => _users.Values;
 
-    /// <summary>Null for nobody.</summary>
+    /// <summary>Returns the user with a name, or null.</summary>
     public User? Find(string name) => _users.GetValueOrDefault(name);
 
     /// <summary>
-    /// The users of a text: lines as <see cref="User.ToString"/> writes them; empty ones and those that begin with # do not count.
+    /// Parses an ACL file, whose lines have the format of <see cref="User.ToString"/>. Empty lines and lines that begin with # are ignored.
     /// </summary>
-    /// <param name="text">What a file says, as Latin-1.</param>
-    /// <param name="users">The result: with the default user, who may do everything if no line is about him.</param>
-    /// <returns>What is wrong, for an operator; null for nothing.</returns>
+    /// <param name="text">The contents of the file, as Latin-1.</param>
+    /// <param name="users">The users. The default user is unrestricted unless a line defines it.</param>
+    /// <returns>An error message for the operator, or null on success.</returns>
     public static string? Read(string text, out UserList users)
     {
         users = Open;
@@ -60,8 +63,8 @@ public sealed class UserList
         return null;
     }
 
-    /// <summary>Puts rules in parentheses together that stand in several arguments.</summary>
-    /// <returns>What is wrong; null for nothing.</returns>
+    /// <summary>Joins selectors in parentheses that span several arguments.</summary>
+    /// <returns>An error message, or null on success.</returns>
     public static string? Join(ReadOnlySpan<string> arguments, out List<string> rules)
     {
         rules = [];
@@ -83,17 +86,17 @@ public sealed class UserList
         return open is null ? null : $"Unmatched parenthesis in acl selector starting at '{open.Split(' ')[0]}'.";
     }
 
-    /// <summary>The same with one user more, or another one of this name.</summary>
+    /// <summary>Returns the list with a user added or replaced.</summary>
     public UserList With(User user) => new(_users.SetItem(user.Name, user), Without(user.Name)._length + user.ToString().Length + 1);
 
-    /// <summary>The same without a user, whether there was one or not.</summary>
+    /// <summary>Returns the list without a user. An unknown name is ignored.</summary>
     public UserList Without(string name) =>
         Find(name) is { } user ? new(_users.Remove(name), _length - user.ToString().Length - 1) : this;
 
-    /// <summary>It would take too much.</summary>
+    /// <summary>True if the list exceeds <see cref="TextBytesMax"/>.</summary>
     public bool IsTooLong => _length > TextBytesMax;
 
-    /// <summary>What <see cref="Read"/> reads.</summary>
+    /// <summary>Returns the list in the format that <see cref="Read"/> parses.</summary>
     public override string ToString() => string.Concat(Users.Select(static user => user + "\n"));
 
     private static User CreateUser(string name, params string[] rules)

@@ -37,7 +37,7 @@ public sealed class ReadSet : IDisposable
         Database = database;
         _keys = operation.Keys;
         IsInline = !operation.Is(CommandFlags.Slow | CommandFlags.IteratesKeys);
-        if (operation.Is(CommandFlags.IteratesKeys)) View = state.BeginCapture(database);
+        if (operation.Is(CommandFlags.IteratesKeys)) View = state.OpenView(database);
         if (_keys.IsWholeStore || _keys.IsIncomplete || operation.Is(CommandFlags.Composed))
         {
             State = state;

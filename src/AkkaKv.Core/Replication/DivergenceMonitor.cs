@@ -20,7 +20,7 @@ internal sealed class DivergenceMonitor(ReplicationSettings settings, Ready read
     public bool IsDisputed { get; private set; }
 
     /// <summary>Starts over with a state that was recovered, installed or loaded.</summary>
-    public void OnState(KeyValueState state) => _detector.Reset(state.AppliedIndex, state.IsHollow ? null : state.Checksum);
+    public void OnState(KeyValueState state) => _detector.Reset(state.AppliedIndex, state.IsMetadataOnly ? null : state.Checksum);
 
     /// <summary>See <see cref="StateRepair.OnReplaced"/>.</summary>
     public void OnSnapshotInstalled(LogIndex index, long ticket)

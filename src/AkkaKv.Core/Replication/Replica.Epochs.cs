@@ -85,7 +85,7 @@ public sealed partial class Replica
     private void SendPromised()
     {
         var sinceAck = _rules.SinceAck(_clock.Now, _lastAck);
-        var timestamp = Math.Max(_log.LastTimestamp, _state.Stamp);
+        var timestamp = Math.Max(_log.LastTimestamp, _state.Timestamp);
         Ready.ToLeader(
             _promised.Leader,
             new Message.Promised(_promised, _store, _log.Last, timestamp, sinceAck, NewestStores(), _time.Reading, Levels));
@@ -148,7 +148,7 @@ public sealed partial class Replica
     private void ReplaceState(KeyValueState state)
     {
         _leases.Revoke();
-        state.OldUpTo = _state.OldUpTo;
+        state.ReplayedUpTo = _state.ReplayedUpTo;
         _state = state;
         _state.Budget = _settings.Budget;
         _state.Operations = _settings.Operations;

@@ -130,7 +130,7 @@ public sealed partial class Replica
         Invariant.Holds(_received < from);
         Ready.Notices.Add(new Notice.LogTruncated(from, _log.Last.Index));
         _log.TruncateFrom(from);
-        _state.TruncateAfter(from.Previous, Math.Max(_log.LastTimestamp, _state.Stamp));
+        _state.TruncateAfter(from.Previous, Math.Max(_log.LastTimestamp, _state.Timestamp));
         Persist(new DurableRecord { Kind = DurableRecordKind.Truncate, Ticket = ++_ticket, From = from });
     }
 
@@ -152,7 +152,7 @@ public sealed partial class Replica
         _announced = LogIndex.Max(_announced, commit);
         if (commit == LogIndex.Zero) return; // The leader has not committed its barrier yet.
         _isBarrierCommitted = true;
-        if (!_hasLearnedCommit) _state.OldUpTo = LogIndex.Max(_state.OldUpTo, commit);
+        if (!_hasLearnedCommit) _state.ReplayedUpTo = LogIndex.Max(_state.ReplayedUpTo, commit);
         _hasLearnedCommit = true;
     }
 
@@ -196,7 +196,7 @@ public sealed partial class Replica
         _reads.OnApplied(_state);
     }
 
-    private bool IsStateFarBehind => _state.IsHollow || _settings.IsFarBehind(_log, Applied);
+    private bool IsStateFarBehind => _state.IsMetadataOnly || _settings.IsFarBehind(_log, Applied);
 
     private void OnHeartbeat(Message.Heartbeat heartbeat)
     {
@@ -217,7 +217,7 @@ public sealed partial class Replica
             RecordLeaderContact(heartbeat.Epoch);
             if (heartbeat.Checksums is { } round) CompareChecksums(round, now);
             AdvanceCommit();
-            if (_settings.Reads == ReadMode.Lease && !_state.IsHollow && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
+            if (_settings.Reads == ReadMode.Lease && !_state.IsMetadataOnly && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
             Ready.ToLeader(_promised.Leader, new Message.HeartbeatAcknowledged(
                 _promised, heartbeat.Sequence, _verified, _received, _incarnation, DiskSpace <= DiskSpace.Short, _time.Wall, Levels)
             {

@@ -33,7 +33,7 @@ public sealed partial class Replica
     {
         var seed = _receiver.Seed;
         if (_stopped || !_receiver.Finish(transfer, done: true)) return;
-        Invariant.Holds(state.Applied == position && state.IsHollow);
+        Invariant.Holds(state.Applied == position && state.IsMetadataOnly);
         if (!Needs(position)) return;
         var seeded = _mode == StoreMode.Blank;
         if (seeded && (seed.Store != _store || transfer.Epoch <= _promised)) return;

@@ -84,7 +84,7 @@ public sealed partial class Replica : IReplicaView
         _log = new ReplicaLog(recovered.Snapshot, recovered.Entries);
         foreach (var entry in recovered.Entries) _state.MarkPending(entry);
 
-        _state.OldUpTo = _log.Last.Index;
+        _state.ReplayedUpTo = _log.Last.Index;
         _verified = _received = _state.AppliedIndex;
         _lastAck = clock.Now;
         _leases = new LeaseHolder(rules, settings.Lease, _incarnation);
@@ -160,7 +160,7 @@ public sealed partial class Replica : IReplicaView
     private LogIndex Applied => _state.AppliedIndex;
 
     /// <summary>The last entry that may be applied now.</summary>
-    private LogIndex Committed => _state.IsHollow || _divergence.Repair.IsFetching ? Applied
+    private LogIndex Committed => _state.IsMetadataOnly || _divergence.Repair.IsFetching ? Applied
         : LogIndex.Min(_rules.CommitUpTo(_announced, _settings.CountReceived ? _received : _verified), _log.Last.Index);
 
     /// <summary>R25: whether the state is diverged. Nothing is then served from it or derived from it for other servers.</summary>
@@ -312,7 +312,7 @@ public sealed partial class Replica : IReplicaView
     }
 
     private ReplyStatus? CurrentRefusal() => IsDiverged ? ReplyStatus.Diverged
-        : _leavesBy is not null || !_rules.MayVote(_mode) || _state.IsHollow ? ReplyStatus.Loading : null;
+        : _leavesBy is not null || !_rules.MayVote(_mode) || _state.IsMetadataOnly ? ReplyStatus.Loading : null;
 
     private ReplyStatus RefusalOfRead(bool majorityReachable)
     {
@@ -384,7 +384,7 @@ public sealed partial class Replica : IReplicaView
             Last = _log.Last,
             Snapshot = _snapshot,
             LeaseValid = _leases.IsValid(now),
-            Ready = HasServingLeader && _isBarrierCommitted && !_state.IsHollow && !IsDiverged && _mode == StoreMode.Voter
+            Ready = HasServingLeader && _isBarrierCommitted && !_state.IsMetadataOnly && !IsDiverged && _mode == StoreMode.Voter
                 && _announced - Applied <= _settings.EntriesInFlightMax,
             Divergence = _divergence.Repair.Divergence,
             DivergedPeers = _divergence.DivergedPeers,

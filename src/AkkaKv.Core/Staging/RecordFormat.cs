@@ -22,7 +22,7 @@ internal static class RecordFormat
 {
     public const int LengthBytes = sizeof(uint);
 
-    /// <summary>The longest record: it has room for any element that a log entry could create.</summary>
+    /// <summary>The maximum record length, which fits any element that a log entry could create.</summary>
     public const int RecordBytesMax = 2 * Limits.EntryBytesMax;
 
     /// <summary>The most elements in one fragment. A record is applied as a whole, and this many take a few milliseconds.</summary>

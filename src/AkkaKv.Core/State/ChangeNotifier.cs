@@ -2,32 +2,38 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Core.State;
 
-/// <summary>What an entry has changed and published so far, and somebody wants to know. Belongs to the writer.</summary>
+/// <summary>
+/// Collects the key changes and script messages of the current entry, and delivers them to listeners once the entry is applied. Used on the
+/// replica's thread only.
+/// </summary>
 internal sealed class ChangeNotifier
 {
     private const int RetainedCapacity = 1024;
 
-    /// <summary>Each for one who wanted it then: a client may have its reply, and begin to listen, before the entry is done.</summary>
+    /// <summary>
+    /// Each change is paired with a listener that wanted it when it happened, because a client may receive its reply and subscribe before
+    /// the entry is complete.
+    /// </summary>
     private readonly List<(IChangeListener Listener, KeyChange Change)> _pending = [];
 
-    /// <summary>Those who have wanted any.</summary>
+    /// <summary>The listeners that wanted at least one change of the current entry.</summary>
     private readonly List<IChangeListener> _interested = [];
     private readonly List<KeyChange> _batch = [];
     private readonly List<ScriptMessage> _messages = [];
 
-    /// <summary>Who wants to know; null for nobody.</summary>
+    /// <summary>The listeners to notify; null if there are none.</summary>
     public ChangeFeed? Feed { get; set; }
 
-    /// <summary>Somebody listens to this entry.</summary>
+    /// <summary>True if any listener was active when the current entry began.</summary>
     public bool HasListeners { get; private set; }
 
-    /// <summary>Who has asked for what happens now.</summary>
+    /// <summary>The reply sink of the request that is being executed, if it came from a client of this server.</summary>
     public IClientReplySink? Origin { get; set; }
 
-    /// <summary>How far it goes.</summary>
+    /// <summary>The current end of the collected notifications, for <see cref="RollBack"/>.</summary>
     public NotificationOffset Position => new(_pending.Count, _messages.Count);
 
-    /// <summary>The next entry is about to be applied.</summary>
+    /// <summary>Starts an entry. Called before the entry is applied.</summary>
     public void Begin() => HasListeners = Feed is not null && Feed.HasActiveListener();
 
     public void Add(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent, ItemType? type)
@@ -41,7 +47,7 @@ internal sealed class ChangeNotifier
         }
     }
 
-    /// <summary>All keys of a database are others, or gone.</summary>
+    /// <summary>Records that all keys of a database were replaced or removed.</summary>
     public void AddAll(int database)
     {
         if (!HasListeners) return;
@@ -53,22 +59,24 @@ internal sealed class ChangeNotifier
         }
     }
 
-    /// <summary>A script says something to those who listen to a channel.</summary>
+    /// <summary>Records a message that a script publishes, if the channel has subscribers on this server.</summary>
     public void Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {
         if (Feed?.Subscribers?.HasSubscribers(isSharded, channel) == true)
             _messages.Add(new ScriptMessage(isSharded, channel.ToArray(), content.ToArray()));
     }
 
-    /// <summary>What was noted from there on did not happen.</summary>
+    /// <summary>Discards the notifications that were collected since a position.</summary>
     public void RollBack(NotificationOffset from)
     {
         _pending.RemoveRange(from.Changes, _pending.Count - from.Changes);
         _messages.RemoveRange(from.Messages, _messages.Count - from.Messages);
     }
 
-    /// <summary>The entry is applied.</summary>
-    /// <param name="deliversMessages">False for one that is so old that nobody waits for what was published then.</param>
+    /// <summary>Delivers the notifications of an entry that has been applied.</summary>
+    /// <param name="deliversMessages">
+    /// False for a replayed entry, whose script messages predate the current subscribers and are dropped.
+    /// </param>
     public void Notify(LogIndex index, bool deliversMessages)
     {
         if (_messages.Count > 0)
@@ -107,6 +115,6 @@ internal sealed class ChangeNotifier
         if (list.Capacity > RetainedCapacity) list.Capacity = RetainedCapacity;
     }
 
-    /// <summary>How much was noted before something.</summary>
+    /// <summary>The numbers of changes and messages that had been collected at some point of an entry.</summary>
     public readonly record struct NotificationOffset(int Changes, int Messages);
 }

@@ -2,21 +2,24 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
 
-/// <summary>An item that holds a collection. Each write makes another one, which may take over its trees.</summary>
-/// <param name="elements">In an order that is the same everywhere.</param>
+/// <summary>An item that holds a collection. Each write creates a new item, which may take over the trees of the old one.</summary>
+/// <param name="elements">The elements, in an order that is the same on all replicas.</param>
 /// <param name="index">See <see cref="ICollectionValue{TSelf}.Index"/>.</param>
-/// <param name="ownedSince">See <see cref="OwnedSince"/>; null if others may have any of it.</param>
+/// <param name="ownedSince">See <see cref="OwnedSince"/>; null if any part of the trees may be shared.</param>
 internal sealed class CollectionItem(
     byte[] key, ulong hash, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, long? ownedSince = null)
     : Item(hash, version), IExpiring
 {
     /// <summary>
-    /// Whoever looks at the trees on another thread than the replica's, or has them beyond the next write, needs it. A hash whose fields
-    /// expire is always kept: readers get items of their own for it (<see cref="AsOf"/>).
+    /// Guards the trees against in-place writes. Code that reads them on a thread other than the replica's, or holds them across a write,
+    /// must go through it. A hash with expiring fields is always pinned, because <see cref="AsOf"/> gives readers separate items that share
+    /// its trees.
     /// </summary>
     public TreeOwnership Ownership = new(isPinned: ownedSince is null || index is FieldExpiryIndex);
 
-    /// <summary>Nobody else keeps what the <see cref="TreeWriter"/> made in this moment or later; with 0, nothing of it.</summary>
+    /// <summary>
+    /// The oldest <see cref="TreeWriter"/> generation whose nodes and pages are not shared with a pinned tree; 0 if nothing is shared.
+    /// </summary>
     public long OwnedSince { get; } = ownedSince ?? 0;
 
     public override ReadOnlySpan<byte> Key => key;
@@ -45,13 +48,13 @@ internal sealed class CollectionItem(
 
     public override Item Pin()
     {
-        _ = Ownership.TryPin(); // Or the sequence has moved.
+        _ = Ownership.TryPin(); // On failure the sequence counter has changed, and the caller discards the item.
         return this;
     }
 
     private protected override long EndsAt => Math.Min(expireAt, Times?.EndsAt ?? NoExpiry);
 
-    /// <summary>When fields of a hash expire, if any do.</summary>
+    /// <summary>The expiry times of hash fields; null if no field expires.</summary>
     internal FieldExpiryIndex? Times => index as FieldExpiryIndex;
 
     internal override Item Relocate()
@@ -60,8 +63,8 @@ internal sealed class CollectionItem(
         return ReferenceEquals(moved.Root, elements.Root) ? this : new CollectionItem(key, Hash, type, moved, index, Version, expireAt);
     }
 
-    /// <summary>Makes the index of what a snapshot has of it; false if that cannot be.</summary>
-    /// <param name="buildsIndex">False if nobody needs it.</param>
+    /// <summary>Rebuilds the index of a collection that was read from a snapshot. Returns false if the data is invalid.</summary>
+    /// <param name="buildsIndex">False if the caller only validates the data.</param>
     public static bool TryRestoreIndex(ItemType type, Tree elements, Tree auxiliary, bool buildsIndex, out ICollectionIndex? index)
     {
         index = null;

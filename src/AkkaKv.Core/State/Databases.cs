@@ -4,15 +4,16 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The databases of a map, each with a table and expiries of its own. The first is always there; another one is made when a command of the
-/// log first looks into it, so who uses one pays for one. One writer; <see cref="Find"/> and what counts may be called from any thread.
+/// The databases of the state, each with its own key table and expiry index. Database 0 always exists. The others are created when a logged
+/// command first accesses them, so unused databases cost no memory. There is one writer; <see cref="Find"/> and the counters may be read
+/// from any thread.
 /// </summary>
 internal sealed class Databases
 {
-    /// <summary>One more that no client can choose: it has what scripts there are (<see cref="Operations.Scripts.ScriptStore"/>).</summary>
+    /// <summary>The number of the hidden database that holds scripts and functions. Clients cannot select it.</summary>
     public const int ScriptDatabase = Limits.DatabasesMax;
 
-    /// <summary>In captures and snapshots, the databases of the staging area have their numbers plus this one.</summary>
+    /// <summary>In views and snapshots, this offset is added to the numbers of the staging area's databases.</summary>
     public const int FirstStaged = ScriptDatabase + 1;
 
     private readonly ItemStore?[] _stores = new ItemStore?[ScriptDatabase + 1];
@@ -34,13 +35,12 @@ internal sealed class Databases
     /// <summary>Database 0.</summary>
     public ItemStore First { get; }
 
-    /// <summary>How much one entry may do.</summary>
+    /// <summary>The limits on the work of one entry.</summary>
     public EntryBudget Budget { get; set; } = EntryBudget.Default;
 
-    /// <summary>Runs the scripts of the log.</summary>
+    /// <summary>The engine that runs scripts while entries are applied.</summary>
     public ScriptEngine Scripts => field ??= new ScriptEngine();
 
-    /// <summary>For those who want to know what changes.</summary>
     public ChangeNotifier Notifier { get; } = new();
 
     public TreeWriter Writer { get; }
@@ -52,22 +52,24 @@ internal sealed class Databases
 
     public RemovalHistory Removals => _undoLog.Removals;
 
-    /// <summary>Keys in all that clients can choose.</summary>
+    /// <summary>The number of keys in all databases that clients can select.</summary>
     public long Count => Sum(static store => store.Table.Count) - (Find(ScriptDatabase)?.Table.Count ?? 0);
 
-    /// <summary>The same on all replicas: which of them are empty and there all the same does not matter.</summary>
+    /// <summary>
+    /// The memory of all databases. Empty ones count as zero, so the value is the same on all replicas whichever of them exist.
+    /// </summary>
     public long MemoryBytes => Sum(static store => store.Table.Count == 0 ? 0 : store.Table.MemoryBytes);
 
-    /// <summary>Keys that made room for others.</summary>
+    /// <summary>The number of evicted keys.</summary>
     public long Evicted => Sum(static store => store.Evicted);
 
-    /// <summary>Keys whose time was over.</summary>
+    /// <summary>The number of keys removed by expiry.</summary>
     public long Expired => Sum(static store => store.Expired);
 
-    /// <summary>Fields of hashes whose time was over.</summary>
+    /// <summary>The number of hash fields removed by expiry.</summary>
     public long ExpiredFields => Sum(static store => store.ExpiredFields);
 
-    /// <summary>Unix milliseconds of the soonest expiry in any of them.</summary>
+    /// <summary>The earliest expiry in any database, in Unix milliseconds.</summary>
     public long SoonestExpiry
     {
         get
@@ -78,7 +80,7 @@ internal sealed class Databases
         }
     }
 
-    /// <summary>Null when nothing was ever in it.</summary>
+    /// <summary>Returns a database, or null if it has not been created.</summary>
     public ItemStore? Find(int number) => Volatile.Read(ref _stores[number]);
 
     public ItemStore Open(int number)
@@ -89,15 +91,15 @@ internal sealed class Databases
         return store;
     }
 
-    /// <summary>Tells the present by which uses are counted.</summary>
+    /// <summary>Sets the clock with which key accesses are recorded for eviction.</summary>
     public void SetClock(uint clock)
     {
         foreach (var store in _stores)
             if (store is not null) store.Clock = clock;
     }
 
-    /// <summary>Removes all keys from all of them; scripts stay.</summary>
-    /// <returns>The bytes that this took, whatever there was.</returns>
+    /// <summary>Removes all keys from all databases, but keeps scripts and functions.</summary>
+    /// <returns>The bytes allocated for the new, empty tables.</returns>
     public long Clear()
     {
         var bytes = 0L;
@@ -105,7 +107,7 @@ internal sealed class Databases
         return bytes;
     }
 
-    /// <summary>Has two of them change places, at a cost that does not depend on what they hold.</summary>
+    /// <summary>Swaps the contents of two databases in constant time.</summary>
     public void Swap(int one, int other)
     {
         if (one == other) return;
@@ -116,8 +118,8 @@ internal sealed class Databases
     }
 
     /// <summary>
-    /// Creates the databases of a staging area. They share the captures and the tree writer with these, so that their contents can move
-    /// here unchanged. Their changes reach no listener.
+    /// Creates the databases of a staging area. They share the views and the tree writer with these, so that their contents can move here
+    /// unchanged. Their changes reach no listener.
     /// </summary>
     public Databases CreateHidden() => new(_cluster, _views, Writer) { IsExpiryHeld = true, Budget = Budget };
 
@@ -134,12 +136,14 @@ internal sealed class Databases
         Outcomes.Cut();
     }
 
-    /// <summary>Lets a capture begin now: from here on the writer preserves for it what it is about to change.</summary>
-    /// <param name="only">The database that it is about; null for all.</param>
-    /// <param name="staged">The databases of the staging area, if the capture is to include them.</param>
+    /// <summary>
+    /// Adds the current contents to a new view. From now on the writer preserves them for the view before it changes them.
+    /// </summary>
+    /// <param name="only">The single database to include; null for all.</param>
+    /// <param name="staged">The databases of the staging area, if the view is to include them.</param>
     public void Attach(PointInTimeView view, int? only, Databases? staged)
     {
-        // All tables know it: one may come to hold what another one held.
+        // All tables share the list of views, because SWAPDB can move the viewed contents to any of them.
         _views.RemoveAll(static old => old.IsClosed);
         _views.Add(view);
         for (var number = 0; number < _stores.Length; number++)

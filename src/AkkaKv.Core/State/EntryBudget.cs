@@ -1,26 +1,28 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// R18: how much the commands of one entry may make. When it is used up the rest is not executed, on any replica, and whoever submitted it
-/// does so again: an entry takes bounded time and memory, whatever it asks for. Part of what the log means: the same on all replicas.
+/// Limits the work of one entry, so that applying it takes bounded time and memory (rule R18). Once the budget is exhausted, every replica
+/// skips the remaining commands, and the originating server submits them again. The values are part of the replicated state machine and
+/// must be the same on all replicas.
 /// </summary>
 /// <param name="WorkBytes">
-/// In values, results, and what was only looked at (<see cref="Limits.ElementWorkBytes"/>) together. The first command of an entry is
-/// always executed.
+/// The limit for written values, replies and visited elements (<see cref="Limits.ElementWorkBytes"/>) together. The first command of an
+/// entry is always executed.
 /// </param>
 /// <param name="SessionResultBytes">
-/// In results of a session that its server may ask for again. The first of a session that has none is always executed.
+/// The limit for the results that a session retains for retries. A session that retains none always gets one command executed.
 /// </param>
 public sealed record EntryBudget(long WorkBytes, long SessionResultBytes)
 {
-    /// <summary>How much a transaction or a script may make, which cannot be cut in two.</summary>
+    /// <summary>The work limit for one transaction or script, which cannot be split across entries.</summary>
     public long AtomicWorkBytes { get; init; } = Limits.TransactionWorkBytesMax;
 
-    /// <summary>That of the product.</summary>
+    /// <summary>The budget used in production.</summary>
     public static EntryBudget Default { get; } = new(Limits.EntryWorkBytesMax, Limits.SessionResultBytesMax);
 
     /// <summary>
-    /// That of <see cref="EntryKind.UnboundedRequests"/>: who asked for more brought servers down, and was never answered.
+    /// The budget for <see cref="EntryKind.UnboundedRequests"/> entries. It is large enough for any request that a server without budgets
+    /// could complete.
     /// </summary>
     internal static EntryBudget Legacy { get; } = new(64L * Limits.EntryWorkBytesMax, long.MaxValue);
 }

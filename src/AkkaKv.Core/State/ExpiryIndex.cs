@@ -1,40 +1,44 @@
 namespace AkkaKv.Core.State;
 
-/// <summary>What may stand in the <see cref="ExpiryIndex"/>.</summary>
+/// <summary>An item that can be stored in the <see cref="ExpiryIndex"/>.</summary>
 internal interface IExpiring
 {
-    /// <summary>Unix milliseconds; <see cref="Item.NoExpiry"/> for what does not stand there.</summary>
+    /// <summary>
+    /// The earliest expiry of the key or any of its fields, in Unix milliseconds; <see cref="Item.NoExpiry"/> if the item is not indexed.
+    /// </summary>
     long DueAt { get; }
 
-    /// <summary>The same for the key as a whole: a hash may stand there for some of its fields alone.</summary>
+    /// <summary>
+    /// The expiry of the key itself. It is <see cref="Item.NoExpiry"/> for a hash that is indexed only because of its fields.
+    /// </summary>
     long ExpireAt { get; }
 
-    /// <summary>Its place there; -1 when it has none.</summary>
+    /// <summary>The position of the item in the heap; -1 if it is not indexed.</summary>
     int HeapIndex { get; set; }
 }
 
 /// <summary>
-/// The keys of which something expires, soonest first: a four-ary heap in which every item knows its place, so that one that is overwritten
-/// leaves at once and nothing has to be swept up later. Belongs to the writer.
+/// A four-ary min-heap of the keys that have an expiry or expiring fields. Every item stores its heap position, so an overwritten item is
+/// removed immediately and no stale entries accumulate. Used on the replica's thread only.
 /// </summary>
 internal sealed class ExpiryIndex
 {
     private const int Arity = 4;
 
-    private const long Year2100Seconds = 4_102_444_800; // 2100: the sum of them has room in 64 bits.
+    private const long Year2100Seconds = 4_102_444_800; // Caps each expiry so that their sum fits in 64 bits.
 
     private readonly List<IExpiring> _heap = [];
 
-    /// <summary>The sum of when keys expire, in Unix seconds.</summary>
+    /// <summary>The sum of the key expiries, in Unix seconds.</summary>
     private long _seconds;
 
-    /// <summary>Unix milliseconds of the soonest expiry; <see cref="Item.NoExpiry"/> when nothing expires.</summary>
+    /// <summary>The earliest expiry in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing expires.</summary>
     public long Soonest => _heap.Count == 0 ? Item.NoExpiry : _heap[0].DueAt;
 
-    /// <summary>Keys that expire as a whole.</summary>
+    /// <summary>The number of keys that have an expiry of their own, as opposed to only expiring fields.</summary>
     public int Count { get; private set; }
 
-    /// <summary>When they do so on average, Unix milliseconds; what is later than 2100 counts as 2100. Readable from any thread.</summary>
+    /// <summary>The mean key expiry in Unix milliseconds, with each expiry capped at the year 2100. May be read from any thread.</summary>
     public long Mean => Count is > 0 and var count ? 1000 * (Volatile.Read(ref _seconds) / count) : 0;
 
     public void Add(IExpiring item)
@@ -57,19 +61,22 @@ internal sealed class ExpiryIndex
         if (last.HeapIndex == index) SiftDown(last, index);
     }
 
-    /// <summary>Puts an item in the place of one that expires at the same time.</summary>
+    /// <summary>Replaces an item with another that has the same expiry.</summary>
     public void Replace(IExpiring old, IExpiring item)
     {
         SetAt(item, old.HeapIndex);
         old.HeapIndex = -1;
     }
 
-    /// <summary>Appends items whose expiry is at or before <paramref name="now"/>, at most so many, without removing them.</summary>
+    /// <summary>
+    /// Appends up to <paramref name="max"/> items that are due at or before <paramref name="now"/> to a list, without removing them from
+    /// the index.
+    /// </summary>
     public void Collect(long now, int max, List<Item> into)
     {
         if (Soonest > now || max <= 0) return;
 
-        // The children of an item expire no sooner than it does: visit only below expired ones, breadth first.
+        // Children never expire before their parent, so a breadth-first search only needs to descend below expired items.
         var queue = new Queue<int>();
         queue.Enqueue(0);
         while (max > 0 && queue.TryDequeue(out var index))
@@ -84,7 +91,7 @@ internal sealed class ExpiryIndex
         }
     }
 
-    /// <summary>Appends items from a place on, at most so many and each once.</summary>
+    /// <summary>Appends up to <paramref name="max"/> distinct items to a list, starting at a heap position and wrapping around.</summary>
     public void Sample(ulong start, int max, List<Item> into)
     {
         for (var i = 0; i < max && i < _heap.Count; i++) into.Add((Item)_heap[(int)((start + (ulong)i) % (ulong)_heap.Count)]);

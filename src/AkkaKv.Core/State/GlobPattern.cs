@@ -1,35 +1,35 @@
 namespace AkkaKv.Core.State;
 
-/// <summary>What a pattern said about a key.</summary>
+/// <summary>The result of matching a key against a pattern.</summary>
 public enum GlobMatch : byte
 {
     No = 0,
     Yes,
 
-    /// <summary>The answer was not found within the steps allowed.</summary>
+    /// <summary>The match was abandoned at the step limit.</summary>
     TooComplex,
 }
 
 /// <summary>
-/// The patterns of KEYS and SCAN MATCH, with the meaning Redis gives them: <c>*</c> any bytes, <c>?</c> one byte, <c>[abc]</c>,
-/// <c>[^abc]</c> and <c>[a-z]</c> one byte of a set, a backslash takes the next byte literally. A set that is never closed
-/// ends with the pattern. Iterative: on a mismatch only the last star takes one more byte, so the work is at most
-/// the product of the two lengths, and <see cref="StepsMax"/> bounds even that.
+/// Matches glob patterns with Redis semantics: <c>*</c> matches any bytes, <c>?</c> one byte, <c>[abc]</c>, <c>[^abc]</c> and <c>[a-z]</c>
+/// one byte of a set, and a backslash escapes the next byte. An unclosed set ends with the pattern. On a mismatch the matcher backtracks
+/// only to the last star, so the work is at most the product of the two lengths, and is further limited by <see cref="StepsMax"/>.
 /// </summary>
 public static class GlobPattern
 {
-    /// <summary>Comparisons of one byte allowed for one key: about ten milliseconds of work.</summary>
+    /// <summary>The default limit on byte comparisons for one key, about ten milliseconds of work.</summary>
     public const int StepsMax = 4_000_000;
 
     /// <summary>Matches a whole key.</summary>
     public static GlobMatch Match(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> key, int stepsMax = StepsMax) =>
         Match(pattern, key, ref stepsMax);
 
-    /// <summary>The same, and takes what it needed from the steps that are left.</summary>
+    /// <summary>Matches a whole key, and subtracts the steps used from <paramref name="stepsLeft"/>.</summary>
     internal static GlobMatch Match(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> key, ref int stepsLeft)
     {
         var (p, k) = (0, 0);
-        var (starPattern, starKey) = (-1, 0); // Where to go on after the last star, and which byte it takes next.
+        // The pattern position after the last star, and the next key byte that the star would consume.
+        var (starPattern, starKey) = (-1, 0);
         for (; k < key.Length; stepsLeft--)
         {
             if (p < pattern.Length && pattern[p] == '*')
@@ -58,7 +58,7 @@ public static class GlobPattern
         return p == pattern.Length ? GlobMatch.Yes : GlobMatch.No;
     }
 
-    /// <summary>Matches one byte with the element of the pattern at <paramref name="p"/>, and moves behind that element.</summary>
+    /// <summary>Matches one byte against the pattern element at <paramref name="p"/>, and advances past that element.</summary>
     private static bool MatchOne(ReadOnlySpan<byte> pattern, ref int p, byte keyByte, ref int stepsLeft)
     {
         switch (pattern[p])
@@ -103,7 +103,7 @@ public static class GlobPattern
             }
         }
 
-        if (p < pattern.Length) p++; // Behind the bracket.
+        if (p < pattern.Length) p++; // Skip the closing bracket.
         return found != negated;
     }
 }

@@ -1,14 +1,14 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// What a key holds, the key included. A value whose length fits is written in place (<see cref="TryOverwrite"/>), other writes replace the
-/// whole item. What a capture took does not change; whoever else reads on another thread than the replica's reads under the sequence of
-/// <see cref="KeyValueState"/>, which tells him to forget what he read meanwhile, or keeps the item first (<see cref="Pin"/>).
-/// Items without an expiry, by far the most, do not pay for one.
+/// A key with its value, version and expiry. A new value that fits is written in place (<see cref="TryOverwrite"/>); other writes replace
+/// the item. Items in a <see cref="PointInTimeView"/> never change. Any other reader outside the replica's thread must validate what it
+/// read against the sequence counter of <see cref="KeyValueState"/>, and must call <see cref="Pin"/> to use the item after that. Items
+/// without an expiry, the common case, have no field for one.
 /// </summary>
 public abstract class Item
 {
-    /// <summary>The expiry of an item that has none: later than every time.</summary>
+    /// <summary>The expiry of an item that never expires. It compares later than any time.</summary>
     public const long NoExpiry = long.MaxValue;
 
     private const int LongValueBytes = 256 * 1024;
@@ -24,93 +24,105 @@ public abstract class Item
 
     public abstract ReadOnlySpan<byte> Key { get; }
 
-    /// <summary>That of a string; no other type has one.</summary>
+    /// <summary>The value of a string; empty for other types.</summary>
     public abstract ReadOnlySpan<byte> Value { get; }
 
     public virtual ItemType Type => ItemType.String;
 
-    /// <summary>Elements of a collection; 1 for a string.</summary>
+    /// <summary>The number of elements of a collection; 1 for a string.</summary>
     public virtual long ElementCount => 1;
 
     /// <summary>
-    /// Replies refer to its value instead of copying it. A shorter one is copied sooner than its next write has to find another place.
+    /// True if replies reference the value instead of copying it. Copying a shorter value is cheaper than forcing its next write to
+    /// allocate.
     /// </summary>
     internal bool IsLong => Value.Length > LongValueBytes;
 
-    /// <summary>Index of the entry that wrote it: an item that changed in any way has another one.</summary>
+    /// <summary>The index of the entry that last changed the item in any way.</summary>
     public LogIndex Version { get; private protected set; }
 
-    /// <summary>Unix milliseconds; <see cref="NoExpiry"/> for none. Over when an entry has a stamp that reaches it (rule R14).</summary>
+    /// <summary>
+    /// The expiry in Unix milliseconds, or <see cref="NoExpiry"/>. The key expires with the first entry whose timestamp reaches it (rule
+    /// R14).
+    /// </summary>
     public virtual long ExpireAt => NoExpiry;
 
-    /// <summary>True if the key is absent after an entry with this stamp.</summary>
+    /// <summary>Returns true if the key is absent after an entry with this timestamp.</summary>
     public bool IsExpired(long timestamp) => EndsAt <= timestamp;
 
-    /// <summary>When something of it is over: that of the key, or of a field of a hash. Unix milliseconds.</summary>
+    /// <summary>The earliest expiry of the key or of any of its hash fields, in Unix milliseconds.</summary>
     public virtual long DueAt => ExpireAt;
 
     /// <summary>
-    /// Bytes that it takes on the heap with its key, its value, its slot in the table and its place among the expiries. They follow from
-    /// what it holds alone, so all replicas agree: what two items share counts for both, as a snapshot would part them.
+    /// The heap bytes of the item, including its key, value, table slot and expiry index entry. The estimate depends only on the contents,
+    /// so all replicas agree. Memory shared by two items counts for both, because loading a snapshot would duplicate it.
     /// </summary>
     public abstract long MemoryBytes { get; }
 
     internal ulong Hash => _hash;
 
-    /// <summary>When and how often it was used. Any thread may count a use; of two at the same moment one may be lost.</summary>
+    /// <summary>The recency and frequency of access, for eviction. Any thread may update it; a concurrent update may be lost.</summary>
     internal Usage Usage
     {
         get => new(_usage);
         set => _usage = value.Bits;
     }
 
-    /// <summary>When all of it is over.</summary>
+    /// <summary>The time at which the whole key is gone: its own expiry, or the expiry of its last hash field.</summary>
     private protected virtual long EndsAt => NoExpiry;
 
-    /// <summary>The key in an array of its own, if it has one; nobody writes to it, so other items may share it.</summary>
+    /// <summary>The array that holds only the key, if the item has one. It is immutable, so items may share it.</summary>
     internal virtual byte[]? KeyArray => null;
 
-    /// <summary>The array that begins with the value and holds nothing else, if there is one.</summary>
+    /// <summary>The array that holds only the value and spare capacity, if the item has one.</summary>
     internal virtual byte[]? ValueArray => null;
 
-    /// <summary>The value beyond this call, where it lies if it has an array: that changes unless the item is kept.</summary>
+    /// <summary>
+    /// The value as memory that outlives the call. It aliases <see cref="ValueArray"/> if there is one, and may then change unless the item
+    /// is pinned.
+    /// </summary>
     internal ReadOnlyMemory<byte> ValueMemory => ValueArray?.AsMemory(0, Value.Length) ?? Value.ToArray();
 
-    /// <summary>False when somebody else may look at its value as long as he likes, so that it must not change.</summary>
+    /// <summary>False if the value is pinned or shared with another item, and so must not be modified in place.</summary>
     internal virtual bool OwnsValue => true;
 
-    /// <summary>True if something of it ends after an entry with one stamp, and by one with a later stamp.</summary>
+    /// <summary>
+    /// Returns true if the key or one of its fields expires after <paramref name="timestamp"/> and at or before <paramref name="later"/>.
+    /// </summary>
     internal virtual bool ChangesBetween(long timestamp, long later) => EndsAt > timestamp && EndsAt <= later;
 
-    /// <summary>What is there of it after an entry with this stamp; null when nothing is.</summary>
+    /// <summary>Returns the item as visible after an entry with this timestamp; null if it has expired.</summary>
     internal virtual Item? AsOf(long timestamp) => IsExpired(timestamp) ? null : this;
 
     /// <summary>
-    /// An item with this key and value that never changes. On another thread than the replica's it counts only if the sequence did not move
-    /// from before this item was found until after this call.
+    /// Returns an item with this key and value that never changes. Outside the replica's thread, the result is valid only if the sequence
+    /// counter did not change from before the lookup until after this call.
     /// </summary>
     public abstract Item Pin();
 
-    /// <summary>The same in another place of memory; itself if that gains nothing. Between two entries, on the replica's thread.</summary>
+    /// <summary>
+    /// Returns a copy at a new address, or this item if copying would not reduce fragmentation. Called on the replica's thread between
+    /// entries.
+    /// </summary>
     internal abstract Item Relocate();
 
     /// <summary>
-    /// Makes room in place for another value, if it can: the bytes of the old one are still there. The replica's thread only, within the
-    /// application of an entry.
+    /// Opens the value for overwriting in place, if the new length fits. The span still holds the old bytes. Called only on the replica's
+    /// thread while an entry is applied.
     /// </summary>
-    /// <param name="length">Of the other value.</param>
-    /// <param name="version">Index of the entry that writes it.</param>
-    /// <param name="value">Where to write it.</param>
+    /// <param name="length">The length of the new value.</param>
+    /// <param name="version">The index of the writing entry.</param>
+    /// <param name="value">The span to write to.</param>
     internal abstract bool TryOverwrite(int length, LogIndex version, out Span<byte> value);
 
-    /// <summary>An item that owns its bytes: they are copied, except from an array that it may have.</summary>
+    /// <summary>Creates an item. The key and value are copied, unless the item can adopt the given arrays.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="keyArray">An array that holds just the key and never changes, if there is one.</param>
-    /// <param name="hash">Of the key.</param>
+    /// <param name="keyArray">An immutable array that holds exactly the key, or null.</param>
+    /// <param name="hash">The hash of the key.</param>
     /// <param name="value">The value.</param>
-    /// <param name="valueArray">An array that begins with the value and that nobody else has, if there is one.</param>
-    /// <param name="version">Index of the entry that writes it.</param>
-    /// <param name="expireAt">Unix milliseconds, or <see cref="NoExpiry"/>.</param>
+    /// <param name="valueArray">An unshared array that begins with the value, or null.</param>
+    /// <param name="version">The index of the writing entry.</param>
+    /// <param name="expireAt">The expiry in Unix milliseconds, or <see cref="NoExpiry"/>.</param>
     internal static Item Create(
         ReadOnlySpan<byte> key, byte[]? keyArray, ulong hash, ReadOnlySpan<byte> value, byte[]? valueArray, LogIndex version, long expireAt)
     {
@@ -123,14 +135,14 @@ public abstract class Item
     }
 }
 
-/// <summary>An item whose key and value are arrays.</summary>
-/// <param name="length">Of the value, with which its array begins.</param>
+/// <summary>A string item whose key and value are separate arrays.</summary>
+/// <param name="length">The length of the value. The rest of its array is spare capacity.</param>
 internal class LargeItem(byte[] key, ulong hash, byte[] value, int length, LogIndex version) : Item(hash, version)
 {
-    /// <summary>Room behind a value into which it may grow: two bytes are what an item has left to count it.</summary>
+    /// <summary>The maximum spare capacity after a value. An item has only two bytes left to store it.</summary>
     public const int SpareBytesMax = ushort.MaxValue;
 
-    /// <summary>Larger arrays have a heap of their own, where what is free is used again.</summary>
+    /// <summary>Larger arrays are on the large object heap, which reuses free space, so they are not relocated.</summary>
     private const int RelocatedBytesMax = 80_000;
 
     private readonly ushort _spare = checked((ushort)(value.Length - length));
@@ -150,7 +162,8 @@ internal class LargeItem(byte[] key, ulong hash, byte[] value, int length, LogIn
     {
         get
         {
-            // Either the writer sees that a reader keeps the item, or the reader sees that the sequence has moved.
+            // Pairs with the fence in Pin. The writer has already made the sequence counter odd, so either it sees the flag, or the pinning
+            // reader sees the changed counter and discards the item.
             Interlocked.MemoryBarrier();
             return !Volatile.Read(ref _isShared);
         }
@@ -178,7 +191,7 @@ internal class LargeItem(byte[] key, ulong hash, byte[] value, int length, LogIn
     }
 }
 
-/// <summary>An item with an expiry, and its place in the <see cref="ExpiryIndex"/>, which belongs to the writer alone.</summary>
+/// <summary>A string item with an expiry. Only the writer uses its position in the <see cref="ExpiryIndex"/>.</summary>
 internal sealed class ExpiringItem(byte[] key, ulong hash, byte[] value, int length, LogIndex version, long expireAt)
     : LargeItem(key, hash, value, length, version), IExpiring
 {

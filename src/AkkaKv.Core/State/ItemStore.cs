@@ -3,36 +3,39 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The table and the expiry index as one thing, for the writer. A command first takes aim at a key, which removes an item that
-/// the stamp of the entry has expired: whoever acts on the absence of a key makes it absent for everybody.
+/// The writer's interface to one database, which keeps its key table and expiry index consistent. A command first calls
+/// <see cref="LookupForWrite"/>, which removes an item that has expired by the entry's timestamp. A command that acts on the absence of a
+/// key thus makes it absent for all readers.
 /// </summary>
 internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, ChangeNotifier notifier, TreeWriter writer)
 {
-    /// <summary>That of its database.</summary>
+    /// <summary>The database number.</summary>
     public int Number => number;
 
     public KeyTable Table { get; } = table;
 
     public ExpiryIndex Expiries { get; private set; } = new();
 
-    /// <summary>Those of the transaction that is under way, in all databases.</summary>
+    /// <summary>The undo log, which all databases share.</summary>
     public UndoLog UndoLog { get; } = undoLog;
 
     public StoreContents Contents => new(Table.Contents, Expiries);
 
-    /// <summary>The present, see <see cref="Usage.ClockAfter"/>.</summary>
+    /// <summary>The current usage clock, see <see cref="Usage.ClockAfter"/>.</summary>
     public uint Clock { get; set; }
 
-    /// <summary>Keys that made room for others.</summary>
+    /// <summary>The number of evicted keys.</summary>
     public long Evicted { get; set; }
 
-    /// <summary>Keys whose time was over.</summary>
+    /// <summary>The number of keys removed by expiry.</summary>
     public long Expired { get; private set; }
 
-    /// <summary>Fields of hashes whose time was over.</summary>
+    /// <summary>The number of hash fields removed by expiry.</summary>
     public long ExpiredFields { get; set; }
 
-    /// <summary>Looks a key up to use it. What it finds is good until the next change of the same key.</summary>
+    /// <summary>
+    /// Looks up a key, records the access, and removes the item if it has expired. The result is valid until the key next changes.
+    /// </summary>
     public WriteTarget LookupForWrite(ReadOnlySpan<byte> key, long timestamp)
     {
         var hash = Table.Hash(key);
@@ -48,12 +51,12 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         return new WriteTarget(key, hash, item);
     }
 
-    /// <summary>Gives a key a value.</summary>
+    /// <summary>Sets a key to a string value.</summary>
     /// <param name="target">The key.</param>
     /// <param name="value">The value.</param>
-    /// <param name="array">An array that holds just this value and that nobody else has, if there is one: the item keeps it.</param>
-    /// <param name="version">Index of the entry that writes it.</param>
-    /// <param name="expireAt">Unix milliseconds, or <see cref="Item.NoExpiry"/>.</param>
+    /// <param name="array">An unshared array that holds exactly the value, which the item adopts; or null.</param>
+    /// <param name="version">The index of the writing entry.</param>
+    /// <param name="expireAt">The expiry in Unix milliseconds, or <see cref="Item.NoExpiry"/>.</param>
     public void Write(in WriteTarget target, ReadOnlySpan<byte> value, byte[]? array, LogIndex version, long expireAt)
     {
         if (array is null && target.Item?.ExpireAt == expireAt && TryOverwrite(target.Item, value.Length, version, out var bytes))
@@ -62,7 +65,9 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
             Put(target.Item, Item.Create(target.Key, target.Item?.KeyArray, target.Hash, value, array, version, expireAt));
     }
 
-    /// <summary>Gives a key the value of another one, or the one that it has with another expiry: nothing long is copied.</summary>
+    /// <summary>
+    /// Sets a key to the value of another item, or to its own value with a new expiry. Large values are shared instead of copied.
+    /// </summary>
     public void Write(in WriteTarget target, Item source, LogIndex version, long expireAt)
     {
         if (source is CollectionItem collection)
@@ -91,12 +96,12 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
     }
 
     /// <summary>
-    /// Opens the value of a key for changes in place. It is copied first if a capture has it, if somebody looks at it who takes his time,
-    /// or if it outgrows its array; then it gets room for a sixteenth more, as what has grown goes on growing. The expiry stays.
+    /// Opens a string value for modification in place, keeping its expiry. The value is copied first if a view or a rollback needs it, if
+    /// it is pinned, or if it outgrows its array. A growing value gets one sixteenth of spare capacity, because it is likely to grow again.
     /// </summary>
     /// <param name="target">The key.</param>
-    /// <param name="length">Of the new value, at least that of the old one. What is new is zero.</param>
-    /// <param name="version">Index of the entry that writes it.</param>
+    /// <param name="length">The new length, at least the old one. Added bytes are zero.</param>
+    /// <param name="version">The index of the writing entry.</param>
     public Span<byte> Edit(scoped in WriteTarget target, int length, LogIndex version)
     {
         var old = target.Item;
@@ -107,7 +112,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
             return value;
         }
 
-        // The room behind a value is still zero: no value becomes shorter in its array, and what may be taken back is written to a copy.
+        // The spare capacity is still zero: a value never shrinks within its array, and writes that may be rolled back go to a copy.
         var array = old?.ValueArray;
         if (array is null || array.Length < length || MustPreserve(old!) || !old!.OwnsValue)
         {
@@ -123,7 +128,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         return value;
     }
 
-    /// <summary>The writer, turned to the collection of a key.</summary>
+    /// <summary>Returns the tree writer, set to the collection of a key.</summary>
     public TreeWriter WriterFor(scoped in WriteTarget target)
     {
         if (!Table.HasViews && !UndoLog.IsRecording) writer.EndBorrows();
@@ -131,8 +136,8 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         return writer;
     }
 
-    /// <summary>Gives a key a collection.</summary>
-    /// <param name="isChange">Its trees are made of those that the key had, and have nothing of any other key's.</param>
+    /// <summary>Sets a key to a collection.</summary>
+    /// <param name="isChange">True if the trees derive from the key's previous trees and share nothing with another key.</param>
     public void Write(
         in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isChange)
     {
@@ -149,7 +154,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         UndoLog.Record(this, item, null);
     }
 
-    /// <summary>Removes what the stamp has ended.</summary>
+    /// <summary>Removes an item that has expired by the timestamp, and records the keyspace events.</summary>
     public void Expire(Item item, long timestamp)
     {
         Remove(item);
@@ -160,7 +165,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         if (!isKeyExpired) notifier.Add(number, item.Key, KeyEvent.Deleted, null);
     }
 
-    /// <summary>Puts an item in the place of another one, which is null when its key is absent.</summary>
+    /// <summary>Stores an item in place of <paramref name="old"/>, which is null if the key is absent.</summary>
     public void Put(Item? old, Item item)
     {
         item.Usage = old?.Usage ?? Usage.New(Clock);
@@ -170,8 +175,8 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         UndoLog.Record(this, old, item);
     }
 
-    /// <summary>See <see cref="KeyValueState.Move"/>.</summary>
-    /// <returns>How many items were looked at.</returns>
+    /// <summary>Relocates the items of one partition, see <see cref="KeyValueState.Relocate"/>.</summary>
+    /// <returns>The number of items visited.</returns>
     public int Relocate(int partition, LogIndex upTo) => Table.ReplaceAll(partition, item =>
     {
         var moved = item.Version <= upTo ? item.Relocate() : item;
@@ -181,8 +186,8 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         return moved;
     });
 
-    /// <summary>Removes everything.</summary>
-    /// <returns>The bytes that this took, whatever there was.</returns>
+    /// <summary>Removes all keys.</summary>
+    /// <returns>The bytes allocated for the new, empty table.</returns>
     public long Clear()
     {
         if (Table.Count == 0) return 0;
@@ -190,7 +195,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         return TableContents.EmptyBytes;
     }
 
-    /// <summary>Takes other contents in the place of its own.</summary>
+    /// <summary>Replaces the contents of the store in constant time.</summary>
     public void Exchange(StoreContents contents)
     {
         var previous = new StoreContents(Table.Exchange(contents.Table), Expiries);
@@ -198,7 +203,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         UndoLog.Record(this, previous);
     }
 
-    /// <summary>Adds an item that a snapshot holds; false if its key is there already.</summary>
+    /// <summary>Adds a string from a snapshot. Returns false if the key already exists.</summary>
     public bool TryRestore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {
         var hash = Table.Hash(key);
@@ -207,7 +212,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         return true;
     }
 
-    /// <summary>The same for a collection.</summary>
+    /// <summary>Adds a collection from a snapshot. Returns false if the key already exists.</summary>
     public bool TryRestore(in CollectionHeader header, Tree elements, ICollectionIndex? index)
     {
         var hash = Table.Hash(header.Key);
@@ -216,7 +221,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         return true;
     }
 
-    /// <summary>True while an item must stay as it is: a capture may look at it, or a transaction may put it back.</summary>
+    /// <summary>Returns true if an item must not be modified in place, because a view may read it or a rollback may restore it.</summary>
     private bool MustPreserve(Item item) => Table.MayBeInView(item) || UndoLog.MustPreserve(item);
 
     private bool TryOverwrite(Item item, int length, LogIndex version, out Span<byte> value)
@@ -227,16 +232,16 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
     }
 }
 
-/// <summary>All that a store holds.</summary>
+/// <summary>The keys and the expiry index of a store.</summary>
 internal sealed record StoreContents(TableContents Table, ExpiryIndex Expiries);
 
-/// <summary>A key and what it holds for the command that aims at it.</summary>
+/// <summary>The result of <see cref="ItemStore.LookupForWrite"/>: a key, its hash and its current item.</summary>
 internal readonly ref struct WriteTarget(ReadOnlySpan<byte> key, ulong hash, Item? item)
 {
     public ReadOnlySpan<byte> Key { get; } = key;
 
     public ulong Hash { get; } = hash;
 
-    /// <summary>Null when the key is absent.</summary>
+    /// <summary>The current item; null if the key is absent.</summary>
     public Item? Item { get; } = item;
 }

@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.State;
 
-/// <summary>What kind of value a key holds.</summary>
+/// <summary>The type of the value of a key.</summary>
 public enum ItemType : byte
 {
     String,
@@ -13,7 +13,7 @@ public enum ItemType : byte
 
 internal static class ItemTypes
 {
-    /// <summary>What TYPE and SCAN call it.</summary>
+    /// <summary>Returns the name that TYPE and SCAN use for the type.</summary>
     public static ReadOnlySpan<byte> Name(this ItemType type) => type switch
     {
         ItemType.List => "list"u8,

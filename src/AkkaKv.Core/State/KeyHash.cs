@@ -5,9 +5,9 @@ using System.Runtime.CompilerServices;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// SipHash-1-3 of a key, keyed by the cluster id: the same on all servers of a cluster, so that a SCAN goes on at another one,
-/// and not to be guessed by clients who would like all their keys in one bucket.
-/// Source: Aumasson and Bernstein, "SipHash: a fast short-input PRF", 2012.
+/// Hashes keys with SipHash-1-3, keyed by the cluster id. The hash is the same on all servers of a cluster, so a SCAN can continue on
+/// another server, and clients cannot predict it to force collisions. Source: Aumasson and Bernstein, "SipHash: a fast short-input PRF",
+/// 2012.
 /// </summary>
 internal readonly struct KeyHash
 {
@@ -52,7 +52,7 @@ internal readonly struct KeyHash
         return v0 ^ v1 ^ v2 ^ v3;
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)] // Or the four words live in memory and not in registers.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)] // Inlining keeps the four state words in registers.
     private static void Round(ref ulong v0, ref ulong v1, ref ulong v2, ref ulong v3)
     {
         v0 += v1;

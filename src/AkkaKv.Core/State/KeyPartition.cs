@@ -1,27 +1,27 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// One part of the table: open addressing with linear probing over an array of references. Some slot is always empty, so every
-/// probe ends. A removed item leaves a tombstone where later items may have been pushed past it. Only the writer changes it;
-/// see <see cref="KeyTable"/> for why readers may look on.
+/// One partition of the key table: an open-addressing hash table with linear probing. At least one slot is always empty, so every probe
+/// terminates. A removal leaves a tombstone if a probe may have to continue past the slot. Only the writer modifies it;
+/// <see cref="KeyTable"/> explains why concurrent reads are safe.
 /// </summary>
 internal sealed class KeyPartition
 {
     private const int CapacityMin = 4;
 
-    /// <summary>Stands in the slot of a removed item; never returned to anybody.</summary>
+    /// <summary>Marks the slot of a removed item. It is never returned as the item of a key.</summary>
     private static readonly Item Tombstone = Item.Create([], null, 0, [], null, LogIndex.Zero, Item.NoExpiry);
 
-    /// <summary>The length is a power of two. Replaced as a whole when the shard grows or shrinks.</summary>
+    /// <summary>The slots, whose number is a power of two. A resize replaces the whole array.</summary>
     private ItemSlot[] _slots = new ItemSlot[CapacityMin];
 
-    /// <summary>Items and tombstones.</summary>
+    /// <summary>The number of slots that hold an item or a tombstone.</summary>
     private int _used;
 
-    /// <summary>Items.</summary>
+    /// <summary>The number of items.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The item of a key, or null. Callable from any thread.</summary>
+    /// <summary>Returns the item of a key, or null. May be called from any thread.</summary>
     public Item? Find(ReadOnlySpan<byte> key, ulong hash)
     {
         var slots = Volatile.Read(ref _slots);
@@ -34,14 +34,14 @@ internal sealed class KeyPartition
         }
     }
 
-    /// <summary>What a probe for a hash meets first, whosever it is. Callable from any thread.</summary>
+    /// <summary>Returns the content of the first slot of a probe, for prefetching. May be called from any thread.</summary>
     public Item? At(ulong hash)
     {
         var slots = Volatile.Read(ref _slots);
         return Volatile.Read(ref slots[(int)hash & (slots.Length - 1)].Item);
     }
 
-    /// <summary>What a probe for a hash will probably find: keys are not looked at. Callable from any thread.</summary>
+    /// <summary>Returns the first item with this hash without comparing keys, for prefetching. May be called from any thread.</summary>
     public Item? FindByHash(ulong hash)
     {
         var slots = Volatile.Read(ref _slots);
@@ -52,7 +52,9 @@ internal sealed class KeyPartition
         }
     }
 
-    /// <summary>Appends the items to a list. Callable from any thread: it then sees each item as of some moment during the call.</summary>
+    /// <summary>
+    /// Appends the items to a list. May be called from any thread; each slot is then read at some instant during the call.
+    /// </summary>
     public void CopyTo(List<Item> target)
     {
         var slots = Volatile.Read(ref _slots);
@@ -63,7 +65,7 @@ internal sealed class KeyPartition
         }
     }
 
-    /// <summary>The items in an array of their own; nobody may write meanwhile.</summary>
+    /// <summary>Returns the items in a new array. The partition must not be modified concurrently.</summary>
     public Item[] ToArray()
     {
         if (Count == 0) return [];
@@ -77,7 +79,7 @@ internal sealed class KeyPartition
         return items;
     }
 
-    /// <summary>Puts an item in the place of another one of the same key.</summary>
+    /// <summary>Replaces an item with another of the same key.</summary>
     public void Replace(Item old, Item item) => Volatile.Write(ref _slots[SlotOf(old)].Item, item);
 
     /// <summary>Adds an item whose key is absent.</summary>
@@ -93,7 +95,7 @@ internal sealed class KeyPartition
         Volatile.Write(ref slots[i].Item, item);
     }
 
-    /// <summary>Removes an item that is there.</summary>
+    /// <summary>Removes an item, which must be in the partition.</summary>
     public void Remove(Item item)
     {
         var slots = _slots;
@@ -106,7 +108,7 @@ internal sealed class KeyPartition
         }
         else
         {
-            // No probe goes on beyond this slot, so it and the tombstones right before it can become empty again.
+            // No probe continues past this slot, so it and the tombstones directly before it can be emptied.
             do
             {
                 Volatile.Write(ref slots[i].Item, null);
@@ -119,7 +121,7 @@ internal sealed class KeyPartition
         if (slots.Length > 4 * CapacityMin && Count * 8 < slots.Length) Rebuild();
     }
 
-    /// <summary>Has each item replaced by another one of the same key.</summary>
+    /// <summary>Replaces each item with another of the same key.</summary>
     public void ReplaceAll(Func<Item, Item> replacement)
     {
         foreach (ref var slot in _slots.AsSpan())
@@ -142,7 +144,10 @@ internal sealed class KeyPartition
         return i;
     }
 
-    /// <summary>Moves the items to a new array, at most half full with one more; readers of the old one find it as it was.</summary>
+    /// <summary>
+    /// Copies the items to a new array that is at most half full after one more insertion. The old array stays intact for concurrent
+    /// readers.
+    /// </summary>
     private void Rebuild()
     {
         var capacity = CapacityMin;
@@ -161,7 +166,9 @@ internal sealed class KeyPartition
         Volatile.Write(ref _slots, slots);
     }
 
-    /// <summary>A struct around the reference, because the address of an element of an array of a class costs a type check.</summary>
+    /// <summary>
+    /// Wraps the reference in a struct, because taking the address of an element of a reference array costs a covariance check.
+    /// </summary>
     private struct ItemSlot
     {
         public Item? Item;

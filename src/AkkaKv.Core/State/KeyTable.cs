@@ -1,24 +1,31 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The map from keys to items: one writer, the replica's thread, and any number of readers on other threads, who never wait
-/// and never write. Keys are spread by their hash over 16,384 shards that grow one by one, so that no resize stalls anybody:
-/// a million keys are about sixty a shard.
-/// <para>
-/// Why readers see whole things in a sensible order, on .NET's memory model:
-/// an item is fully built before its reference is stored by <c>Volatile.Write</c>, a release, and readers load
-/// every reference by <c>Volatile.Read</c>, an acquire: who sees the reference sees what is behind it, and everything the
-/// writer did before. The same holds for a new array of slots and a new shard, which are filled before they are published.
-/// Key and hash of an item never change.
-/// Within one array an item never moves, so a key that is present during a whole probe is found. A key may be missed only
-/// if it was absent at some moment of the probe. A reader that still holds a replaced array, or after FLUSHALL a replaced set
-/// of shards, sees the past up to the replacement, which was the present when it began.
-/// What is left, namely that the item must not be older than the index the reader relies on, and that its value may be overwritten in
-/// place, is no matter of this class: see <see cref="KeyValueState.TryReadOne"/>.
-/// </para>
+/// A hash table from keys to items, with one writer (the replica's thread) and any number of readers that never block or write. Keys are
+/// spread over 16,384 partitions that resize independently, so no resize causes a pause: a million keys are about sixty per partition.
 /// </summary>
-/// <param name="cluster">Decides how keys are spread.</param>
-/// <param name="views">Those under way. Tables that exchange their contents share them.</param>
+/// <remarks>
+/// Concurrent lookups are safe under the .NET memory model for these reasons:
+/// <list type="number">
+/// <item>
+/// Items, slot arrays and partitions are fully initialized before <c>Volatile.Write</c> (release) publishes them, and readers load every
+/// reference with <c>Volatile.Read</c> (acquire). A reader that sees a reference also sees everything the writer did before storing it.
+/// </item>
+/// <item>The key and the hash of an item never change.</item>
+/// <item>
+/// An item never moves within a slot array, and a removal never empties a slot on the probe path of another item. A key that is present
+/// throughout a probe is therefore found; a key can be missed only if it was absent at some instant during the probe.
+/// </item>
+/// <item>
+/// The writer does not modify a slot array after a resize, or the partitions after a flush. A reader that still holds them sees the
+/// contents at the time of the replacement, which happened during its lookup.
+/// </item>
+/// </list>
+/// This class does not ensure that an item is recent enough, or that its value is not overwritten during a read.
+/// <see cref="KeyValueState.TryReadOne"/> does.
+/// </remarks>
+/// <param name="cluster">The key of the hash function.</param>
+/// <param name="views">The open views. Tables that can exchange their contents share the list.</param>
 internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views = null)
 {
     public const int PartitionCountLog2 = 14;
@@ -31,36 +38,36 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
     private long _itemBytes;
     private int _used;
 
-    /// <summary>How many keys there are, those included whose time is over and that are still to be removed.</summary>
+    /// <summary>The number of keys, including expired keys that have not been removed yet.</summary>
     public long Count => Volatile.Read(ref _count);
 
     /// <summary>
-    /// Bytes that the table takes with its items. It follows from them alone, whatever was there before: the same on all replicas, and
-    /// after a snapshot. Callable from any thread.
+    /// The heap bytes of the table and its items. The estimate depends only on the current items, so it is the same on all replicas and
+    /// after a snapshot is loaded. May be read from any thread.
     /// </summary>
     public long MemoryBytes =>
         (PartitionCount * (long)IntPtr.Size) + (Volatile.Read(ref _used) * (long)HeapSize.Partition) + Volatile.Read(ref _itemBytes);
 
     public TableContents Contents => new(_partitions, _count, _itemBytes, _used);
 
-    /// <summary>One that is closed counts until the next change.</summary>
+    /// <summary>True if a view may be open. A closed view still counts until the next change to a table.</summary>
     public bool HasViews => _views.Count > 0;
 
-    /// <summary>
-    /// 32 bits, which items keep: enough for the places of four billion. The first of them choose the shard, the last ones the slot.
-    /// </summary>
+    /// <summary>Returns the 32-bit hash that items store. The high bits select the partition and the low bits the slot.</summary>
     public ulong Hash(ReadOnlySpan<byte> key) => _hash.Compute(key) >> 32;
 
-    /// <summary>True if a capture may look at an item, which then must not change: if it is older than the last that began.</summary>
+    /// <summary>
+    /// Returns true if a view may contain the item, which then must not change. That is any item not written after the newest view opened.
+    /// </summary>
     public bool MayBeInView(Item item) => HasViews && item.Version <= _views[^1].Position.Index;
 
-    /// <summary>The item of a key, or null. Callable from any thread.</summary>
+    /// <summary>Returns the item of a key, or null. May be called from any thread.</summary>
     public Item? Find(ReadOnlySpan<byte> key, ulong hash) => PartitionOf(hash)?.Find(key, hash);
 
-    /// <summary>That which has the keys with a hash; null when it has none. Callable from any thread.</summary>
+    /// <summary>Returns the partition for a hash; null if it is empty. May be called from any thread.</summary>
     public KeyPartition? PartitionOf(ulong hash) => Volatile.Read(ref Volatile.Read(ref _partitions)[NumberOf(hash)]);
 
-    /// <summary>See <see cref="KeyValueState.Scan"/>. Callable from any thread.</summary>
+    /// <summary>See <see cref="KeyValueState.Scan"/>. May be called from any thread.</summary>
     public long Scan(long cursor, int count, long timestamp, List<Item> into)
     {
         if (cursor is < 0 or >= PartitionCount) return 0;
@@ -78,7 +85,7 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         return number == PartitionCount ? 0 : number;
     }
 
-    /// <summary>Puts an item in the place of <paramref name="old"/>, or adds it if its key is absent.</summary>
+    /// <summary>Stores an item in place of <paramref name="old"/>, or adds it if <paramref name="old"/> is null.</summary>
     public void Put(Item? old, Item item)
     {
         var number = NumberOf(item.Hash);
@@ -102,7 +109,7 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         Volatile.Write(ref _count, _count + 1);
     }
 
-    /// <summary>Removes an item that is there.</summary>
+    /// <summary>Removes an item, which must be in the table.</summary>
     public void Remove(Item item)
     {
         var number = NumberOf(item.Hash);
@@ -116,11 +123,11 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         Volatile.Write(ref _partitions[number], null);
     }
 
-    /// <summary>An item that is there takes so many bytes more than before, or less: whoever changes one in place has to say so.</summary>
+    /// <summary>Adjusts the memory estimate. Must be called when an item changes its size in place.</summary>
     public void AddItemBytes(long bytes) => _itemBytes += bytes;
 
-    /// <summary>Has each item of a shard replaced by one that is the same to everybody. Not while a capture needs the old ones.</summary>
-    /// <returns>How many there are.</returns>
+    /// <summary>Replaces each item of a partition with an equivalent one. Does nothing while a view is open.</summary>
+    /// <returns>The number of items visited.</returns>
     public int ReplaceAll(int partition, Func<Item, Item> replacement)
     {
         if (HasViews || _partitions[partition] is not { } items) return 0;
@@ -128,10 +135,10 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         return items.Count;
     }
 
-    /// <summary>Takes other contents, and returns those it had. That costs the same whatever they are.</summary>
+    /// <summary>Replaces the contents in constant time, and returns the previous contents.</summary>
     public TableContents Exchange(TableContents contents)
     {
-        // Captures and readers that hold the old array go on with it: nobody writes to it meanwhile.
+        // Views and readers that hold the old array can keep using it: this table no longer writes to it.
         var previous = Contents;
         Volatile.Write(ref _partitions, contents.Partitions);
         Volatile.Write(ref _count, contents.Count);
@@ -151,10 +158,10 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
     }
 }
 
-/// <summary>All that a table holds.</summary>
+/// <summary>The partitions and counters of a <see cref="KeyTable"/>.</summary>
 internal readonly record struct TableContents(KeyPartition?[] Partitions, long Count, long ItemBytes, int Used)
 {
-    /// <summary>Bytes that it takes to hold nothing.</summary>
+    /// <summary>The heap bytes of an empty table.</summary>
     public const int EmptyBytes = KeyTable.PartitionCount * sizeof(long);
 
     public static TableContents Empty() => new(new KeyPartition?[KeyTable.PartitionCount], 0, 0, 0);

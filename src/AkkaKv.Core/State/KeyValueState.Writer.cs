@@ -9,7 +9,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State;
 
-/// <content>The writer's side: marks, application, captures. The replica's thread only.</content>
+/// <content>The writer's side: marking pending keys, applying entries and opening views. Used on the replica's thread only.</content>
 public sealed partial class KeyValueState
 {
     private readonly Databases _databases;
@@ -21,29 +21,29 @@ public sealed partial class KeyValueState
 
     private readonly Prefetcher _prefetcher = new();
 
-    /// <summary>Commands of the entry that the prefetcher has seen, and that are still to come.</summary>
+    /// <summary>The number of commands of the current entry that have been prefetched but not yet executed.</summary>
     private int _lookedAhead;
 
-    /// <summary>No command of the entry was executed yet.</summary>
+    /// <summary>True until the first command of the current entry has been executed.</summary>
     private bool _isFirst;
 
-    /// <summary>Bytes that the requests of the entry before this one have made, in values and replies.</summary>
+    /// <summary>The work charged by the completed requests of the current entry.</summary>
     private long _work;
     private StateChecksum _checksum;
     private Instant? _startedAt;
     private EntryBudget _budget = EntryBudget.Default;
 
-    /// <summary>What all entries did that were applied to this map, as <see cref="EntryBudget"/> counts it.</summary>
+    /// <summary>The total work of all entries applied to this instance, in the units of <see cref="EntryBudget"/>.</summary>
     public long WorkDone { get; private set; }
 
-    /// <summary>How much one entry may do. Only simulations have another one, and then all their replicas have.</summary>
+    /// <summary>The limits on the work of one entry. Only simulations change them, and then on all replicas.</summary>
     internal EntryBudget Budget
     {
         get => _databases.Budget;
         set => _databases.Budget = value;
     }
 
-    /// <summary>Who is told of changes once they are applied; null for nobody.</summary>
+    /// <summary>The listeners that are notified of applied changes; null if there are none.</summary>
     public ChangeFeed? Feed
     {
         get => _databases.Notifier.Feed;
@@ -51,12 +51,12 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>
-    /// Up to here the log is older than this replica's run: what scripts published then is not said again, or so late, to clients who have
-    /// come since.
+    /// The last entry that predates the start of this replica. Messages that scripts publish in entries up to it are not delivered, because
+    /// the current subscribers connected later.
     /// </summary>
-    public LogIndex OldUpTo { get; set; }
+    public LogIndex ReplayedUpTo { get; set; }
 
-    /// <summary>What this server's software knows. Only simulations have something else.</summary>
+    /// <summary>The commands that this build supports. Only simulations use a different set.</summary>
     internal OperationSet Operations
     {
         get;
@@ -67,19 +67,21 @@ public sealed partial class KeyValueState
         }
     } = OperationSet.Supported;
 
-    /// <summary>What became of the commands in the log.</summary>
+    /// <summary>Records which commands of the applied log changed nothing.</summary>
     internal Outcomes Outcomes => _databases.Outcomes;
 
-    /// <summary>Commands of higher feature levels are not in the log yet, nor what they make in the state (rule R22).</summary>
+    /// <summary>
+    /// The feature level that the applied log has reached. Neither the log nor the state holds anything of a higher level (rule R22).
+    /// </summary>
     public int Level { get; private set; } = 1;
 
     /// <summary>The checksum of all results up to <see cref="Applied"/> (rule R25); null below feature level 3.</summary>
     public StateChecksum? Checksum => Level >= FeatureLevel.V3 ? _checksum : null;
 
-    /// <summary>The last entry applied.</summary>
+    /// <summary>The position of the last applied entry.</summary>
     public LogPosition Applied { get; private set; }
 
-    /// <summary>Which store each slot has.</summary>
+    /// <summary>The store id of each replica slot.</summary>
     public StoreRegistry Stores { get; private set; } = StoreRegistry.Empty;
 
     /// <summary>The earliest time at which a key or staging expires, in Unix milliseconds; <see cref="Item.NoExpiry"/> if none.</summary>
@@ -88,11 +90,11 @@ public sealed partial class KeyValueState
     internal StagingState Staging => _staging;
 
     /// <summary>
-    /// Notes that an entry is in the log, before its append is acknowledged to anybody, and for every entry after the snapshot when a
-    /// replica starts.
+    /// Marks the keys of a logged entry as pending. Must be called before the append is acknowledged, and at startup for every entry after
+    /// the snapshot.
     /// </summary>
-    /// <exception cref="InvariantException">The payload is malformed; whoever let it into the log did not validate it.</exception>
-    /// <exception cref="SoftwareTooOldException">What follows it may be unknown to this software.</exception>
+    /// <exception cref="InvariantException">The payload is malformed, so it was logged without validation.</exception>
+    /// <exception cref="SoftwareTooOldException">The entry raises the feature level beyond what this build supports.</exception>
     public void MarkPending(Entry entry)
     {
         Invariant.Holds(entry.Index.Value > _lastLog);
@@ -112,9 +114,9 @@ public sealed partial class KeyValueState
         Volatile.Write(ref _lastLog, entry.Index.Value);
     }
 
-    /// <summary>Notes that the entries after <paramref name="last"/>, none of them applied, are no longer in the log.</summary>
-    /// <param name="last">What is the last entry now.</param>
-    /// <param name="timestamp">Its stamp.</param>
+    /// <summary>Records that the entries after <paramref name="last"/>, none of them applied, were removed from the log.</summary>
+    /// <param name="last">The new last entry.</param>
+    /// <param name="timestamp">The timestamp of that entry.</param>
     public void TruncateAfter(LogIndex last, long timestamp)
     {
         Invariant.Holds(last.Value >= _applied);
@@ -125,16 +127,16 @@ public sealed partial class KeyValueState
         Volatile.Write(ref _lastLog, last.Value);
     }
 
-    /// <summary>Applies the next committed entry, and says what became of each request in it.</summary>
-    /// <exception cref="InvariantException">It is not the next entry, its stamp goes back, or its payload is malformed.</exception>
+    /// <summary>Applies the next committed entry, and reports the outcome of each of its requests to the sink.</summary>
+    /// <exception cref="InvariantException">The entry is out of order, its timestamp decreases, or its payload is malformed.</exception>
     public void Apply(Entry entry, IResultSink sink)
     {
-        Invariant.Holds(!IsHollow);
+        Invariant.Holds(!IsMetadataOnly);
         Invariant.Holds(entry.Index.Value == _applied + 1);
-        Invariant.Holds(entry.Timestamp >= Stamp);
+        Invariant.Holds(entry.Timestamp >= Timestamp);
         _databases.Notifier.Begin();
         Volatile.Write(ref _sequence, _sequence + 1);
-        Volatile.WriteBarrier(); // What is overwritten in place comes after this.
+        Volatile.WriteBarrier(); // In-place writes must not be reordered before the increment.
         _staging.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
         else ApplyRequests(entry, sink);
@@ -148,14 +150,14 @@ public sealed partial class KeyValueState
         Volatile.Write(ref _applied, entry.Index.Value);
         if (_lastLog < _applied) Volatile.Write(ref _lastLog, _applied);
         Volatile.Write(ref _sequence, _sequence + 1);
-        _databases.Notifier.Notify(entry.Index, deliversMessages: entry.Index > OldUpTo);
+        _databases.Notifier.Notify(entry.Index, deliversMessages: entry.Index > ReplayedUpTo);
     }
 
     /// <summary>
-    /// Appends items whose expiry has passed, at most so many and all of one database, for which to propose <c>ExpireIfUnchanged</c>. Until
-    /// such a proposal is applied the same items are found again.
+    /// Appends up to <paramref name="max"/> expired items of one database to a list, for the caller to propose <c>ExpireIfUnchanged</c>.
+    /// The same items are found again until that proposal is applied.
     /// </summary>
-    /// <returns>The database.</returns>
+    /// <returns>The database of the items.</returns>
     public int CollectExpired(long nowUnixMilliseconds, int max, List<Item> into)
     {
         for (var database = 0; database < Limits.DatabasesMax && !_databases.IsExpiryHeld; database++)
@@ -167,10 +169,10 @@ public sealed partial class KeyValueState
         return 0;
     }
 
-    /// <summary>The expiries of a database, for who samples them; null when nothing was ever in it.</summary>
+    /// <summary>Returns the expiry index of a database for sampling; null if the database has not been created.</summary>
     internal ExpiryIndex? ExpiriesOf(int database) => _databases.Find(database)?.Expiries;
 
-    /// <summary>Tells the time by which uses of items are counted.</summary>
+    /// <summary>Advances the clock with which key accesses are recorded for eviction.</summary>
     public void SetTime(Instant now)
     {
         _startedAt ??= now;
@@ -182,14 +184,15 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>
-    /// Gives some items other places in memory, between two entries. Nobody can tell, but where items have come and gone for long, what is
-    /// left of old ones lies scattered, and the room between them is of no use to new ones: the process grows to several times its data.
+    /// Defragments the heap incrementally by copying items to new addresses. Called between entries; clients see no change. After long
+    /// churn the surviving items are scattered, new objects cannot use the gaps between them, and the process would grow to several times
+    /// its data.
     /// </summary>
-    /// <param name="cursor">0 to begin, then what the last call returned.</param>
-    /// <param name="items">About how many to look at.</param>
-    /// <param name="upTo">Those that were written later stay where they are.</param>
-    /// <returns>Where to go on; 0 when all have been looked at.</returns>
-    public int Move(int cursor, int items, LogIndex upTo)
+    /// <param name="cursor">0 to begin, then the result of the previous call.</param>
+    /// <param name="items">The approximate number of items to visit.</param>
+    /// <param name="upTo">Items written after this index are not relocated.</param>
+    /// <returns>The next cursor; 0 when all items have been visited.</returns>
+    public int Relocate(int cursor, int items, LogIndex upTo)
     {
         for (; cursor < Limits.DatabasesMax * KeyTable.PartitionCount && items > 0; cursor++)
         {
@@ -206,13 +209,15 @@ public sealed partial class KeyValueState
         return cursor < Limits.DatabasesMax * KeyTable.PartitionCount ? cursor : 0;
     }
 
-    /// <summary>Begins to read the state as it is now, while the writer goes on. Close it when it is not read to the end.</summary>
-    /// <param name="only">The database that it is about; null for all.</param>
-    public PointInTimeView BeginCapture(int? only = null)
+    /// <summary>
+    /// Opens a view of the current state, which stays readable while the writer continues. Dispose the view if it is not read to the end.
+    /// </summary>
+    /// <param name="only">The single database to include; null for all.</param>
+    public PointInTimeView OpenView(int? only = null)
     {
-        Invariant.Holds(!IsHollow);
+        Invariant.Holds(!IsMetadataOnly);
         var outcomes = only is null ? _databases.Outcomes.ToImage() : null;
-        var view = new PointInTimeView(Cluster, Applied, Stamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes)
+        var view = new PointInTimeView(Cluster, Applied, Timestamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes)
         {
             Checksum = _checksum,
             Removals = only is null ? Removals.Encode() : default,
@@ -223,7 +228,9 @@ public sealed partial class KeyValueState
         return view;
     }
 
-    /// <summary>Makes an empty state what the head of a snapshot says; the items follow by <see cref="OpenForRestore"/>.</summary>
+    /// <summary>
+    /// Initializes an empty state from the metadata of a snapshot. The items are added afterwards through <see cref="OpenForRestore"/>.
+    /// </summary>
     internal void Restore(
         LogPosition position, long timestamp, StoreRegistry stores, long lastSessionId, IEnumerable<SessionImage> sessions,
         OutcomesImage? outcomes)
@@ -236,12 +243,13 @@ public sealed partial class KeyValueState
         Stores = stores;
         _sessions.Restore(lastSessionId, sessions);
         _databases.Outcomes.Restore(position, outcomes);
-        _pending.MarkAll(position.Index); // Who watched an absent key on the map before this one cannot know what became of it.
+        // A client that watched an absent key before the snapshot was installed must assume that it changed.
+        _pending.MarkAll(position.Index);
         Volatile.Write(ref _lastLog, position.Index.Value);
         Volatile.Write(ref _applied, position.Index.Value);
     }
 
-    /// <summary>The same for the feature level, before anything that needs it.</summary>
+    /// <summary>Sets the feature level from a snapshot. Must be called before anything that depends on the level is restored.</summary>
     internal void RestoreLevel(int level)
     {
         RequireLevel(level);
@@ -261,11 +269,14 @@ public sealed partial class KeyValueState
         if (Operations.Level < level) throw new SoftwareTooOldException(level, Operations.Level);
     }
 
-    /// <summary>The requests of an entry that is no barrier, for <see cref="RequestCodec"/>.</summary>
+    /// <summary>Returns the requests of a non-barrier entry in the format of <see cref="RequestCodec"/>.</summary>
     internal static ReadOnlyMemory<byte> RequestsOf(Entry entry) =>
         entry.Kind == EntryKind.UnboundedRequests ? LegacyRequestFormat.Translate(entry.Payload.Span) : entry.Payload;
 
-    /// <summary>What only reads may remove keys whose time is over, but nobody can see that: it is over for readers as well.</summary>
+    /// <summary>
+    /// Marks the keys that a command may write. A read-only command needs no marks: it can only remove keys that readers already treat as
+    /// expired.
+    /// </summary>
     private void Mark(in OperationFrame command, LogIndex index)
     {
         if (command.Operation.Is(CommandFlags.ReadOnly)) return;
@@ -276,7 +287,7 @@ public sealed partial class KeyValueState
             var queued = Transaction.CommandsOf(command.Arguments);
             while (_queuedReader.TryRead(ref queued, out var inner))
             {
-                if (inner.Operation.Keys.IsIncomplete) _pending.MarkAll(index); // A script, which may write to any key there.
+                if (inner.Operation.Keys.IsIncomplete) _pending.MarkAll(index); // A script inside a transaction may write any key.
                 Mark(inner, index);
             }
 
@@ -318,8 +329,8 @@ public sealed partial class KeyValueState
         }
     }
 
-    /// <summary>Rule R9, line by line.</summary>
-    /// <param name="later">The requests behind it.</param>
+    /// <summary>Executes a request at most once per session and sequence number (rule R9).</summary>
+    /// <param name="later">The remaining requests of the entry.</param>
     private RequestOutcome ApplyRequest(Entry entry, in RequestFrame request, ReadOnlySpan<byte> later, out ReadOnlyMemory<byte> results)
     {
         results = default;
@@ -333,14 +344,14 @@ public sealed partial class KeyValueState
         if (request.Sequence < session.Low) return RequestOutcome.Stale;
         if (session.TryGetResults(request.Sequence, out results)) return RequestOutcome.Repeated;
 
-        // What its server needs no more makes room for what comes now.
+        // Discard the results that the originating server has received, which frees session budget for this request.
         session.DiscardBelow(Math.Min(request.Low, request.Sequence));
         results = Execute(entry, request, later, session);
         session.Record(request.Sequence, results);
         return RequestOutcome.Executed;
     }
 
-    /// <summary>Executes the commands of a request, or as many of them as the budget allows: the rest has no replies.</summary>
+    /// <summary>Executes as many commands of a request as the budget allows. Skipped commands get no replies.</summary>
     private ReadOnlyMemory<byte> Execute(Entry entry, in RequestFrame request, ReadOnlySpan<byte> later, Session? session)
     {
         var commands = request.Commands;
@@ -373,8 +384,8 @@ public sealed partial class KeyValueState
         return RecordedReplies.Take(_replies);
     }
 
-    /// <summary>Fetches what the next commands need, those of later requests included.</summary>
-    /// <returns>How many it has seen.</returns>
+    /// <summary>Prefetches the data of the next commands, including those of later requests.</summary>
+    /// <returns>The number of commands covered.</returns>
     private int LookAhead(ReadOnlySpan<byte> commands, ReadOnlySpan<byte> later)
     {
         var seen = 0;
@@ -390,7 +401,7 @@ public sealed partial class KeyValueState
         return seen;
     }
 
-    /// <summary>Commands that are not executed have numbers all the same.</summary>
+    /// <summary>Records commands as not executed. They still get numbers in <see cref="Outcomes"/>.</summary>
     private void Skip(ReadOnlySpan<byte> commands)
     {
         var next = _databases.Outcomes.Next;

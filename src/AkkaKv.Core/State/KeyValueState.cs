@@ -6,33 +6,45 @@ using AkkaKv.Core.Staging;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The replicated state: the map, the sessions and the registry of stores, as the committed log makes them, and the marks of
-/// what the log holds beyond that. One writer, the replica's thread; the members under "Readers" may be called from any thread.
-/// <para>
-/// How a reader on another thread gets an answer that belongs to one instant (rule R7). The writer works in this order:
-/// (1) appending entry i to the log: marks of its keys, then <see cref="LastLogIndex"/>, and only then is the append acknowledged
-/// to anybody; (2) applying it: the sequence becomes odd, items, <see cref="AppliedIndex"/>, the sequence becomes even. A reader
-/// loads the sequence, then the mark, then AppliedIndex, then the item, then the sequence again. Every store
-/// is a release and every load an acquire, so these orders hold on every processor. If the mark is above AppliedIndex, it gives up:
-/// a write to the key may be visible elsewhere. If not, the item holds every write up to the mark, and because the sequence did not
-/// move, nothing was applied between: an entry that was being applied all the while had marked its keys before, so
-/// it does not touch this one. Half of an entry is thus never seen, nor an older item than the mark allows. Who finds
-/// LastLogIndex applied need not wait for the mark to come from memory: if it is higher, that append was not acknowledged when he began.
-/// </para>
-/// <para>
-/// Every entry also ends the time of keys, by its stamp (rule R14): marking it stores that beside the marks, applying it among the items.
-/// So a reader who finds an item with an expiry asks both stamps: one that the applied log has reached is gone; one that only the rest of
-/// the log has reached may be gone elsewhere, and he gives up as if it were marked.
-/// </para>
-/// <para>
-/// Values are overwritten in place, by plain stores, so what a reader takes from an item counts only if the sequence did not move
-/// until he was done: he takes it between the two loads of the sequence, with a barrier on either side of these stores and loads. Until he
-/// knows, it may be half of one value and half of the next, never more bytes than the item has. Who needs long for a value keeps the item
-/// (<see cref="Item.Pin"/>), and takes his time when he knows that it counts.
-/// A tree that is half changed could not be read at all, so collections do not change while anybody looks (<see cref="TreeOwnership"/>).
-/// Source: H.-J. Boehm, "Can seqlocks get along with programming language memory models?", 2012.
-/// </para>
+/// The replicated state machine: the databases, sessions, users and store registry that result from the committed log, and the pending
+/// marks of entries that are logged but not yet applied. The replica's thread is the only writer. The members in the "Readers" section may
+/// be called from any thread, without locks.
 /// </summary>
+/// <remarks>
+/// <para>
+/// A read on another thread must return the state at one instant, and must not miss a write that is already visible on another server
+/// (rule R7). The protocol is a seqlock combined with per-key pending marks. All stores below are releases and all loads are acquires, so
+/// the order holds on every CPU.
+/// </para>
+/// <code>
+/// writer, appending entry i   1. mark the keys of the entry with i
+///                             2. store LastLogIndex = i; only then is the append acknowledged
+/// writer, applying entry i    3. increment the sequence counter (now odd)
+///                             4. change the items
+///                             5. store AppliedIndex = i
+///                             6. increment the sequence counter (now even)
+/// reader of one key           load the sequence counter, the key's mark, AppliedIndex, the item, the sequence counter again
+/// </code>
+/// <para>
+/// If the mark is above AppliedIndex, a write to the key is in the log and may be visible elsewhere, so the read fails. Otherwise the item
+/// contains every write up to the mark (4 precedes 5). If both loads of the counter are equal, no entry began or ended during the read. The
+/// counter may be odd: an entry that was being applied throughout had marked its keys earlier (1 precedes 3), so it does not write this
+/// key. The reader therefore never sees part of an entry, or an item older than the mark. A reader that finds LastLogIndex already applied
+/// skips loading the mark, which saves a cache miss: a higher mark belongs to an append that was unacknowledged when the read began.
+/// </para>
+/// <para>
+/// Expiry. The timestamp of any entry can expire keys that the entry does not mark (rule R14). Step 2 therefore also publishes the
+/// timestamp of the last logged entry, and step 5 that of the last applied entry. An item that is due by the applied timestamp is absent.
+/// An item that is due only by the logged timestamp may already be gone elsewhere, so the read fails as if the key were marked.
+/// </para>
+/// <para>
+/// In-place writes. String values are overwritten with plain stores. A write barrier after step 3 and a read barrier before the reader's
+/// last load keep these accesses between the counter operations. Until that load validates it, a value may be a mix of two versions, but
+/// its span never exceeds the item. A reader that needs a value for longer calls <see cref="Item.Pin"/> before it validates. A partly
+/// modified tree could not even be traversed safely, so collections never change under a reader (<see cref="TreeOwnership"/>).
+/// </para>
+/// <para>Source: H.-J. Boehm, "Can seqlocks get along with programming language memory models?", 2012.</para>
+/// </remarks>
 public sealed partial class KeyValueState
 {
     /// <summary>One more than the largest SCAN cursor.</summary>
@@ -42,7 +54,7 @@ public sealed partial class KeyValueState
 
     private readonly PendingMarks _pending = new();
 
-    /// <summary>That of database 0, so that its readers come to it at once.</summary>
+    /// <summary>The table of database 0, cached to save its readers two indirections.</summary>
     private readonly KeyTable _table;
     private long _applied;
     private long _lastLog;
@@ -52,14 +64,14 @@ public sealed partial class KeyValueState
     private uint _usageClock;
     private UserList? _users;
 
-    /// <summary>The last entry in the log that changes who may do what.</summary>
+    /// <summary>The index of the last logged entry that changes ACL users.</summary>
     private long _usersPending;
 
-    /// <summary>Odd while an entry is being applied; never the same again afterwards.</summary>
+    /// <summary>The seqlock counter. It only increases, and is odd while an entry is being applied.</summary>
     private long _sequence;
 
-    /// <summary>An empty state, before the first entry.</summary>
-    /// <param name="cluster">Decides how keys are spread, the same way on all servers.</param>
+    /// <summary>Creates the empty state that precedes the first entry.</summary>
+    /// <param name="cluster">The key of the hash function, which is the same on all servers.</param>
     public KeyValueState(ClusterId cluster)
     {
         Cluster = cluster;
@@ -75,14 +87,14 @@ public sealed partial class KeyValueState
     internal ScriptEnginePool ReadingEngines { get; } = new();
 
     /// <summary>
-    /// It has all that its snapshot holds but the items: it stands for them until they are loaded, when there is no room for two maps.
-    /// Nobody may read it.
+    /// True if the state has everything from a snapshot except the items. It is a placeholder until they are loaded, used when memory does
+    /// not allow two full states. It must not serve reads.
     /// </summary>
-    public bool IsHollow { get; init; }
+    public bool IsMetadataOnly { get; init; }
 
     /* Readers. */
 
-    /// <summary>The last entry applied: all of it and everything before it is visible.</summary>
+    /// <summary>The index of the last applied entry. That entry and all earlier ones are fully visible.</summary>
     public LogIndex AppliedIndex => new(Volatile.Read(ref _applied));
 
     /// <summary>The last entry in this replica's log, committed or not, or <see cref="AppliedIndex"/> if that is later.</summary>
@@ -91,35 +103,39 @@ public sealed partial class KeyValueState
     /// <summary>The last entry of the snapshot that this state was loaded from; listeners were not notified of entries up to it.</summary>
     public LogIndex RestoredIndex { get; private set; }
 
-    /// <summary>The stamp of the last entry applied, Unix milliseconds: what expires by then is gone. 0 before the first.</summary>
-    public long Stamp => Volatile.Read(ref _timestamp);
+    /// <summary>The timestamp of the last applied entry in Unix milliseconds; 0 before the first entry.</summary>
+    public long Timestamp => Volatile.Read(ref _timestamp);
 
-    /// <summary>Keys and fields whose expiry is at or before this time are gone: <see cref="Stamp"/>, or 0 while expiry is held.</summary>
+    /// <summary>
+    /// Keys and fields whose expiry is at or before this time are gone: <see cref="Timestamp"/>, or 0 while expiry is held.
+    /// </summary>
     public long ExpiryTime => Volatile.Read(ref _expiryTime);
 
-    /// <summary>Who may do what, as far as it is applied; null as long as nobody has changed it.</summary>
+    /// <summary>The ACL users as of the last applied entry; null until an entry changes them.</summary>
     public UserList? Users => Volatile.Read(ref _users);
 
-    /// <summary>True if the log says more about that: a change may already hold at other servers.</summary>
+    /// <summary>True if the log holds an unapplied change to the users, which may already be in effect on other servers.</summary>
     public bool AreUsersChanging => Volatile.Read(ref _usersPending) > Volatile.Read(ref _applied);
 
-    /// <summary>Keys that are there, those included whose time is over and that are still to be removed.</summary>
+    /// <summary>The number of keys, including expired keys that have not been removed yet.</summary>
     public long Count => _databases.Count;
 
-    /// <summary>The same of one database, and how many of them have an expiry.</summary>
+    /// <summary>Returns the number of keys in one database, and how many of them have an expiry.</summary>
     public (long Keys, long Expiring) CountOf(int database) =>
         _databases.Find(database) is { } store ? (store.Table.Count, store.Expiries.Count) : default;
 
-    /// <summary>How many keys made room for others since this server has the state.</summary>
+    /// <summary>The number of keys evicted since this state was created or loaded.</summary>
     public long EvictedCount => _databases.Evicted;
 
-    /// <summary>How many keys were removed in that time because theirs was over.</summary>
+    /// <summary>The number of keys removed by expiry since this state was created or loaded.</summary>
     public long ExpiredCount => _databases.Expired;
 
-    /// <summary>The same of fields of hashes.</summary>
+    /// <summary>The number of hash fields removed by expiry since this state was created or loaded.</summary>
     public long ExpiredFieldsCount => _databases.ExpiredFields;
 
-    /// <summary>What is kept of scripts, the same on all replicas, and the memory that it takes.</summary>
+    /// <summary>
+    /// The numbers of stored scripts, libraries and functions, and their memory. The values are the same on all replicas.
+    /// </summary>
     public (long Scripts, long Libraries, long Functions, long MemoryBytes) ScriptsKept
     {
         get
@@ -133,15 +149,15 @@ public sealed partial class KeyValueState
         }
     }
 
-    /// <summary>When the keys of a database that have an expiry reach it on average, Unix milliseconds, within a second.</summary>
+    /// <summary>Returns the mean expiry of the expiring keys of a database, in Unix milliseconds, accurate to one second.</summary>
     public long MeanExpiryOf(int database) => _databases.Find(database)?.Expiries.Mean ?? 0;
 
-    /// <summary>The present for <see cref="ReadEnvironment.UsageClock"/>.</summary>
+    /// <summary>The clock with which readers record key accesses, see <see cref="Usage.ClockAfter"/>.</summary>
     public uint UsageClock => Volatile.Read(ref _usageClock);
 
     /// <summary>
-    /// Bytes that the state takes on the heap, within a few percent. They follow from what is in it, so all replicas agree, also one that
-    /// has restored a snapshot.
+    /// The heap bytes of the state, accurate to a few percent. The estimate depends only on the contents, so all replicas agree, including
+    /// one that has loaded a snapshot.
     /// </summary>
     public long MemoryBytes => _databases.MemoryBytes + _sessions.MemoryBytes + StagedBytes;
 
@@ -149,17 +165,17 @@ public sealed partial class KeyValueState
     public long StagedBytes => _staging.MemoryBytes;
 
     /// <summary>
-    /// Reads one key, provided that nothing in the log that touches it is still to be applied. Lock-free and without allocation.
-    /// The caller checks its lease before and after.
+    /// Reads one key, unless an unapplied entry affects it. Lock-free and allocation-free. The caller must check its lease before and
+    /// after.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="read">
-    /// Takes what is wanted from what the key holds, which is null when it is absent. It may run more than once, and what it took in a run
-    /// before the last, or if the result is false, must be forgotten; it looks at the value only once and does not throw on one that
-    /// changes meanwhile. Who looks at elements afterwards keeps the item before it returns.
+    /// Extracts the result from the item, which is null if the key is absent. It may run several times; only its last run counts, and only
+    /// if the method returns true. It must read the value only once and must not throw if the value changes concurrently. To access
+    /// collection elements afterwards, it must pin the item before it returns.
     /// </param>
-    /// <param name="pending">On false: the key is readable when this index is applied.</param>
-    /// <param name="database">Where the key is.</param>
+    /// <param name="pending">If the method returns false, the index that must be applied before the key is readable.</param>
+    /// <param name="database">The database of the key.</param>
     public bool TryReadOne(ReadOnlySpan<byte> key, Action<Item?> read, out LogIndex pending, int database = 0)
     {
         var hash = _table.Hash(key);
@@ -174,7 +190,7 @@ public sealed partial class KeyValueState
             if (item is not null && item.DueAt <= Volatile.Read(ref _lastLogTimestamp))
             {
                 var timestamp = ExpiryTime;
-                // Its time may be over elsewhere, and is not here.
+                // The key may already have expired on another server.
                 if (item.ChangesBetween(timestamp, Volatile.Read(ref _lastLogTimestamp))) break;
                 item = item.AsOf(timestamp);
             }
@@ -187,7 +203,7 @@ public sealed partial class KeyValueState
             }
             finally
             {
-                collection?.Ownership.ExitRead(); // Or no loan would ever end.
+                collection?.Ownership.ExitRead(); // A leaked reader count would keep the trees borrowed forever.
             }
 
             if (IsUnchanged(sequence)) return true;
@@ -198,14 +214,15 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>
-    /// The highest index in the log that touches the key or ends its time, applied or not, in whatever database. The replica's thread only.
+    /// Returns the highest log index, applied or not, that may write or expire the key in any database. Called on the replica's thread
+    /// only.
     /// </summary>
     public LogIndex PendingOf(ReadOnlySpan<byte> key)
     {
         var hash = _table.Hash(key);
         var pending = _pending.Of(hash);
 
-        // What is still to be applied may give the key an expiry that a later entry of the log has reached.
+        // An unapplied write may give the key an expiry that a later logged entry has already reached.
         if (pending.Value > _applied) return LastLogIndex;
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
@@ -215,14 +232,12 @@ public sealed partial class KeyValueState
         return pending;
     }
 
-    /// <summary>
-    /// The highest index in the log of an entry that may write to the key. As long as it stays the same, an absent key stays absent.
-    /// </summary>
+    /// <summary>Returns the highest log index that may write to the key. While it stays the same, an absent key stays absent.</summary>
     public LogIndex LastWriteTo(ReadOnlySpan<byte> key) => _pending.Of(_table.Hash(key));
 
     /// <summary>
-    /// Begins to read several keys as of one moment: false while entries are still to be applied. Then any number of
-    /// <see cref="Find"/>, and what they found counts if <see cref="IsUnchanged"/> says so at the end.
+    /// Begins a consistent read of several keys. Returns false while any logged entry is unapplied. The results of the following calls to
+    /// <see cref="Find"/> are valid only if <see cref="IsUnchanged"/> returns true afterwards.
     /// </summary>
     public bool TryBeginRead(out long token)
     {
@@ -230,17 +245,17 @@ public sealed partial class KeyValueState
         return (token & 1) == 0 && Volatile.Read(ref _lastLog) <= Volatile.Read(ref _applied);
     }
 
-    /// <summary>True if nothing was applied since <see cref="TryBeginRead"/> gave this token.</summary>
+    /// <summary>Returns true if the sequence counter has not changed since <see cref="TryBeginRead"/> returned this token.</summary>
     public bool IsUnchanged(long token)
     {
-        Volatile.ReadBarrier(); // What was read from items comes before this.
+        Volatile.ReadBarrier(); // Reads of items must not be reordered after the validation.
         return Volatile.Read(ref _sequence) == token;
     }
 
     /// <summary>
-    /// What the key holds now. On the replica's thread this is the applied state, until the next entry is applied; on others it is for use
-    /// between <see cref="TryBeginRead"/> and <see cref="IsUnchanged"/>, like <see cref="TryReadOne"/>'s. A collection stays as it is
-    /// found, so its next writes have to copy; one that is being written just now is not found.
+    /// Returns the item of a key, or null. On the replica's thread the result is valid until the next entry is applied. Other threads must
+    /// call this between <see cref="TryBeginRead"/> and <see cref="IsUnchanged"/>. A collection is pinned, which makes its next writes
+    /// copy. A collection that is being written returns null, and validation then fails.
     /// </summary>
     public Item? Find(ReadOnlySpan<byte> key, int database = 0)
     {
@@ -248,7 +263,10 @@ public sealed partial class KeyValueState
         return item is CollectionItem collection && !collection.Ownership.TryPin() ? null : item;
     }
 
-    /// <summary>The same at no cost to writes: for the replica's thread, and for those who do not look at elements.</summary>
+    /// <summary>
+    /// Returns the item of a key like <see cref="Find"/>, but without pinning it. Only the replica's thread may access the elements of the
+    /// result.
+    /// </summary>
     public Item? Peek(ReadOnlySpan<byte> key, int database = 0)
     {
         var item = TableOf(database)?.Find(key, _table.Hash(key));
@@ -256,20 +274,22 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>
-    /// Walks over the keys in pieces. A key that is present from the first call of a walk to the last is given out, at least once;
-    /// others may be. Cursors mean the same on every server of the cluster.
+    /// Returns the next batch of keys of a scan. A key that is present from the first call to the last is returned at least once; other
+    /// keys may or may not be. Cursors are valid on every server of the cluster.
     /// </summary>
-    /// <param name="cursor">0 to begin, then what the last call returned. Beyond <see cref="ScanCursors"/> the walk is over.</param>
-    /// <param name="count">
-    /// Stop when so many items were looked at; whole shards are, so it may be a few more. Those whose time is over are not given out.
+    /// <param name="cursor">
+    /// 0 to begin, then the result of the previous call. A value of <see cref="ScanCursors"/> or more ends the scan.
     /// </param>
-    /// <param name="into">Receives the items; their elements are not to be looked at.</param>
-    /// <param name="database">Whose keys.</param>
-    /// <returns>Where to go on; 0 when the walk is over.</returns>
+    /// <param name="count">
+    /// The number of items to visit. Partitions are visited whole, so it may be exceeded. Expired items count but are not returned.
+    /// </param>
+    /// <param name="into">Receives the items. Their collection elements must not be accessed.</param>
+    /// <param name="database">The database to scan.</param>
+    /// <returns>The next cursor; 0 when the scan is complete.</returns>
     public long Scan(long cursor, int count, List<Item> into, int database = 0) =>
         TableOf(database)?.Scan(cursor, count, ExpiryTime, into) ?? 0;
 
-    /// <summary>The same in all databases.</summary>
+    /// <summary>Returns the hash of a key, which is the same in all databases.</summary>
     internal ulong HashOf(ReadOnlySpan<byte> key) => _table.Hash(key);
 
     internal KeyTable? TableOf(int database) => database == 0 ? _table : _databases.Find(database)?.Table;

@@ -1,18 +1,18 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// What became of the commands in the applied log, as far as that cannot be read off the log itself: which of them changed nothing, because
-/// they failed, found nothing to do, had been executed before (rule R9) or were not at all (R18, R21). Whoever reads the log later, to tell
-/// others what has changed, has it from here. It follows from the log alone, so it is part of the replicated state.
+/// Records which commands of the applied log changed nothing: they failed, had no effect, were duplicates (rule R9) or were skipped (rules
+/// R18, R21). The log alone does not show that, and the change stream needs it. The record is deterministic and part of the replicated
+/// state.
 /// </summary>
 /// <remarks>
-/// Commands are numbered within their entry, from 0. Those in a transaction come behind it, each with a number of its own. Only what was
-/// idle is kept, in runs; when that is more than <see cref="RunsMax"/>, the oldest is forgotten, and with it what came before. One writer,
-/// the replica's thread; the readers may be on any.
+/// Commands are numbered from 0 within their entry. The commands of a transaction are numbered individually after the transaction itself.
+/// Only no-ops are stored, as ranges. Beyond <see cref="RunsMax"/> the oldest entries are discarded and <see cref="First"/> advances. The
+/// replica's thread is the only writer; readers may be on any thread.
 /// </remarks>
 internal sealed class Outcomes
 {
-    /// <summary>Runs and entries, together: 4 MiB.</summary>
+    /// <summary>The limit on the retained size, where a range counts as one and an entry as two. It amounts to about 4 MiB.</summary>
     internal const int RunsMax = 128 * 1024;
 
     private readonly Lock _lock = new();
@@ -24,7 +24,7 @@ internal sealed class Outcomes
     private CommandPosition _last;
     private (LogIndex After, CommandPosition Last) _start;
 
-    // Of the entry that is being applied.
+    // The state of the entry that is being applied.
     private int _next;
     private int _lastChange = -1;
     private bool _isOpen;
@@ -38,20 +38,21 @@ internal sealed class Outcomes
     }
 
     /// <summary>
-    /// The last entry of the snapshot that this server began with, and the last change up to there: this server's log may begin behind it.
+    /// The last entry of the snapshot that this state was loaded from, and the last change up to that entry. The local log may start after
+    /// it.
     /// </summary>
     public (LogIndex After, CommandPosition Last) Start
     {
         get { lock (_lock) return _start; }
     }
 
-    /// <summary>The first entry of which it is known.</summary>
+    /// <summary>The first entry whose outcomes are known.</summary>
     public LogIndex First
     {
         get { lock (_lock) return _first; }
     }
 
-    /// <summary>The next command begins.</summary>
+    /// <summary>Starts the next command.</summary>
     public void Enter()
     {
         Close();
@@ -59,20 +60,20 @@ internal sealed class Outcomes
         _next++;
     }
 
-    /// <summary>The command changes something.</summary>
+    /// <summary>Records that the current command changes something.</summary>
     public void RecordChange() => _hasChanged = true;
 
     /// <summary>The current entry replaces all data, so the commands up to its end no longer explain the state.</summary>
     public void Cut() => _isCut = true;
 
-    /// <summary>Where the entry is, for <see cref="RollBack"/>.</summary>
+    /// <summary>The current position within the entry, for <see cref="RollBack"/>.</summary>
     public OutcomeSavepoint Savepoint => new(_next, _lastChange, _hasChanged);
 
-    /// <summary>What happened since a mark did not: it is idle up to here.</summary>
+    /// <summary>Records all commands since a savepoint as no-ops.</summary>
     public void RollBack(OutcomeSavepoint savepoint)
     {
         var next = _next;
-        var open = savepoint.Next - 1; // The command that was under way has gone on since.
+        var open = savepoint.Next - 1; // The command that was running at the savepoint is reopened.
         while (_current is [.., var run] && run.End > open)
         {
             _current.RemoveAt(_current.Count - 1);
@@ -83,7 +84,7 @@ internal sealed class Outcomes
         SkipTo(next);
     }
 
-    /// <summary>The commands up to this number are not executed.</summary>
+    /// <summary>Records the commands before number <paramref name="next"/> that have not started as no-ops.</summary>
     public void SkipTo(int next)
     {
         if (next == _next) return;
@@ -92,10 +93,10 @@ internal sealed class Outcomes
         _next = Math.Max(_next, next);
     }
 
-    /// <summary>The number that the next command will have.</summary>
+    /// <summary>The number of the next command.</summary>
     public int Next => _next;
 
-    /// <summary>The entry was applied.</summary>
+    /// <summary>Completes an entry and publishes its outcomes.</summary>
     public void End(LogPosition position)
     {
         Close();
@@ -119,8 +120,8 @@ internal sealed class Outcomes
     }
 
     /// <summary>
-    /// What was idle in an entry that was read from the log. False if the applied log has another one in its place, or none: an entry that
-    /// is undone may stay on the disk for a moment.
+    /// Finds the no-ops of an entry that was read from the log. Returns false if the entry is too old, or if the applied log has a
+    /// different entry at that index: a truncated entry may briefly remain on disk.
     /// </summary>
     public bool TryFind(LogPosition position, out ReadOnlySpan<CommandRange> noOps)
     {
@@ -134,12 +135,12 @@ internal sealed class Outcomes
         }
     }
 
-    /// <summary>As it is now.</summary>
+    /// <summary>Returns an immutable copy of the current outcomes.</summary>
     public OutcomesImage ToImage() => new(_first, _last, [.. _epochs], [.. _noOps]);
 
-    /// <summary>Makes it what a snapshot says.</summary>
-    /// <param name="position">The last entry that the snapshot has.</param>
-    /// <param name="image">Null if it says nothing.</param>
+    /// <summary>Restores the outcomes from a snapshot.</summary>
+    /// <param name="position">The last entry of the snapshot.</param>
+    /// <param name="image">The stored outcomes; null if the snapshot has none.</param>
     public void Restore(LogPosition position, OutcomesImage? image)
     {
         image ??= new OutcomesImage(position.Index.Next, new CommandPosition(position.Index, int.MaxValue), [position], []);
@@ -167,7 +168,7 @@ internal sealed class Outcomes
         _retainedSize += entry.Size;
         if (_retainedSize <= RunsMax || _noOps.Count == 1) return;
 
-        // A quarter at a time, so that it costs little for each.
+        // Discard a quarter at a time, to amortize the cost of shifting the list.
         var count = 0;
         for (; _retainedSize > RunsMax * 3 / 4 && count < _noOps.Count - 1; count++) _retainedSize -= _noOps[count].Size;
         _first = _noOps[count - 1].Index.Next;
@@ -186,14 +187,14 @@ internal sealed class Outcomes
     internal readonly record struct OutcomeSavepoint(int Next, int LastChange, bool HasChanged);
 }
 
-/// <summary>A command of the log that has changed something.</summary>
-/// <param name="Index">Its entry.</param>
-/// <param name="Number">Its number there.</param>
+/// <summary>Identifies a command in the log.</summary>
+/// <param name="Index">The index of its entry.</param>
+/// <param name="Number">Its number within the entry.</param>
 internal readonly record struct CommandPosition(LogIndex Index, int Number);
 
-/// <summary>Commands of one entry that follow each other.</summary>
-/// <param name="Begin">Number of the first.</param>
-/// <param name="End">One more than that of the last.</param>
+/// <summary>A range of consecutive commands of one entry.</summary>
+/// <param name="Begin">The number of the first command.</param>
+/// <param name="End">The exclusive end of the range.</param>
 internal readonly record struct CommandRange(int Begin, int End);
 
 /// <summary>The commands of an entry that changed nothing.</summary>

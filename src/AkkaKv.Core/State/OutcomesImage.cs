@@ -3,11 +3,11 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core.State;
 
-/// <summary>See <see cref="Outcomes"/>, as of one moment. <see cref="SnapshotFormat"/> has the layout.</summary>
-/// <param name="First">The first entry of which it is known.</param>
+/// <summary>An immutable copy of <see cref="Outcomes"/>. <see cref="SnapshotFormat"/> describes its encoding.</summary>
+/// <param name="First">The first entry whose outcomes are known.</param>
 /// <param name="Last">The last command that changed anything.</param>
-/// <param name="Epochs">The first entries of epochs.</param>
-/// <param name="NoOps">What was idle, in the order of the log.</param>
+/// <param name="Epochs">The first entry of each epoch.</param>
+/// <param name="NoOps">The commands that changed nothing, in log order.</param>
 internal sealed record OutcomesImage(
     LogIndex First, CommandPosition Last, IReadOnlyList<LogPosition> Epochs, IReadOnlyList<NoOpCommands> NoOps)
 {
@@ -49,7 +49,7 @@ internal sealed record OutcomesImage(
         }
     }
 
-    /// <summary>False for bytes that are none.</summary>
+    /// <summary>Decodes an image. Returns false if the bytes are malformed.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out OutcomesImage? image)
     {
         image = null;

@@ -1,21 +1,20 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// For each key the highest index in the log that touches it, committed or not (rule R7). Kept for classes of keys, by hash: two
-/// keys of one class wait for each other's commit, which is never wrong, and rare, because only what is in flight counts: with 250
-/// uncommitted keys one read in five hundred waits for a stranger. Marks need no cleaning: those at or below the
-/// applied index mean nothing. One writer; readers on any thread.
+/// Stores for each key the highest log index, committed or not, that writes it (rule R7). Marks are stored per hash bucket, so a read may
+/// wait for the commit of an unrelated key. That is safe and rare: with 250 uncommitted keys it affects one read in five hundred. Marks are
+/// never cleared, because those at or below the applied index have no effect. There is one writer; readers may be on any thread.
 /// </summary>
 internal sealed class PendingMarks
 {
     private const int PageBits = 10;
     private const int PageCount = 128;
 
-    /// <summary>131,072 classes in pages that come with their first mark: a store at rest, or in a test, pays for none.</summary>
+    /// <summary>131,072 buckets in pages that are allocated on first use, so that an idle store needs none.</summary>
     private readonly long[]?[] _pages = new long[PageCount][];
     private long _all;
 
-    /// <summary>The highest index that touches a key with this hash, or everything.</summary>
+    /// <summary>Returns the highest index that writes a key in the bucket of this hash, or all keys.</summary>
     public LogIndex Of(ulong hash)
     {
         var page = Volatile.Read(ref _pages[PageOf(hash)]);
@@ -23,7 +22,7 @@ internal sealed class PendingMarks
         return new LogIndex(Math.Max(mark, Volatile.Read(ref _all)));
     }
 
-    /// <summary>Notes that an entry touches a key. Indexes never go down between truncations.</summary>
+    /// <summary>Records that an entry writes a key. Indexes never decrease between truncations.</summary>
     public void Mark(ulong hash, LogIndex index)
     {
         if (_pages[PageOf(hash)] is not { } page)
@@ -35,12 +34,12 @@ internal sealed class PendingMarks
         Volatile.Write(ref page[OffsetOf(hash)], index.Value);
     }
 
-    /// <summary>Notes that an entry touches every key.</summary>
+    /// <summary>Records that an entry may write any key.</summary>
     public void MarkAll(LogIndex index) => Volatile.Write(ref _all, index.Value);
 
     /// <summary>
-    /// Forgets the entries after <paramref name="last"/>. What they hid is not known any more, but is no later than what is left:
-    /// that is what their marks become, which makes some reads wait and none too early.
+    /// Lowers all marks above <paramref name="last"/> to it. The marks that the truncated entries overwrote are lost, but none was higher
+    /// than <paramref name="last"/>, so a read may wait unnecessarily but never proceeds too early.
     /// </summary>
     public void TruncateAfter(LogIndex last)
     {

@@ -4,13 +4,13 @@ using AkkaKv.Core.Staging;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The state as of one entry, while the writer goes on: what snapshots, KEYS and everything else that must see one moment read.
-/// It costs the writer one copy of the references of a shard, the first time it changes that shard after the capture
-/// began and before the capture came by. Several captures may be open at once.
+/// A consistent view of the state as of one log entry, which stays readable while the writer continues. Snapshots and KEYS use it. The view
+/// is copy-on-write by partition: before the writer first changes a partition that the view has not read yet, it copies the item references
+/// of that partition. The items themselves are not modified in place while a view may hold them. Several views may be open at once.
 /// <para>
-/// Begun on the replica's thread (<see cref="KeyValueState.BeginCapture"/>); read from any one thread, the replica's or another.
-/// The lock is held for the copy of one shard's references and never while anything is encoded. Close it when it is not read to
-/// the end, or it keeps what it preserved.
+/// <see cref="KeyValueState.OpenView"/> opens a view on the replica's thread; any single thread may then read it. The lock is held only to
+/// copy the references of one partition, never while encoding. Dispose a view that is not read to the end, or it retains the preserved
+/// items.
 /// </para>
 /// </summary>
 public sealed class PointInTimeView : IDisposable
@@ -37,16 +37,16 @@ public sealed class PointInTimeView : IDisposable
 
     public ClusterId Cluster { get; }
 
-    /// <summary>The last entry that is in it.</summary>
+    /// <summary>The last entry that the view includes.</summary>
     public LogPosition Position { get; }
 
-    /// <summary>The stamp of that entry.</summary>
+    /// <summary>The timestamp of the entry at <see cref="Position"/>.</summary>
     public long Timestamp { get; }
 
     /// <summary>See <see cref="KeyValueState.ExpiryTime"/>.</summary>
     public long ExpiryTime { get; internal init; }
 
-    /// <summary>The staging state; null if staging was never used, or if the capture covers a single database.</summary>
+    /// <summary>The staging state; null if staging was never used, or if the view covers a single database.</summary>
     internal StagingImage? Staging { get; init; }
 
     public StoreRegistry Stores { get; }
@@ -60,7 +60,7 @@ public sealed class PointInTimeView : IDisposable
     /// <summary>See <see cref="KeyValueState.Checksum"/>. It has no meaning below feature level 3.</summary>
     public StateChecksum Checksum { get; internal init; }
 
-    /// <summary>How many items it will give out.</summary>
+    /// <summary>The number of items in the view.</summary>
     public long Count { get; private set; }
 
     /// <summary>The encoded <see cref="RemovalHistory"/>.</summary>
@@ -70,22 +70,22 @@ public sealed class PointInTimeView : IDisposable
 
     internal long LastSessionId { get; }
 
-    /// <summary>Null in one that is about a single database.</summary>
+    /// <summary>The command outcomes; null if the view covers a single database.</summary>
     internal OutcomesImage? Outcomes { get; }
 
     internal bool IsClosed => Volatile.Read(ref _databases) is null;
 
-    /// <summary>The database of the items that were given out last.</summary>
+    /// <summary>The database of the items that <see cref="TryNext"/> returned last.</summary>
     internal int Database { get; private set; }
 
-    /// <summary>Takes the next items, one shard at a time in the order of shards; false at the end, which closes the capture.</summary>
-    /// <param name="items">One item or more; the array belongs to the caller.</param>
+    /// <summary>Returns the items of the next non-empty partition. At the end, returns false and closes the view.</summary>
+    /// <param name="items">At least one item. The caller owns the array.</param>
     public bool TryNext(out ReadOnlyMemory<Item> items)
     {
         items = default;
         while (true)
         {
-            // Released between shards, so that the writer never waits for a walk over many empty ones.
+            // The lock is released between partitions, so that the writer never waits for a scan of many empty ones.
             lock (_gate)
             {
                 if (_databases is null) return false;
@@ -108,27 +108,30 @@ public sealed class PointInTimeView : IDisposable
         }
     }
 
-    /// <summary>Gives up what is left. Callable from any thread, any number of times.</summary>
+    /// <summary>Closes the view and releases the unread items. Thread-safe and idempotent.</summary>
     public void Dispose()
     {
         lock (_gate) Close();
     }
 
-    /// <summary>Adds a database, before anybody reads.</summary>
+    /// <summary>Adds a database to the view. Must be called before reading starts.</summary>
     internal void Add(int database, TableContents contents)
     {
         _databases!.Add(new DatabaseView(database, contents.Partitions, new Item[]?[KeyTable.PartitionCount]));
         Count += contents.Count;
     }
 
-    /// <summary>Called by the writer before it changes a shard. False when the capture is closed and need not be called again.</summary>
+    /// <summary>
+    /// Copies the item references of a partition that the writer is about to change, unless the view has read it already. Returns false if
+    /// the view is closed and needs no further calls.
+    /// </summary>
     internal bool Preserve(KeyPartition?[] current, int number)
     {
         lock (_gate)
         {
             if (_databases is null) return false;
 
-            // After FLUSHALL the writer works on other shards, and those of the capture stay as they are.
+            // Match by array identity: after FLUSHALL the writer uses a new array of partitions, and the view's array no longer changes.
             for (var i = _databaseIndex; i < _databases.Count; i++)
             {
                 var (_, partitions, preserved) = _databases[i];
@@ -142,5 +145,5 @@ public sealed class PointInTimeView : IDisposable
 
     private void Close() => Volatile.Write(ref _databases, null);
 
-    private readonly record struct DatabaseView(int Database, KeyPartition?[] Shards, Item[]?[] Preserved);
+    private readonly record struct DatabaseView(int Database, KeyPartition?[] Partitions, Item[]?[] Preserved);
 }

@@ -6,43 +6,46 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Gets into the processor's cache what the next commands will look at. A command waits for memory five times in a row to find its key, and
-/// once more for each level of a tree. Here all of them take one step, then the next, and so they wait together.
+/// Prefetches the data of upcoming commands into the CPU cache. A key lookup has five dependent cache misses, and one more per tree level.
+/// This class advances all lookups of a batch one step at a time, so that their misses overlap.
 /// <para>
-/// It changes nothing, and where it guesses wrong some nanoseconds are lost. Each thread has its own; the writer may go on meanwhile.
-/// Source: Chen, Ailamaki, Gibbons and Mowry, "Improving hash join performance through prefetching", 2004 (group prefetching).
+/// Prefetching changes no state, and a wrong guess costs only nanoseconds. Each thread needs its own instance; the writer may run
+/// concurrently. Source: Chen, Ailamaki, Gibbons and Mowry, "Improving hash join performance through prefetching", 2004 (group
+/// prefetching).
 /// </para>
 /// </summary>
 public sealed class Prefetcher
 {
-    /// <summary>Keys that are fetched together. A processor has no more loads under way, and their pages still fit its cache.</summary>
+    /// <summary>
+    /// The number of keys in a batch. A CPU cannot have more loads in flight, and the pages of this many keys still fit in its cache.
+    /// </summary>
     public const int KeysMax = 32;
 
     private readonly PrefetchHint[] _hints = new PrefetchHint[KeysMax];
     private int _count;
 
-    /// <summary>It takes no more before <see cref="Fetch"/>.</summary>
+    /// <summary>True if no more keys are accepted until <see cref="Fetch"/> is called.</summary>
     public bool IsFull => _count == KeysMax;
 
-    /// <summary>Notes the keys of a command as far as there is room. Its arguments need not have been checked.</summary>
+    /// <summary>Adds the keys of a command to the batch, as far as they fit. The arguments need not be validated.</summary>
     public void Add(KeyValueState state, Operation operation, RequestArguments arguments, int database)
     {
         if (!operation.Accepts(arguments.Count)) return;
         var last = operation.Keys.LastIn(arguments);
         for (var i = operation.Keys.FirstIn(arguments); i > 0 && i <= last && !IsFull; i += operation.Keys.Step)
         {
-            if (arguments[i].Length > NameTree.StackBufferBytes) return; // To hash it twice would cost more than it saves.
+            if (arguments[i].Length > NameTree.StackBufferBytes) return; // Hashing a long key twice costs more than prefetching saves.
             _hints[_count++] = new PrefetchHint(
                 state.HashOf(arguments[i]), database, operation.OrderIn(arguments), operation.ScoreIn(arguments));
         }
     }
 
-    /// <summary>Fetches what was noted, and forgets it.</summary>
+    /// <summary>Prefetches the data of the batch, and clears the batch.</summary>
     public void Fetch(KeyValueState state)
     {
         var hints = _hints.AsSpan(0, _count);
         _count = 0;
-        if (hints.Length < 2) return; // It has nobody to wait with.
+        if (hints.Length < 2) return; // A single lookup has nothing to overlap with.
 
         foreach (var hint in hints) _ = state.TableOf(hint.Database)?.PartitionOf(hint.Hash)?.At(hint.Hash);
         foreach (var hint in hints)
@@ -74,8 +77,8 @@ public sealed class Prefetcher
     }
 
     /// <summary>
-    /// Takes each walk down to its page, and does not read that. A node that the writer changes meanwhile has as many children as before,
-    /// so this needs no <see cref="TreeOwnership"/>.
+    /// Follows each descent to its page, without reading the page. This needs no <see cref="TreeOwnership"/>, because an in-place write
+    /// never changes the number of children of a node.
     /// </summary>
     private static void Descend(Span<TreeDescent> descents)
     {
@@ -96,7 +99,8 @@ public sealed class Prefetcher
 
     private readonly record struct PrefetchHint(ulong Hash, int Database, ulong? Order, ulong? Score);
 
-    /// <param name="Node">Of a tree, or the index of a collection, which is one step in front of its root.</param>
+    /// <summary>A search in progress in one tree.</summary>
+    /// <param name="Node">The current node, or the index of a collection, from which the next step leads to the root.</param>
     private record struct TreeDescent(object Node, ulong Order);
 
     [InlineArray(2 * KeysMax)]

@@ -1,41 +1,41 @@
 namespace AkkaKv.Core.State;
 
-/// <summary>What became of a request when its entry was applied (rule R9).</summary>
+/// <summary>The outcome of a request when its entry is applied (rule R9).</summary>
 public enum RequestOutcome : byte
 {
-    /// <summary>Executed now.</summary>
+    /// <summary>The request was executed now.</summary>
     Executed = 1,
 
-    /// <summary>Executed earlier under the same number; the results are those of then.</summary>
+    /// <summary>The request was executed earlier under the same sequence number, and its original results are returned.</summary>
     Repeated,
 
-    /// <summary>Not executed now: its session had said that it has the answer already.</summary>
+    /// <summary>The request was not executed, because its session has already acknowledged the reply.</summary>
     Stale,
 
-    /// <summary>Not executed now: the session is unknown, or was closed or displaced since.</summary>
+    /// <summary>The request was not executed, because its session is unknown, closed or displaced.</summary>
     UnknownSession,
 }
 
 /// <summary>
-/// The sessions of servers and the results that may be asked for again: what makes a request that is in the log twice take effect
-/// once. Part of the replicated state. Of each slot the last four sessions are kept: older incarnations of a server have
-/// nothing under way any more.
+/// The sessions of the servers, with the results that a retry may still need. This part of the replicated state makes a request that is
+/// logged twice take effect once. Only the last four sessions of each slot are retained, because older incarnations of a server have no
+/// requests in flight.
 /// </summary>
 internal sealed class SessionTable
 {
-    /// <summary>Sessions kept of one slot.</summary>
+    /// <summary>The number of sessions retained per replica slot.</summary>
     public const int SessionsPerSlot = 4;
 
     private readonly Dictionary<long, Session> _byId = [];
     private long _memoryBytes;
 
-    /// <summary>The id given out last; ids are never used again.</summary>
+    /// <summary>The last session id assigned. Ids are never reused.</summary>
     public long LastId { get; private set; }
 
-    /// <summary>Bytes that the results take on the heap. Callable from any thread.</summary>
+    /// <summary>The heap bytes of the retained results. May be read from any thread.</summary>
     public long MemoryBytes => Volatile.Read(ref _memoryBytes);
 
-    /// <summary>The session of an incarnation: a new one, or the one it has already.</summary>
+    /// <summary>Returns the session id of a server incarnation, and creates the session if necessary.</summary>
     public long Open(ReplicaId slot, long incarnation)
     {
         var oldest = long.MaxValue;
@@ -63,11 +63,11 @@ internal sealed class SessionTable
 
     public Session? Find(long id) => _byId.GetValueOrDefault(id);
 
-    /// <summary>An image that does not change any more, in the order of ids.</summary>
+    /// <summary>Returns immutable copies of the sessions, ordered by id.</summary>
     public IReadOnlyList<SessionImage> ToImages() =>
         [.. _byId.Values.OrderBy(static session => session.Id).Select(static session => session.ToImage())];
 
-    /// <summary>Makes the table what a snapshot says.</summary>
+    /// <summary>Restores the table from a snapshot.</summary>
     public void Restore(long lastId, IEnumerable<SessionImage> sessions)
     {
         LastId = lastId;
@@ -75,11 +75,11 @@ internal sealed class SessionTable
         foreach (var image in sessions) _byId.Add(image.Id, Session.From(this, image));
     }
 
-    /// <summary>What is remembered takes so many bytes more, or less.</summary>
+    /// <summary>Adjusts <see cref="MemoryBytes"/> by a positive or negative amount.</summary>
     public void AddMemoryBytes(long bytes) => Volatile.Write(ref _memoryBytes, _memoryBytes + bytes);
 }
 
-/// <summary>One session: one incarnation of one server.</summary>
+/// <summary>The session of one incarnation of one server.</summary>
 internal sealed class Session(SessionTable table, long id, ReplicaId slot, long incarnation)
 {
     private readonly Dictionary<long, ReadOnlyMemory<byte>> _results = [];
@@ -90,10 +90,10 @@ internal sealed class Session(SessionTable table, long id, ReplicaId slot, long 
 
     public long Incarnation { get; } = incarnation;
 
-    /// <summary>Everything below was answered; nothing below is recorded.</summary>
+    /// <summary>The low watermark: all lower sequence numbers were answered, and their results are discarded.</summary>
     public long Low { get; private set; }
 
-    /// <summary>Bytes of what is recorded.</summary>
+    /// <summary>The total length of the retained results.</summary>
     public long ResultBytes { get; private set; }
 
     public long MemoryBytes => ResultBytes + (_results.Count * (long)HeapSize.Result);
@@ -114,7 +114,7 @@ internal sealed class Session(SessionTable table, long id, ReplicaId slot, long 
         table.AddMemoryBytes(results.Length + HeapSize.Result);
     }
 
-    /// <summary>Forgets the results below <paramref name="low"/>; a lower bound than before means nothing.</summary>
+    /// <summary>Raises the low watermark and discards the results below it. A lower value is ignored.</summary>
     public void DiscardBelow(long low)
     {
         if (low <= Low) return;
@@ -124,7 +124,7 @@ internal sealed class Session(SessionTable table, long id, ReplicaId slot, long 
         }
         else
         {
-            // The order does not matter for what is left.
+            // The dictionary's iteration order does not affect the result.
             foreach (var sequence in _results.Keys)
             {
                 if (sequence < low) Remove(sequence);
@@ -145,6 +145,6 @@ internal sealed class Session(SessionTable table, long id, ReplicaId slot, long 
         Id, Slot, Incarnation, Low, [.. _results.OrderBy(static pair => pair.Key).Select(static pair => (pair.Key, pair.Value))]);
 }
 
-/// <summary>A session as of one moment, its results in the order of their numbers.</summary>
+/// <summary>An immutable copy of a session, with its results ordered by sequence number.</summary>
 internal sealed record SessionImage(
     long Id, ReplicaId Slot, long Incarnation, long Low, IReadOnlyList<(long Sequence, ReadOnlyMemory<byte> Results)> Results);

@@ -4,25 +4,26 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// An item that stays until a command removes it, with key and value inside: one object without references, where a key in an array, a
-/// value in an array and an item that refers to them would be three. A third of the memory of a small value is saved, a lookup touches
-/// one place in memory, and the garbage collector, which has to move every new item while the server stands still, has half the objects
-/// to find and nothing to follow.
+/// A string item without an expiry that stores its key and value inline, as one object without references instead of three objects. This
+/// saves a third of the memory of a small value, makes a lookup touch one memory location, and leaves the garbage collector fewer objects
+/// to copy and no references to trace.
 /// <para>
-/// An object of .NET has a fixed length, so there is a class for each of a few lengths. They leave no gap at the end of an object: what is
-/// in front of the bytes ends four bytes after a multiple of eight.
+/// A .NET object has a fixed size, so there is one type per size class. The capacities leave no padding, because the fields before the
+/// bytes end four bytes after a multiple of eight.
 /// </para>
 /// <para>
-/// A value that needs an object of the same length is written into this one. A new object for each write lived until the next write of
-/// its key, so every one survived its first collections: under writes these were most of what stopped a server, 10 to 20 ms at a time.
+/// A new value of the same size class is written in place. An object allocated per write would live until the next write of its key and so
+/// survive young collections, which would dominate the GC pauses under write load.
 /// </para>
 /// </summary>
 internal abstract class SmallItem : Item
 {
-    /// <summary>Key and value together, at most.</summary>
+    /// <summary>The maximum length of key and value together.</summary>
     public const int BytesMax = 524;
 
-    /// <summary>Up to here the lengths are <see cref="FineStep"/> apart, beyond <see cref="CoarseStep"/>.</summary>
+    /// <summary>
+    /// Size classes are <see cref="FineStep"/> bytes apart up to this capacity, and <see cref="CoarseStep"/> bytes apart above it.
+    /// </summary>
     private const int FineMax = 268;
 
     private const int FineStep = 16;
@@ -33,7 +34,7 @@ internal abstract class SmallItem : Item
     {
     }
 
-    /// <summary>An item with these bytes, copied; null when they are too many.</summary>
+    /// <summary>Creates an item with a copy of the key and value. Returns null if they exceed <see cref="BytesMax"/>.</summary>
     public static SmallItem? TryCreate(ReadOnlySpan<byte> key, ulong hash, ReadOnlySpan<byte> value, LogIndex version) =>
         Capacity(key.Length + value.Length) switch
         {
@@ -65,7 +66,7 @@ internal abstract class SmallItem : Item
 
     internal sealed override Item Relocate() => (Item)MemberwiseClone();
 
-    /// <summary>How many bytes the object for so many has room for; 0 when there is none.</summary>
+    /// <summary>Returns the capacity of the smallest size class that holds the bytes; 0 if none does.</summary>
     private protected static int Capacity(int bytes) => bytes switch
     {
         <= FineMax => FineMax - ((FineMax - bytes) / FineStep * FineStep),
@@ -200,8 +201,8 @@ internal abstract class SmallItem : Item
     }
 }
 
-/// <summary>A <see cref="SmallItem"/> of one length.</summary>
-/// <typeparam name="TBytes">So many bytes.</typeparam>
+/// <summary>A <see cref="SmallItem"/> of one size class.</summary>
+/// <typeparam name="TBytes">The inline array that determines the capacity.</typeparam>
 internal sealed class SmallItem<TBytes> : SmallItem
     where TBytes : struct
 {

@@ -8,11 +8,11 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Puts a state together from the payloads of good blocks. Checksums find accidents; this also refuses what no writer would have
-/// written: blocks out of order, counts that do not agree, keys that come twice.
+/// Builds a state from snapshot blocks whose checksums are valid. It also rejects what a correct writer never produces: blocks out of
+/// order, mismatched counts and duplicate keys.
 /// </summary>
-/// <param name="loadsItems">False: they are looked at and left out, see <see cref="KeyValueState.IsHollow"/>.</param>
-/// <param name="onItem">Receives the items that are not kept, except staged ones.</param>
+/// <param name="loadsItems">False to validate the items without storing them, see <see cref="KeyValueState.IsMetadataOnly"/>.</param>
+/// <param name="onItem">Receives each item, except staged ones.</param>
 internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
 {
     private const string ElementIsTruncated = "an element is cut off";
@@ -34,17 +34,17 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
     private long _blocks;
     private long _offset;
 
-    /// <summary>What this server's software knows.</summary>
+    /// <summary>The commands that this build supports.</summary>
     public OperationSet SupportedOperations { get; set; } = OperationSet.Supported;
 
-    /// <summary>Not null while the elements of <see cref="_collection"/> are coming.</summary>
+    /// <summary>The builder for the elements of <see cref="_collection"/>; null between items.</summary>
     private TreeBuilder? _elements;
     private CollectionHeader _collection;
 
-    /// <summary>Its elements, while what it keeps beside them is coming.</summary>
+    /// <summary>The finished elements of the collection, while its auxiliary elements are being read.</summary>
     private Tree? _complete;
 
-    /// <summary>Version of the format.</summary>
+    /// <summary>The format version of the snapshot.</summary>
     public uint Version { get; set; }
 
     public bool IsComplete { get; private set; }
@@ -100,14 +100,14 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
         if (index < LogIndex.Zero || _itemsExpected < 0 || _lastSessionId < 0 || _sessionsExpected < 0)
             throw Damaged("the header holds a negative number");
         if (!StoreRegistry.TryDecode(payload, out _stores)) throw Damaged("the registry of stores is malformed");
-        _state = new KeyValueState(cluster) { IsHollow = !loadsItems, Operations = SupportedOperations };
+        _state = new KeyValueState(cluster) { IsMetadataOnly = !loadsItems, Operations = SupportedOperations };
     }
 
     private void ReadLevel(ReadOnlySpan<byte> payload)
     {
         if (_blocks != 1 || payload.Length != sizeof(int)) throw Damaged("the feature level is out of place");
         var level = ReadInt32(ref payload);
-        if (level <= 1) throw Damaged("there is no such feature level");
+        if (level <= 1) throw Damaged("the feature level is invalid");
         State.RestoreLevel(level);
     }
 
@@ -145,7 +145,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
     private void ReadOutcomes(ReadOnlySpan<byte> payload)
     {
         if (_outcomes is not null || _sessionsRestored || !OutcomesImage.TryRead(payload, out _outcomes))
-            throw Damaged("what became of commands is malformed");
+            throw Damaged("the command outcomes are malformed or out of order");
     }
 
     private void ReadSession(ReadOnlySpan<byte> payload)
@@ -225,7 +225,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
         {
             if (length < 0 || auxiliaryCount < 0 || length + (long)auxiliaryCount == 0 || !Enum.IsDefined(type))
             {
-                throw Damaged("a collection is impossible");
+                throw Damaged("a collection is invalid");
             }
 
             _collection = new CollectionHeader(key.ToArray(), type, version, expireAt, length, auxiliaryCount);
@@ -235,7 +235,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
         }
 
         if (hasAuxiliary || length < 0 || length > payload.Length) throw Damaged("an item is cut off");
-        if (loadsItems && !Store.TryRestore(key, payload[..length], version, expireAt)) throw Damaged("a key comes twice");
+        if (loadsItems && !Store.TryRestore(key, payload[..length], version, expireAt)) throw Damaged("a key occurs twice");
         Sink?.Invoke(_database, Item.Create(key, null, 0, payload[..length], null, version, expireAt));
         _items++;
         payload = payload[length..];
@@ -263,8 +263,8 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
 
         var (all, auxiliary) = _complete is { } complete ? (complete, tree) : (tree, default);
         if (!CollectionItem.TryRestoreIndex(_collection.Type, all, auxiliary, loadsItems || Sink is not null, out var index))
-            throw Damaged("a collection is impossible");
-        if (loadsItems && !Store.TryRestore(_collection, all, index)) throw Damaged("a key comes twice");
+            throw Damaged("a collection is invalid");
+        if (loadsItems && !Store.TryRestore(_collection, all, index)) throw Damaged("a key occurs twice");
         Sink?.Invoke(
             _database, new CollectionItem(_collection.Key, 0, _collection.Type, all, index, _collection.Version, _collection.ExpireAt));
         _items++;
@@ -305,8 +305,8 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
     }
 }
 
-/// <summary>What a snapshot says of a collection in front of its elements.</summary>
-/// <param name="Elements">How many there are.</param>
-/// <param name="AuxiliaryCount">How many further ones it keeps beside them, see <see cref="ICollectionIndex.AuxiliaryElements"/>.</param>
+/// <summary>The fields that precede the elements of a collection in a snapshot.</summary>
+/// <param name="Elements">The number of elements.</param>
+/// <param name="AuxiliaryCount">The number of <see cref="ICollectionIndex.AuxiliaryElements"/>.</param>
 internal readonly record struct CollectionHeader(
     byte[] Key, ItemType Type, LogIndex Version, long ExpireAt, int Elements, int AuxiliaryCount);

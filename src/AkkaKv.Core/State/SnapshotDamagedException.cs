@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.State;
 
-/// <summary>These bytes are not a snapshot, or not a whole and unchanged one. Nothing of it was taken over.</summary>
+/// <summary>The bytes are not a snapshot, or the snapshot is truncated or corrupt. Nothing of it has been installed.</summary>
 public sealed class SnapshotDamagedException : Exception
 {
     public SnapshotDamagedException()
@@ -17,11 +17,11 @@ public sealed class SnapshotDamagedException : Exception
     {
     }
 
-    /// <param name="offset">Where the block or field begins that is wrong, in bytes from the start of the snapshot.</param>
-    /// <param name="reason">What is wrong with it.</param>
+    /// <param name="offset">The offset of the invalid block or field from the start of the snapshot.</param>
+    /// <param name="reason">A description of the damage.</param>
     public SnapshotDamagedException(long offset, string reason)
         : base($"Damaged snapshot: {reason}, at byte {offset}.") => Offset = offset;
 
-    /// <summary>Bytes from the start of the snapshot.</summary>
+    /// <summary>The byte offset of the damage from the start of the snapshot.</summary>
     public long Offset { get; }
 }

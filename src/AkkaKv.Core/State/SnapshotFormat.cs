@@ -3,44 +3,45 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The binary form of a snapshot, for disk and wire. Numbers are little-endian, ids 16 bytes big-endian.
+/// The binary format of a snapshot, on disk and on the wire. Numbers are little-endian; ids are 16 bytes, big-endian.
 /// <code>
 /// preamble   "AKKV-SNP", format version u32
-/// block...   kind u8, payload length i32, checksum of these five u32, payload, checksum of the payload u32
+/// block...   kind u8, payload length i32, checksum of these five bytes u32, payload, checksum of the payload u32
 ///
-/// Header     cluster id, epoch (round u64, slot u8, nonce u64), index i64, stamp i64, items i64, last session id i64,
-///            sessions i32, registry of stores to the end                                         exactly one, first
-/// Level      feature level i32                                                                   one if it is above 1, second
-/// Checksum   <see cref="StateChecksum"/> u64                                                     one from level 3 on, third
-/// Removals   <see cref="RemovalHistory"/>                                                        fourth, if it is not empty
-/// Users      lines as ACL LIST shows them, Latin-1              one if anybody has changed a user, before the first session
-/// Staging    <see cref="Staging.StagingImage"/>                    one once staging has been used (level 3), before the first session
-/// Pending    bytes of a staged record that is not complete                                       after Staging, in order
-/// Session    id i64, slot u8, incarnation i64, low i64, results i64                              one for each, ids rising
-/// Results    (sequence i64, length i32, bytes)...                                                of the session before, rising
-/// Outcomes   see <see cref="Outcomes"/>: first i64, last change i64 and i32, epochs i32, of each its first entry (index i64, round u64,
-///            slot u8, nonce u64), then (index i64, runs i32, of each begin i32, end i32)...      exactly one, before items
-/// Items      (type u8, version i64, expiry i64, key length i32, value length i32, key, value)... each key once
-/// Database   number u8                                      of the items from here on, rising; 0 needs none; 16 has scripts;
-///                                                           17 to 33 are the same databases of the staging area
-/// Footer     items i64, blocks before i64                                                        exactly one, last
+/// Header     cluster id, epoch (round u64, slot u8, nonce u64), index i64, timestamp i64, items i64, last session id i64,
+///            sessions i32, store registry up to the end                      exactly one, first
+/// Level      feature level i32                                               second, if the level is above 1
+/// Checksum   <see cref="StateChecksum"/> u64                                 third, from level 3 on
+/// Removals   <see cref="RemovalHistory"/>                                    fourth, if it is not empty
+/// Users      the lines of ACL LIST, Latin-1                                  before the sessions, if users were ever changed
+/// Staging    <see cref="Staging.StagingImage"/>                              before the sessions, if staging was ever used (level 3)
+/// Pending    the bytes of an incomplete staged record                        after Staging, in order
+/// Outcomes   <see cref="Outcomes"/>: first i64, last change (index i64, number i32), epochs i32, the first entry of each epoch
+///            (index i64, round u64, slot u8, nonce u64)..., then (index i64, ranges i32, (begin i32, end i32)...)...
+///                                                                            at most one, before the items
+/// Session    id i64, slot u8, incarnation i64, low i64, results i64          one per session, in ascending order of ids
+/// Results    (sequence i64, length i32, bytes)...                            for the preceding session, in ascending order
+/// Items      (type u8, version i64, expiry i64, key length i32, value length i32, key, value)...
+/// Database   number u8                                                       for the following items, ascending; omitted for 0;
+///                                                                            16 holds scripts; 17 to 33 are the staging area
+/// Footer     items i64, preceding blocks i64                                 exactly one, last
 /// </code>
-/// What is no string has the number of its elements where a string has the length of its value, and the elements in its place: length of
-/// the key, length of the value, key, value, as in a page (<see cref="Collections.Page"/>), the lengths as varints. They may go on in the
-/// next block, so that no block is much longer than others. What keeps more than its elements (a hash the times of fields that expire, a
-/// stream its groups) has <see cref="HasAuxiliary"/> in its type, the number of these further elements (i32) in front of its key, and them
-/// behind the others, in the same form. Of a sorted set the elements are its members and their scores
-/// (<see cref="Collections.SortedSetValue.NumberOf"/>). Version 1 had strings alone, and no types.
+/// A collection stores its element count instead of the value length, and its elements instead of the value. Each element is encoded as in
+/// a <see cref="Collections.Page"/>: key length and value length as varints, then key and value. Elements may continue in the next block,
+/// which keeps blocks similar in size. A collection with auxiliary elements (hash field expiries, stream metadata and groups) has
+/// <see cref="HasAuxiliary"/> set in its type, their count (i32) before its key, and these elements after the others. The elements of a
+/// sorted set are its members with their scores (<see cref="Collections.SortedSetValue.NumberOf"/>). Version 1 has only strings and no
+/// type byte.
 /// <para>
-/// Checksums are CRC-32C and cover the offset of the block as well, so a good block in the wrong place is damage. The head of a
-/// block has its own, so that a damaged length is found where it stands. Any bit that differs, and any cut, is refused.
+/// Checksums are CRC-32C and include the offset of the block, so a valid block at the wrong offset is rejected. The block header has its
+/// own checksum, so a corrupt length is detected before it is used. Any flipped bit or truncation is rejected.
 /// </para>
 /// </summary>
 internal static class SnapshotFormat
 {
     public const uint Version = 2;
 
-    /// <summary>The oldest version that is read.</summary>
+    /// <summary>The oldest format version that can be read.</summary>
     public const uint VersionMin = 1;
     public const int PreambleBytes = 12;
     public const int BlockHeaderBytes = sizeof(byte) + sizeof(int) + sizeof(uint);
@@ -50,11 +51,11 @@ internal static class SnapshotFormat
     public const int ResultHeaderBytes = 8 + 4;
     public const int ItemHeaderBytes = 1 + 8 + 8 + 4 + 4;
 
-    /// <summary>Bit of the type of an item.</summary>
+    /// <summary>The bit in the type byte of an item that indicates auxiliary elements.</summary>
     public const byte HasAuxiliary = 0x80;
     public const int FooterBytes = 16;
 
-    /// <summary>Size at which a block is closed; a single item that is larger has one of its own.</summary>
+    /// <summary>The size at which a block is closed. A larger value or element is not split, and ends its block.</summary>
     public const int BlockBytesTarget = 64 * 1024;
 
     public static ReadOnlySpan<byte> Magic => "AKKV-SNP"u8;
@@ -67,7 +68,7 @@ internal static class SnapshotFormat
     }
 }
 
-/// <summary>What a block of a snapshot holds. The numbers are on disk.</summary>
+/// <summary>The kinds of snapshot block. The numbers are stored on disk.</summary>
 internal enum SnapshotBlock : byte
 {
     Header = 1,

@@ -4,39 +4,39 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Builds a state from a snapshot that arrives in pieces of any size. Bytes that are damaged, cut off or follow the end are
-/// refused by <see cref="SnapshotDamagedException"/> and by nothing else; a state comes out only of a whole snapshot.
-/// After an exception the reader is of no more use.
+/// Builds a state from a snapshot that arrives in chunks of any size. Corrupt, truncated or trailing bytes cause a
+/// <see cref="SnapshotDamagedException"/> and no other exception. Only a complete snapshot yields a state. The reader cannot be used after
+/// an exception.
 /// </summary>
-/// <param name="loadsItems">False for one that only looks whether the snapshot is good: the state is hollow then.</param>
+/// <param name="loadsItems">False to only validate the items, which yields a metadata-only state.</param>
 /// <param name="onItem">Receives each item as soon as it is complete, so that a caller can stream a snapshot of any size.</param>
 public sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = null)
 {
-    /// <summary>What came and is not a whole block yet: the bytes from <see cref="_offset"/> on.</summary>
+    /// <summary>The received bytes from <see cref="_offset"/> on, which do not form a complete block yet.</summary>
     private byte[] _buffer = new byte[2 * SnapshotFormat.BlockBytesTarget];
     private int _bufferLength;
     private long _offset;
 
     private readonly SnapshotAssembler _assembler = new(loadsItems, onItem);
 
-    /// <summary>What this server's software knows.</summary>
+    /// <summary>The commands that this build supports.</summary>
     internal OperationSet SupportedOperations
     {
         init => _assembler.SupportedOperations = value;
     }
 
     /// <summary>The time of the snapshot in Unix milliseconds. It is known from the first item on.</summary>
-    internal long Timestamp => _assembler.State.Stamp;
+    internal long Timestamp => _assembler.State.Timestamp;
 
-    /// <summary>Bytes understood so far.</summary>
+    /// <summary>The number of bytes parsed so far.</summary>
     public long Length => _offset;
 
-    /// <summary>True when the last block was read. Nothing may follow.</summary>
+    /// <summary>True once the footer has been read. No bytes may follow it.</summary>
     public bool IsComplete => _assembler.IsComplete;
 
-    /// <summary>Takes the next bytes.</summary>
-    /// <exception cref="SnapshotDamagedException">They are not those of a good snapshot.</exception>
-    /// <exception cref="SoftwareTooOldException">They are those of one that this software does not understand.</exception>
+    /// <summary>Parses the next chunk of the snapshot.</summary>
+    /// <exception cref="SnapshotDamagedException">The snapshot is corrupt.</exception>
+    /// <exception cref="SoftwareTooOldException">The snapshot has a feature level that this build does not support.</exception>
     public void Append(ReadOnlySpan<byte> bytes)
     {
         if (_buffer.Length - _bufferLength < bytes.Length)
@@ -56,15 +56,15 @@ public sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = nu
         _bufferLength = rest.Length;
     }
 
-    /// <summary>The state, when all bytes were given.</summary>
-    /// <exception cref="SnapshotDamagedException">The snapshot ends too early.</exception>
+    /// <summary>Returns the state after all bytes have been appended.</summary>
+    /// <exception cref="SnapshotDamagedException">The snapshot is truncated.</exception>
     public KeyValueState Complete()
     {
         if (!IsComplete) throw new SnapshotDamagedException(_offset + _bufferLength, "it ends too early");
         return _assembler.State;
     }
 
-    /// <summary>Takes the preamble or one block, if it is all there.</summary>
+    /// <summary>Consumes the preamble or one block. Returns false if it has not arrived completely.</summary>
     private bool TryReadNext(ref ReadOnlySpan<byte> rest)
     {
         if (_offset == 0) return TryReadPreamble(ref rest);

@@ -6,23 +6,25 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Writes a capture as a snapshot (<see cref="SnapshotFormat"/>), block by block: the host calls <see cref="WriteNext"/> at its
-/// own pace and on a thread of its choice, and moves what came out to where it belongs. Memory use is a block or two.
+/// Encodes a view as a snapshot (<see cref="SnapshotFormat"/>), one block at a time. The host calls <see cref="WriteNext"/> at any rate and
+/// on any thread, and stores or sends the output. The writer buffers at most two blocks.
 /// </summary>
-/// <param name="view">What to write; read to the end here.</param>
+/// <param name="view">The view to encode. The writer reads it to the end.</param>
 public sealed class SnapshotWriter(PointInTimeView view)
 {
     private readonly ArrayBufferWriter<byte> _block = new();
     private ReadOnlyMemory<Item> _items;
     private int _database;
 
-    /// <summary>What is so long that it ends the block: it goes to the output from where it lies.</summary>
+    /// <summary>
+    /// A large value that ends the current block. It is written directly to the output, without being copied into the block.
+    /// </summary>
     private ReadOnlyMemory<byte> _last;
 
-    /// <summary>The next element of a collection that is under way.</summary>
+    /// <summary>The next element of the collection that is being written.</summary>
     private TreeCursor _element;
 
-    /// <summary>What comes behind its elements.</summary>
+    /// <summary>The auxiliary elements that follow the elements of the current collection.</summary>
     private Tree _auxiliary;
     private int _pending;
     private int _session;
@@ -42,10 +44,12 @@ public sealed class SnapshotWriter(PointInTimeView view)
         Done,
     }
 
-    /// <summary>Bytes written so far: the size of the snapshot once <see cref="WriteNext"/> says that it is over.</summary>
+    /// <summary>The number of bytes written so far; the size of the snapshot once <see cref="WriteNext"/> has returned false.</summary>
     public long Length { get; private set; }
 
-    /// <summary>Appends the next block, usually about 64 KiB, to <paramref name="output"/>; false when the snapshot is complete.</summary>
+    /// <summary>
+    /// Appends the next block, usually about 64 KiB, to <paramref name="output"/>. Returns false if the snapshot was already complete.
+    /// </summary>
     public bool WriteNext(IBufferWriter<byte> output)
     {
         switch (_section)
@@ -148,7 +152,7 @@ public sealed class SnapshotWriter(PointInTimeView view)
         _block.Write(view.Stores.Encode());
     }
 
-    /// <summary>Fills a block with the current session, or with its next results, and moves on.</summary>
+    /// <summary>Fills a block with the current session's header or its next results, and advances.</summary>
     private SnapshotBlock FillSession()
     {
         var session = view.Sessions[_session];
@@ -219,17 +223,17 @@ public sealed class SnapshotWriter(PointInTimeView view)
         return _block.WrittenCount > 0;
     }
 
-    /// <summary>Bytes with which a record ends.</summary>
+    /// <summary>Writes the final bytes of a record. Large ones bypass the block buffer.</summary>
     private void PutLast(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length >= SnapshotFormat.BlockBytesTarget) _last = bytes;
         else _block.Write(bytes.Span);
     }
 
-    /// <summary>Elements stand in a snapshot as they do in pages.</summary>
+    /// <summary>Copies the next elements, which have the same encoding in a snapshot as in a page.</summary>
     private void PutElements()
     {
-        // Pages differ between replicas, so the element with which a block is full must not depend on them.
+        // Page boundaries differ between replicas, so they must not affect which element ends a block.
         var rest = _element.CurrentPage.AsSpan(_element.Start);
         var fitsInBlock = rest.Length < SnapshotFormat.BlockBytesTarget - _block.WrittenCount;
         _block.Write(fitsInBlock ? rest : rest[..(_element.End - _element.Start)]);

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Which store each slot has, as the log says (rule R12, hole H33): part of the replicated state, and the payload
-/// of a barrier. Immutable. Binary form: count u8, then for each slot in rising order slot u8 and store id (16 bytes, big-endian).
+/// The store id of each replica slot according to the log (rule R12, hazard H33). It is part of the replicated state, is the payload of a
+/// barrier entry, and is immutable. Encoding: count u8, then slot u8 and store id (16 bytes, big-endian) for each slot in ascending order.
 /// </summary>
 public sealed class StoreRegistry
 {
@@ -14,16 +14,15 @@ public sealed class StoreRegistry
 
     private StoreRegistry(ImmutableArray<StoreId> bySlot) => _bySlot = bySlot;
 
-    /// <summary>No store is known.</summary>
+    /// <summary>The registry without any store.</summary>
     public static StoreRegistry Empty { get; } = new([.. new StoreId[Limits.ReplicasMax]]);
 
-    /// <summary>The store of a slot; <see cref="StoreId.None"/> when none is known.</summary>
+    /// <summary>Returns the store of a slot; <see cref="StoreId.None"/> if none is registered.</summary>
     public StoreId this[ReplicaId replica] => replica.Slot < _bySlot.Length ? _bySlot[replica.Slot] : StoreId.None;
 
-    /// <summary>The same with another store in one slot.</summary>
+    /// <summary>Returns a copy with the store of one slot replaced.</summary>
     public StoreRegistry With(ReplicaId replica, StoreId store) => new(_bySlot.SetItem(replica.Slot, store));
 
-    /// <summary>The binary form.</summary>
     public byte[] Encode()
     {
         var known = _bySlot.Count(static store => store != StoreId.None);
@@ -41,7 +40,7 @@ public sealed class StoreRegistry
         return bytes;
     }
 
-    /// <summary>Reads what <see cref="Encode"/> wrote; false for any other bytes.</summary>
+    /// <summary>Decodes the result of <see cref="Encode"/>. Returns false for any other bytes.</summary>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, out StoreRegistry registry)
     {
         registry = Empty;

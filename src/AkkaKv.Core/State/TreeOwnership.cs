@@ -1,37 +1,56 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Who has the trees of a collection: readers for a moment, anybody for ever, or the writer. Nobody waits: a writer who comes second copies
-/// what he changes, and a reader who does has been overtaken by a write, so his read would not count anyway.
+/// Decides, without blocking, whether the writer may modify the trees of one <see cref="CollectionItem"/> in place. One atomically updated
+/// value holds a count of active readers and one of three states:
+/// <list type="bullet">
+/// <item>Free: readers may enter. The next transition is to pinned or to acquired, whichever is requested first.</item>
+/// <item>Pinned: the trees may be referenced indefinitely and never change. The writer copies what it modifies. This state is final.</item>
+/// <item>
+/// Acquired: the writer is replacing the item, and no reader can enter or pin. Readers that entered earlier remain counted, and
+/// <see cref="Collections.TreeWriter"/> copies instead of modifying until they have exited. A rollback changes this state to pinned.
+/// </item>
+/// </list>
+/// Turning a reader away loses nothing: the item is being replaced, so its read would fail validation against the sequence counter of
+/// <see cref="KeyValueState"/> anyway.
 /// </summary>
-/// <param name="isPinned">True for trees that somebody else may have already.</param>
+/// <param name="isPinned">True if the trees may already be referenced from elsewhere.</param>
 internal struct TreeOwnership(bool isPinned)
 {
     private const int Pinned = 1 << 14;
     private const int Acquired = 1 << 13;
 
-    /// <summary>These, and below them how many threads look at the trees. Two bytes are what an item has to spare.</summary>
+    /// <summary>
+    /// The state flags, and in the bits below them the number of active readers. An item has only two bytes of padding to spare.
+    /// </summary>
     private short _state = (short)(isPinned ? Pinned : 0);
 
-    /// <summary>True while somebody is between <see cref="TryEnterRead"/> and <see cref="ExitRead"/>.</summary>
+    /// <summary>True while any thread is between <see cref="TryEnterRead"/> and <see cref="ExitRead"/>.</summary>
     public bool HasReaders => (Volatile.Read(ref _state) & (Acquired - 1)) != 0;
 
-    /// <summary>They do not change until <see cref="ExitRead"/>; false if the writer has them.</summary>
+    /// <summary>
+    /// Registers a reader, for which the trees stay unchanged until <see cref="ExitRead"/>. Returns false if the writer has acquired them.
+    /// </summary>
     public bool TryEnterRead() => TryChange(unless: Acquired, readers: 1);
 
     public void ExitRead() => TryChange(readers: -1);
 
-    /// <summary>They never change; false if the writer has them.</summary>
+    /// <summary>Makes the trees permanently immutable. Returns false if the writer has acquired them.</summary>
     public bool TryPin() => TryChange(unless: Acquired, becomes: Pinned);
 
-    /// <summary>Nobody but the writer will begin to look at them; false if they are kept.</summary>
+    /// <summary>Acquires the trees for the writer, so that no new reader can enter. Returns false if they are pinned.</summary>
     public bool TryAcquire() => TryChange(unless: Pinned, becomes: Acquired);
 
-    /// <summary>The writer has changed nothing of them, and never will: readers may still be on what he made of them.</summary>
+    /// <summary>
+    /// Makes the trees readable again after a rollback. The writer has only modified copies, so they are intact. They become pinned because
+    /// readers may still be traversing the discarded version, which shares nodes with them.
+    /// </summary>
     public void ReleaseAsPinned() => TryChange(becomes: Pinned);
 
-    /// <param name="unless">The state in which nothing changes.</param>
-    /// <param name="becomes">The state that takes the place of the present one, if one does.</param>
+    /// <summary>Updates the state atomically.</summary>
+    /// <param name="unless">The flag that makes the update fail.</param>
+    /// <param name="becomes">The flag that replaces the current one; 0 keeps it.</param>
+    /// <param name="readers">The change of the reader count.</param>
     private bool TryChange(int unless = 0, int becomes = 0, int readers = 0)
     {
         while (true)

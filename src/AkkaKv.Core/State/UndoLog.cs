@@ -1,8 +1,8 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// What a transaction has changed so far, so that all of it can be taken back: every item comes back as it was, its version included.
-/// Belongs to the writer.
+/// Records the changes of a transaction or script so that they can be rolled back. A rollback restores the original items, including their
+/// versions. Used on the replica's thread only.
 /// </summary>
 internal sealed class UndoLog
 {
@@ -10,24 +10,28 @@ internal sealed class UndoLog
 
     private readonly List<UndoRecord> _records = [];
 
-    /// <summary>Items that were made meanwhile, and how many changes there had been: they may be changed in place.</summary>
+    /// <summary>
+    /// Maps each item created inside an open scope to the index of its undo record. An item created in the innermost scope may be modified
+    /// in place.
+    /// </summary>
     private readonly Dictionary<Item, int> _created = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Transactions that are under way, and scripts, which may be in one.</summary>
+    /// <summary>The number of open scopes. A script inside a transaction opens a nested one.</summary>
     private int _depth;
 
-    /// <summary>Changes before the innermost of them.</summary>
+    /// <summary>The index of the first undo record of the innermost scope.</summary>
     private int _scopeStart;
 
-    /// <summary>What became of commands, of this one too.</summary>
+    /// <summary>The outcomes of the applied commands, including the current one.</summary>
     public Outcomes Outcomes { get; } = new();
 
     public RemovalHistory Removals { get; } = new();
 
-    /// <summary>True while something may be taken back.</summary>
+    /// <summary>True while a scope is open, so that changes may be rolled back.</summary>
     public bool IsRecording { get; private set; }
 
-    /// <returns>What <see cref="End"/> wants to know.</returns>
+    /// <summary>Opens a scope.</summary>
+    /// <returns>The value to pass to <see cref="End"/>.</returns>
     public UndoScope Begin()
     {
         var start = new UndoScope(_scopeStart, Outcomes.Savepoint);
@@ -37,10 +41,15 @@ internal sealed class UndoLog
         return start;
     }
 
-    /// <summary>True if an item may have to come back: it must be replaced and not changed.</summary>
+    /// <summary>
+    /// Returns true if a rollback may have to restore the item, which must then be replaced instead of modified in place.
+    /// </summary>
     public bool MustPreserve(Item item) => IsRecording && !(_created.TryGetValue(item, out var recordIndex) && recordIndex >= _scopeStart);
 
-    /// <summary>An item took the place of another one; either may be missing.</summary>
+    /// <summary>
+    /// Records that an item replaced another. <paramref name="old"/> is null for an insertion, and <paramref name="item"/> is null for a
+    /// removal.
+    /// </summary>
     public void Record(ItemStore store, Item? old, Item? item)
     {
         if (store.Number != Databases.ScriptDatabase) Outcomes.RecordChange();
@@ -48,7 +57,7 @@ internal sealed class UndoLog
         if (!IsRecording) return;
         if (old is not null && item is not null && !MustPreserve(old))
         {
-            // Thousands of writes to one collection are one change.
+            // Reuse the record, so that thousands of writes to one collection need only one.
             _created.Remove(old, out var recordIndex);
             (_created[item], _records[recordIndex]) = (recordIndex, _records[recordIndex] with { Item = item });
             return;
@@ -58,7 +67,7 @@ internal sealed class UndoLog
         _records.Add(new UndoRecord(store, old, item, null));
     }
 
-    /// <summary>A store got other contents.</summary>
+    /// <summary>Records that the contents of a store were replaced.</summary>
     public void Record(ItemStore store, StoreContents previous)
     {
         Outcomes.RecordChange();
@@ -66,8 +75,9 @@ internal sealed class UndoLog
         if (IsRecording) _records.Add(new UndoRecord(store, null, null, previous));
     }
 
-    /// <param name="start">What <see cref="Begin"/> returned.</param>
-    /// <param name="rollsBack">Nothing of it happened.</param>
+    /// <summary>Closes the innermost scope.</summary>
+    /// <param name="start">The result of the matching <see cref="Begin"/>.</param>
+    /// <param name="rollsBack">True to undo all changes of the scope.</param>
     public void End(in UndoScope start, bool rollsBack)
     {
         IsRecording = false;
@@ -88,7 +98,7 @@ internal sealed class UndoLog
         _created.TrimExcess();
     }
 
-    /// <summary>What was before something that may be taken back.</summary>
+    /// <summary>The state at the start of a scope: the start of the enclosing scope, and the position in the command outcomes.</summary>
     public readonly record struct UndoScope(int Outer, Outcomes.OutcomeSavepoint Outcomes);
 
     private readonly record struct UndoRecord(ItemStore Store, Item? Old, Item? Item, StoreContents? Previous)

@@ -1,33 +1,33 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// When an item was last used, and how often, in 32 bits: 27 of a clock that ticks 19 times a second and comes round after 81 days, and 5
-/// with the logarithm of a count, which is halved every quarter of an hour. Each server has its own, and those of the leader's server
-/// decide what makes room (rule R23): replicas need not agree on them.
+/// The recency and frequency of access to an item, for LRU and LFU eviction. 27 bits hold a clock that ticks 19 times per second and wraps
+/// after 81 days. 5 bits hold the logarithm of an access count, which halves about every 15 minutes. The values are local to each server
+/// and need not agree, because only the leader's decide what is evicted (rule R23).
 /// </summary>
 internal readonly record struct Usage(uint Bits)
 {
-    /// <summary>Ticks of a TimeSpan are cut by so many bits: 52 ms are left.</summary>
+    /// <summary>The number of low bits dropped from <c>TimeSpan</c> ticks, which gives a resolution of 52 ms.</summary>
     private const int TickBits = 19;
     private const int LevelBits = 5;
     private const uint LevelMax = (1 << LevelBits) - 1;
 
-    /// <summary>What is new has not had the time to be used often, and must not go for that.</summary>
+    /// <summary>A new item starts above zero, so that it is not evicted before it has had time to be accessed.</summary>
     private const uint InitialLevel = 2;
     private const int DecayBits = 14;
     private const uint ClockMask = uint.MaxValue >> LevelBits;
 
-    /// <summary>A thread may still have the time of a moment ago.</summary>
+    /// <summary>The number of ticks by which a thread's clock value may lag without being mistaken for a wraparound.</summary>
     private const uint StaleTicksMax = 1024;
 
-    /// <summary>What the clock shows after so long.</summary>
+    /// <summary>Returns the clock value after the given running time.</summary>
     public static uint ClockAfter(TimeSpan running) => (uint)(running.Ticks >> TickBits) & ClockMask;
 
     public static Usage New(uint clock) => new((clock << LevelBits) | InitialLevel);
 
-    /// <summary>What it is after one more use.</summary>
-    /// <param name="clock">The present.</param>
-    /// <param name="random">Any number: the more often it was used, the seldomer the counter goes up.</param>
+    /// <summary>Returns the usage after one more access.</summary>
+    /// <param name="clock">The current clock.</param>
+    /// <param name="random">A random number. The level increases with a probability that halves with each level.</param>
     public Usage AfterAccess(uint clock, ulong random)
     {
         var level = LevelAt(clock);
@@ -35,13 +35,13 @@ internal readonly record struct Usage(uint Bits)
         return new Usage((clock << LevelBits) | level);
     }
 
-    /// <summary>For how long it was not used.</summary>
+    /// <summary>Returns the time since the last access.</summary>
     public TimeSpan IdleAt(uint clock) => new((long)TicksSince(clock) << TickBits);
 
-    /// <summary>The greater, the less time has passed since it was used: 27 bits.</summary>
+    /// <summary>Returns a 27-bit value that is higher the more recent the last access is.</summary>
     public uint RecencyAt(uint clock) => ClockMask - TicksSince(clock);
 
-    /// <summary>The binary logarithm of how often it is used in a quarter of an hour.</summary>
+    /// <summary>Returns the binary logarithm of the decayed access count.</summary>
     public uint LevelAt(uint clock)
     {
         var (level, decay) = (Bits & LevelMax, TicksSince(clock) >> DecayBits);

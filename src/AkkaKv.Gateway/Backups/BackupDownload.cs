@@ -39,7 +39,7 @@ internal sealed class BackupDownload(long number) : IClientReadSink, IDisposable
         {
             if (_isDisposed)
                 return;
-            _view = state.BeginCapture();
+            _view = state.OpenView();
             _writer = new SnapshotWriter(_view);
         }
     }

@@ -53,7 +53,7 @@ public class StateBenchmarks
     [Benchmark]
     public long WriteSnapshot()
     {
-        using var capture = _state.BeginCapture();
+        using var capture = _state.OpenView();
         var writer = new SnapshotWriter(capture);
         var output = new ArrayBufferWriter<byte>(256 * 1024);
         while (writer.WriteNext(output))

@@ -8,9 +8,9 @@ namespace AkkaKv.Core.Tests.Access;
 
 public sealed class UserTests
 {
-    private const string Hash = "30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4"; // Of "pw".
+    private const string Hash = "30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4"; // The SHA-256 of "pw".
 
-    /// <summary>As Redis 7 shows it, but for the order in which it keeps commands.</summary>
+    /// <summary>The expected text is that of Redis 7, except for the order of command rules.</summary>
     [Theory]
     [InlineData("", "off resetchannels -@all")]
     [InlineData("on nopass allkeys allchannels allcommands", "on nopass ~* &* +@all")]
@@ -102,7 +102,7 @@ public sealed class UserTests
         Assert.False(list.Find("joe")!.IsUnrestricted);
     }
 
-    /// <summary>A long key and a pattern made for it must not keep others waiting.</summary>
+    /// <summary>A long key and patterns crafted for it must not delay other clients.</summary>
     [Fact]
     public void Pathological_patterns_are_bounded_and_denied()
     {

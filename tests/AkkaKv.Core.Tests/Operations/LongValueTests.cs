@@ -62,7 +62,7 @@ public sealed class LongValueTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, Length / 8);
 
         _log.Do("SETRANGE", "k", "100", "x");
-        var restored = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture()));
+        var restored = new TestLog(SnapshotTests.Copy(_log.State.OpenView()));
         Assert.True(results.Bytes.Span.SequenceEqual(expected));
         restored.State.Apply(restored.NextEntry(request), results);
         Assert.True(results.Bytes.Span.SequenceEqual(expected));
@@ -87,7 +87,7 @@ public sealed class LongValueTests
     public void A_snapshot_writes_it_from_where_it_lies()
     {
         for (var i = 0; i < 100; i++) _log.Do("SET", $"k{i}", new string('v', i % 30 == 0 ? Length : 10));
-        var (output, writer) = (new ArrayBufferWriter<byte>(5 * Length), new SnapshotWriter(_log.State.BeginCapture()));
+        var (output, writer) = (new ArrayBufferWriter<byte>(5 * Length), new SnapshotWriter(_log.State.OpenView()));
 
         var allocated = GC.GetAllocatedBytesForCurrentThread();
         while (writer.WriteNext(output)) Assert.Equal(output.WrittenCount, writer.Length);

@@ -104,7 +104,7 @@ public sealed class ScriptTests
         for (var i = 0; i < 2 * Limits.RecentScriptsMax; i++) _log.Do("EVAL", $"return {i}", "0");
         _log.Do("FLUSHALL");
         _log.Do("SET", "lock", "mine");
-        var other = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture())) { Session = _log.Session, Timestamp = _log.Timestamp };
+        var other = new TestLog(SnapshotTests.Copy(_log.State.OpenView())) { Session = _log.Session, Timestamp = _log.Timestamp };
         var there = other.Request(_log.Session, 1_000_000, 1_000_000, writer => writer.Add("EVALSHA", id, "1", "lock", "mine"));
         Assert.Equal("1", there.Results);
         Assert.Equal(0, other.State.Count);
@@ -129,7 +129,7 @@ public sealed class ScriptTests
         _log.Do("SCRIPT", "LOAD", Release);
         var filler = new string(' ', 60_000);
         for (var i = 0; i < 100; i++) _log.Do("EVAL", $"return {i}{filler}", "0");
-        var other = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture())) { Session = _log.Session, Timestamp = _log.Timestamp };
+        var other = new TestLog(SnapshotTests.Copy(_log.State.OpenView())) { Session = _log.Session, Timestamp = _log.Timestamp };
         for (var round = 1; round < 30; round++)
         {
             void Write(OperationWriter writer)

@@ -48,7 +48,7 @@ public sealed class TransactionTests
         _log.Do("SET", "soon", "1", "PX", "1000");
         _log.Do("SET", "later", "1", "PX", "2000");
         var before = Describe(_log.State);
-        using var capture = _log.State.BeginCapture();
+        using var capture = _log.State.OpenView();
         string[] commands =
         [
             "SET kept 2", "SET new 1", "EXPIRE new 5", "DEL soon", "PERSIST later", "RENAME moved soon", "INCR kept", "FLUSHALL",
@@ -119,7 +119,7 @@ public sealed class TransactionTests
     {
         for (var i = 0; i < 40_000; i++) _log.Do("SET", $"key{i}", "1");
         for (var i = 0; i < 40_000; i += 3) _log.Do("DEL", $"key{i}");
-        var other = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture())) { Session = _log.Session, Timestamp = _log.Timestamp };
+        var other = new TestLog(SnapshotTests.Copy(_log.State.OpenView())) { Session = _log.Session, Timestamp = _log.Timestamp };
         string[] commands = ["RANDOMKEY", "RANDOMKEY", "SCAN 0 COUNT 1000 MATCH *7*", "SCAN 50", "KEYS key1234*"];
 
         var here = _log.Request(_log.Session, 1_000_000, 1_000_000, writer => writer.Transaction([], commands));

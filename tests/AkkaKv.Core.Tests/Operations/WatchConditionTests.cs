@@ -31,7 +31,7 @@ public sealed class WatchConditionTests
         RunAndAdvanceTime(before);
         var condition = Watch("k");
         RunAndAdvanceTime(after);
-        var restored = new TestLog(SnapshotTests.Copy(_log.State.BeginCapture())) { Timestamp = _log.Timestamp };
+        var restored = new TestLog(SnapshotTests.Copy(_log.State.OpenView())) { Timestamp = _log.Timestamp };
 
         Assert.Equal(reply, Exec(_log, "k", condition));
         Assert.Equal(reply, ExecOutsideLog("k", condition));
@@ -47,7 +47,7 @@ public sealed class WatchConditionTests
         var writtenAt = _log.State.AppliedIndex;
         _log.Do(["DEL", .. keys.OrderBy(static key => key[^1])]);
 
-        foreach (var state in new[] { _log.State, SnapshotTests.Copy(_log.State.BeginCapture()) })
+        foreach (var state in new[] { _log.State, SnapshotTests.Copy(_log.State.OpenView()) })
         {
             Assert.All(keys, key => Assert.True(state.Removals.MayHaveExistedAfter(0, state.HashOf(Bytes(key)), watchedAt)));
 

@@ -104,7 +104,7 @@ internal sealed class TestStore(StoreId id)
     public static byte[] Encode(KeyValueState state)
     {
         var output = new ArrayBufferWriter<byte>();
-        var writer = new SnapshotWriter(state.BeginCapture());
+        var writer = new SnapshotWriter(state.OpenView());
         while (writer.WriteNext(output))
         {
         }

@@ -6,7 +6,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.State;
 
-/// <summary>Who listens learns of every change, in order, under the name that Redis gives it, when it can be seen.</summary>
+/// <summary>A listener receives every change in order, under its Redis event name, once the change is visible.</summary>
 public sealed class ChangeFeedTests
 {
     private readonly TestLog _log = new();
@@ -226,7 +226,7 @@ public sealed class ChangeFeedTests
                 _events.Add($"{change.Event.Name} {qualifiedKey}".Trim());
             }
 
-            // What a key holds after the last of its changes is what readers find.
+            // The type reported by the last change must match what readers find.
             if (changes is [.., { Key: not null } last]) Assert.Equal(state.Find(last.Key, last.Database)?.Type, last.Type);
         }
 

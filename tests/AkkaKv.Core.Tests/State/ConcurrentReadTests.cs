@@ -6,7 +6,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.State;
 
-/// <summary>Sessions read on their own threads while the replica's thread writes: rule R7 where it must behave as one instant.</summary>
+/// <summary>Tests lock-free reads on other threads while the replica's thread writes (rule R7).</summary>
 public sealed class ConcurrentReadTests
 {
     private const int Steps = 20_000;
@@ -42,16 +42,16 @@ public sealed class ConcurrentReadTests
         Assert.Null(Read(log.State, "any", out var pending));
         Assert.Equal(flush.Index, pending);
 
-        // What the flush hid of the set is not forgotten.
+        // Truncating the flush must not lose the pending mark of the SET.
         log.State.TruncateAfter(set.Index, set.Timestamp);
         Assert.Null(Read(log.State, "k", out pending));
         Assert.Equal(set.Index, pending);
-        log.State.TruncateAfter(log.State.AppliedIndex, log.State.Stamp);
+        log.State.TruncateAfter(log.State.AppliedIndex, log.State.Timestamp);
         Assert.Equal("1", Read(log.State, "k", out _));
         Assert.Equal(log.State.AppliedIndex, log.State.LastLogIndex);
     }
 
-    /// <summary>Rule R14: the stamp of any entry ends the time of keys, whatever the entry touches.</summary>
+    /// <summary>The timestamp of any entry expires keys, whichever keys the entry writes (rule R14).</summary>
     [Fact]
     public void Key_expired_by_a_pending_entry_is_unreadable_until_the_entry_is_applied()
     {
@@ -66,7 +66,7 @@ public sealed class ConcurrentReadTests
         Assert.Equal(entry.Index, log.State.PendingOf(Bytes("soon")));
         Assert.Equal("1", Read(log.State, "late", out _));
 
-        log.State.TruncateAfter(log.State.AppliedIndex, log.State.Stamp);
+        log.State.TruncateAfter(log.State.AppliedIndex, log.State.Timestamp);
         Assert.Equal("1", Read(log.State, "soon", out _));
 
         log.State.MarkPending(entry);
@@ -76,7 +76,7 @@ public sealed class ConcurrentReadTests
         Assert.Null(log.Get("soon"));
     }
 
-    /// <summary>The map does not have the key yet, and the log ends its time already.</summary>
+    /// <summary>The key is not in the state yet, but a later logged entry already expires it.</summary>
     [Fact]
     public void Key_that_expires_before_its_write_is_applied_waits_for_the_expiring_entry()
     {
@@ -92,8 +92,8 @@ public sealed class ConcurrentReadTests
     }
 
     /// <summary>
-    /// The writer counts two keys up in each entry, removes and restores one of them within it, and now and then flushes everything.
-    /// Readers must see no count go back, nothing of half an entry, no value that is not the count of its version, and no gap.
+    /// Each entry increments two keys, and deletes and recreates one of them; some entries also flush. Readers must never see a counter
+    /// decrease, a missing key or an intermediate state of an entry.
     /// </summary>
     [Fact]
     public async Task Readers_never_see_an_older_value_nor_half_an_entry()
@@ -112,7 +112,7 @@ public sealed class ConcurrentReadTests
             var churn = Bytes($"churn{random.Below(100_000)}");
             log.Run(writer => writer.Set(churn, churn));
             if (i % 5_000 == 0) log.Run(writer => FlushAndCount(writer, number));
-            if (i % 100 == 0) log.State.Move(0, int.MaxValue, log.State.AppliedIndex);
+            if (i % 100 == 0) log.State.Relocate(0, int.MaxValue, log.State.AppliedIndex);
         }
 
         await stop.CancelAsync();
@@ -137,8 +137,8 @@ public sealed class ConcurrentReadTests
     }
 
     /// <summary>
-    /// The writer overwrites one value in place, each time with other bytes and another length. Readers must never see the bytes or the
-    /// length of two values at once, nor an older value than before.
+    /// The writer overwrites one value in place with varying bytes and lengths. Readers must never see a torn value, or an older value than
+    /// before.
     /// </summary>
     [Fact]
     public async Task Readers_never_see_half_of_a_value_that_is_overwritten_in_place()
@@ -156,14 +156,14 @@ public sealed class ConcurrentReadTests
             var number = i;
             log.Run(writer =>
             {
-                // A reader would have to be very quick to come between two stores of one value, but not between those of many.
+                // Many overwrites per entry widen the window in which a reader could see a torn value.
                 for (var again = 0; again < 20; again++) writer.Set(Bytes("k"), Pattern(number - again % 2));
                 writer.Set(Bytes("k"), Pattern(number));
             });
             if (i == Steps / 2)
             {
                 Assert.Same(item, log.State.Find(Bytes("k")));
-                log.State.Move(0, int.MaxValue, log.State.AppliedIndex);
+                log.State.Relocate(0, int.MaxValue, log.State.AppliedIndex);
                 item = log.State.Find(Bytes("k"));
             }
         }
@@ -175,8 +175,8 @@ public sealed class ConcurrentReadTests
     }
 
     /// <summary>
-    /// The writer changes one large value in place, entry after entry. Whoever keeps the item at a moment that counts finds in it one value
-    /// for as long as he looks.
+    /// The writer repeatedly modifies one large value in place. A reader that pins the item in a validated read must see one unchanging
+    /// value.
     /// </summary>
     [Fact]
     public async Task Pinned_item_keeps_one_consistent_value()

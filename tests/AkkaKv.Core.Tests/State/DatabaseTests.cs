@@ -5,7 +5,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.State;
 
-/// <summary>Databases share nothing but the log; all of them are there at one moment.</summary>
+/// <summary>Databases have separate keys but share the log, so a view or transaction covers all of them atomically.</summary>
 public sealed class DatabaseTests
 {
     private readonly TestLog _log = new();
@@ -49,8 +49,8 @@ public sealed class DatabaseTests
     {
         Do(1, "SET a 1 PX 1000", "OK");
         Do(2, "SET b 2", "OK");
-        using var before = _log.State.BeginCapture();
-        using var ofTwo = _log.State.BeginCapture(only: 2);
+        using var before = _log.State.OpenView();
+        using var ofTwo = _log.State.OpenView(only: 2);
         Do(0, "SWAPDB 1 2", "OK");
         Do(1, "SET b 3", "OK");
         Do(2, "DEL a", "1");

@@ -3,7 +3,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.State;
 
-/// <summary>A few bytes can ask for gigabytes. What an entry does is bounded all the same, and nothing of it is lost.</summary>
+/// <summary>A short command can produce gigabytes. The work of an entry must stay bounded, without losing any command.</summary>
 public sealed class EntryBudgetTests
 {
     private const int Megabyte = 1024 * 1024;
@@ -61,7 +61,7 @@ public sealed class EntryBudgetTests
         int Submit(long sequence, long low) => Results(_log.Request(session, sequence, low, writer => Read(writer, "k", 1)).Results);
     }
 
-    /// <summary>A bit is set in place, but not where it may have to be taken back.</summary>
+    /// <summary>SETBIT normally writes in place, but must copy the value inside a transaction that may be rolled back.</summary>
     [Fact]
     public void Transactions_count_the_copies_of_what_they_change()
     {

@@ -26,7 +26,7 @@ public sealed class GlobPatternTests
     [InlineData("h\\?llo", "hello", false)]
     [InlineData("a\\", "a\\", true)]
     [InlineData("[\\]]", "]", true)]
-    [InlineData("[a-]", "-", false)] // A range from a to the bracket, which it swallows.
+    [InlineData("[a-]", "-", false)] // The range from a to the bracket consumes the bracket.
     [InlineData("[a-]", "^", true)]
     [InlineData("[abc", "b", true)]
     [InlineData("[", "a", false)]

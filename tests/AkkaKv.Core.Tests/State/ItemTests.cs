@@ -4,7 +4,7 @@ namespace AkkaKv.Core.Tests.State;
 
 public sealed class ItemTests
 {
-    /// <summary>Small items hold their bytes in objects of a few lengths: none may lose any, nor take any from its neighbour.</summary>
+    /// <summary>Covers every size class of small items and the boundaries between them.</summary>
     [Fact]
     public void An_item_of_any_length_holds_its_key_and_its_value()
     {
@@ -20,7 +20,9 @@ public sealed class ItemTests
         }
     }
 
-    /// <summary>In place goes what needs an object of the same length: no key costs more memory for values that it had.</summary>
+    /// <summary>
+    /// Only values of the same size class are written in place, so the memory of a key does not depend on its earlier values.
+    /// </summary>
     [Fact]
     public void Item_is_overwritten_in_place_when_the_new_value_needs_the_same_object_size()
     {
@@ -50,7 +52,7 @@ public sealed class ItemTests
         Assert.Same(first, log.State.Find([1]));
         Assert.Equal(log.State.AppliedIndex, first.Version);
 
-        var view = log.State.BeginCapture();
+        var view = log.State.OpenView();
         log.Run(writer => writer.Set([1], Filled(10, 4)));
         Assert.NotSame(first, log.State.Find([1]));
         Assert.True(view.TryNext(out var items));
@@ -65,7 +67,7 @@ public sealed class ItemTests
         Assert.Same(last, log.State.Find([1]));
     }
 
-    /// <summary>A bitmap that expires is written a bit at a time, and its expiry set anew each time.</summary>
+    /// <summary>Models an expiring bitmap whose expiry is renewed after each small write.</summary>
     [Fact]
     public void A_large_value_changes_in_place_and_stays_there_when_only_its_expiry_changes()
     {
@@ -100,7 +102,7 @@ public sealed class ItemTests
         Assert.Equal(new string('a', 100_000) + new string('x', 10_000), log.Get("k"));
     }
 
-    /// <summary>What one of them writes behind a value must not turn up in a gap that another one leaves there.</summary>
+    /// <summary>Bytes that one owner writes into the spare capacity must not appear in the zero padding of another.</summary>
     [Fact]
     public void Spare_capacity_is_not_shared_with_copies_views_or_rolled_back_writes()
     {
@@ -112,7 +114,7 @@ public sealed class ItemTests
         log.Do("SETRANGE", "b", "1002", "3");
         Assert.Equal(("12", "1\03"), (log.Get("a")![1000..], log.Get("b")![1000..]));
 
-        var view = log.State.BeginCapture();
+        var view = log.State.OpenView();
         log.Do("SETRANGE", "a", "1001", "45");
         Assert.Equal("12", new TestLog(SnapshotTests.Copy(view)).Get("a")![1000..]);
 
@@ -148,7 +150,7 @@ public sealed class ItemTests
         }
     }
 
-    /// <summary>The promise of <see cref="SmallItem"/>, which a field too many would break.</summary>
+    /// <summary>An additional field would break the layout that <see cref="SmallItem"/> relies on.</summary>
     [Fact]
     public void Small_item_is_one_object_with_36_bytes_of_overhead()
     {

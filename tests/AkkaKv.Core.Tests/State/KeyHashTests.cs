@@ -4,7 +4,7 @@ namespace AkkaKv.Core.Tests.State;
 
 public sealed class KeyHashTests
 {
-    /// <summary>Every server and every version must put a key into the same shard: SCAN cursors travel between them.</summary>
+    /// <summary>All servers of a cluster must put a key into the same partition, because SCAN cursors are valid on any of them.</summary>
     [Fact]
     public void Hash_is_uniform_and_depends_on_the_cluster_id()
     {
@@ -21,7 +21,10 @@ public sealed class KeyHashTests
         Assert.All(buckets, count => Assert.InRange(count, 800, 1_200));
     }
 
-    /// <summary>Of 00 01 02 .. under the key 00 01 .. 0f, against an implementation that gives the published SipHash-2-4 vectors.</summary>
+    /// <summary>
+    /// The input is 00 01 02 ... and the key 00 01 ... 0f. The expected values come from an implementation that reproduces the published
+    /// SipHash-2-4 vectors.
+    /// </summary>
     [Fact]
     public void Hash_matches_SipHash_1_3_vectors()
     {

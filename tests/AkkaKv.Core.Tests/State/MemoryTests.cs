@@ -4,7 +4,7 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Tests.State;
 
-/// <summary>Looks at the heap of the whole process, so nothing else may run meanwhile.</summary>
+/// <summary>These tests measure the heap of the whole process, so they must not run in parallel with others.</summary>
 [CollectionDefinition(nameof(MemoryTests), DisableParallelization = true)]
 [Collection(nameof(MemoryTests))]
 public sealed class MemoryTests
@@ -45,7 +45,7 @@ public sealed class MemoryTests
     public void Estimate_matches_the_heap_for_streams_with_pending_entries(int keys, int entries) =>
         AssertEstimateMatchesHeap(() => Streams(keys, entries));
 
-    /// <summary>Elements come in no order, some at a time, and every third goes again.</summary>
+    /// <summary>Elements are added in unsorted batches, and some of each batch are removed again.</summary>
     [Theory]
     [InlineData("RPUSH", "LREM", 20_000, 5)]
     [InlineData("RPUSH", "LREM", 300, 300)]
@@ -59,7 +59,7 @@ public sealed class MemoryTests
     public void Estimate_matches_the_heap_for_modified_collections(string add, string remove, int keys, int elements) =>
         AssertEstimateMatchesHeap(() => Changed(add, remove, keys, elements));
 
-    /// <summary>Whether a table grew, shrank or was restored from a snapshot must not matter: replicas go different ways.</summary>
+    /// <summary>Replicas have different histories, so growing, shrinking or loading a snapshot must not affect the estimate.</summary>
     [Fact]
     public void Estimate_depends_on_contents_and_not_on_history()
     {
@@ -84,7 +84,7 @@ public sealed class MemoryTests
         Assert.Equal(empty, log.State.MemoryBytes, tolerance: 1_000L);
     }
 
-    /// <summary>The runtime's pools give back what nobody used for a minute: a measurement that saw that is repeated.</summary>
+    /// <summary>Retries the measurement, because the runtime trims its array pools after a minute of disuse, which distorts it.</summary>
     private static void AssertEstimateMatchesHeap(Func<KeyValueState> fill)
     {
         const int Attempts = 5;
@@ -97,7 +97,7 @@ public sealed class MemoryTests
         }
     }
 
-    [MethodImpl(MethodImplOptions.NoInlining)] // Or what the first call filled lives on in the second.
+    [MethodImpl(MethodImplOptions.NoInlining)] // Inlining would keep the state of one call alive during the next.
     private static (long Estimated, long Measured) Measure(Func<KeyValueState> fill)
     {
         var before = GC.GetTotalMemory(forceFullCollection: true);
@@ -164,7 +164,7 @@ public sealed class MemoryTests
             }
         }
 
-        // Without what a map keeps of its log, whatever is in it.
+        // Copy the items to a new state, to exclude the bookkeeping that applying a log leaves behind.
         var state = new KeyValueState(TestLog.Cluster);
         var items = new List<Item>();
         for (long cursor = 0; items.Count < log.State.Count;) cursor = log.State.Scan(cursor, 100, items);

@@ -3,7 +3,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.State;
 
-/// <summary>Random commands against a dictionary that does the same in the plainest way.</summary>
+/// <summary>Compares random commands with a simple dictionary model.</summary>
 public sealed class ModelTests
 {
     private readonly Dictionary<string, (string Value, long Version, long ExpireAt)> _model = [];
@@ -24,7 +24,8 @@ public sealed class ModelTests
             var version = _log.State.AppliedIndex.Next.Value;
             var result = _log.Do(arguments);
             Assert.Equal($"{step}: {expect(version)}", $"{step}: {result}");
-            if (step % 30 == 0) Assert.Equal(0, _log.State.Move(0, int.MaxValue, _log.State.AppliedIndex)); // Nobody can tell.
+            // Relocation must be invisible.
+            if (step % 30 == 0) Assert.Equal(0, _log.State.Relocate(0, int.MaxValue, _log.State.AppliedIndex));
             if (step % 100 == 0) CheckAll();
         }
 

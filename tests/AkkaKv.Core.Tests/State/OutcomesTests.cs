@@ -3,7 +3,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.State;
 
-/// <summary>Which commands of the log changed nothing: what readers of the log are told of it.</summary>
+/// <summary>Tests the record of commands that changed nothing, which the change stream relies on.</summary>
 public sealed class OutcomesTests
 {
     private readonly TestLog _log = new();
@@ -29,7 +29,7 @@ public sealed class OutcomesTests
     {
         Mix(_log);
         var bytes = new ArrayBufferWriter<byte>();
-        var writer = new SnapshotWriter(_log.State.BeginCapture());
+        var writer = new SnapshotWriter(_log.State.OpenView());
         while (writer.WriteNext(bytes))
         {
         }
@@ -58,7 +58,7 @@ public sealed class OutcomesTests
         Assert.Equal(Outcomes.RunsMax, Assert.Single(outcomes.ToImage().NoOps).Runs.Length);
     }
 
-    /// <summary>Whoever asks for nothing all the time takes history from followers, and no memory from anybody.</summary>
+    /// <summary>A flood of no-op commands shortens the history of the change stream, but cannot exhaust memory.</summary>
     [Fact]
     public void Oldest_no_ops_are_discarded_beyond_the_retention_limit()
     {

@@ -5,7 +5,9 @@ namespace AkkaKv.Core.Tests.State;
 
 public sealed class PointInTimeViewTests
 {
-    /// <summary>Several captures are open at once, read on other threads or in slices, while the writer goes on and flushes.</summary>
+    /// <summary>
+    /// Several views are open at once and are read on other threads or incrementally, while the writer modifies and flushes.
+    /// </summary>
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, false)]
@@ -19,10 +21,10 @@ public sealed class PointInTimeViewTests
         for (var step = 0; step < 15_000; step++)
         {
             Change(log, random);
-            if (step % 70 == 0) log.State.Move(0, int.MaxValue, log.State.AppliedIndex);
+            if (step % 70 == 0) log.State.Relocate(0, int.MaxValue, log.State.AppliedIndex);
             if (step % 1_500 == 0)
             {
-                var view = log.State.BeginCapture();
+                var view = log.State.OpenView();
                 Assert.Equal(log.State.AppliedIndex, view.Position.Index);
                 var expected = All(log.State);
                 Assert.Equal(expected.Length, view.Count);
@@ -51,7 +53,7 @@ public sealed class PointInTimeViewTests
     {
         var log = new TestLog();
         for (var i = 0; i < 100; i++) Change(log, new Prng((ulong)i));
-        var view = log.State.BeginCapture();
+        var view = log.State.OpenView();
         Assert.True(view.TryNext(out _));
         view.Dispose();
         view.Dispose();

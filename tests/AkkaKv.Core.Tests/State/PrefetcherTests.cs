@@ -6,7 +6,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.State;
 
-/// <summary>Nobody can see a good hint, so these look for the bad ones: that lead elsewhere, or fail.</summary>
+/// <summary>Prefetching has no visible effect, so these tests check that hints lead to the right page and never throw.</summary>
 public sealed class PrefetcherTests
 {
     private const int Elements = 2_000;
@@ -58,7 +58,7 @@ public sealed class PrefetcherTests
         }
     }
 
-    /// <summary>Its caller is the thread of many clients, and has checked nothing.</summary>
+    /// <summary>The prefetcher receives unvalidated requests on a thread that serves many clients, so it must not throw.</summary>
     [Fact]
     public async Task Any_request_can_be_prefetched_during_concurrent_writes()
     {

@@ -14,7 +14,7 @@ internal sealed class Prng(ulong seed)
         return z ^ (z >> 31);
     }
 
-    /// <summary>A number from 0 to below <paramref name="bound"/>.</summary>
+    /// <summary>Returns a number from 0 up to, but excluding, <paramref name="bound"/>.</summary>
     public int Below(int bound) => (int)(Next() % (ulong)bound);
 
     public bool OneIn(int odds) => Below(odds) == 0;

@@ -3,7 +3,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.State;
 
-/// <summary>Rule R9: whatever is in the log twice takes effect once.</summary>
+/// <summary>A request that is logged twice takes effect once (rule R9).</summary>
 public sealed class SessionTests
 {
     private readonly TestLog _log = new();

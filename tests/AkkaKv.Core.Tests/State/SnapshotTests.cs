@@ -30,7 +30,7 @@ public sealed class SnapshotTests
         {
             var restored = new TestLog(Read(bytes, chunkBytes)) { Session = log.Session, Timestamp = log.Timestamp };
             Assert.Equal(log.State.Applied, restored.State.Applied);
-            Assert.Equal(log.State.Stamp, restored.State.Stamp);
+            Assert.Equal(log.State.Timestamp, restored.State.Timestamp);
             Assert.Equal(log.State.Count, restored.State.Count);
             Assert.Equal(log.State.MemoryBytes, restored.State.MemoryBytes);
             Assert.Equal(log.State.Cluster, restored.State.Cluster);
@@ -51,7 +51,7 @@ public sealed class SnapshotTests
         Assert.Equal(0, restored.Count);
     }
 
-    /// <summary>Version 1 had strings alone, and no types in front of them.</summary>
+    /// <summary>Format version 1 has only strings and no type byte.</summary>
     [Fact]
     public void Version_1_snapshot_is_readable()
     {
@@ -102,7 +102,7 @@ public sealed class SnapshotTests
         Assert.Throws<SnapshotDamagedException>(() => Read(new byte[1_000], 64));
     }
 
-    /// <summary>Checksums find accidents; here they are made to fit, as a faulty writer would.</summary>
+    /// <summary>The checksums are recomputed after the corruption, as a faulty writer would do.</summary>
     [Fact]
     public void Corruption_with_valid_checksums_throws_only_SnapshotDamagedException()
     {
@@ -128,7 +128,7 @@ public sealed class SnapshotTests
     {
         var log = Small();
         var expected = Write(log.State);
-        var writer = new SnapshotWriter(log.State.BeginCapture());
+        var writer = new SnapshotWriter(log.State.OpenView());
         var output = new ArrayBufferWriter<byte>();
         for (var more = true; more;)
         {
@@ -143,7 +143,7 @@ public sealed class SnapshotTests
 
     internal static KeyValueState Copy(PointInTimeView view) => Read(Write(view), int.MaxValue / 2);
 
-    internal static byte[] Write(KeyValueState state) => Write(state.BeginCapture());
+    internal static byte[] Write(KeyValueState state) => Write(state.OpenView());
 
     internal static byte[] Write(PointInTimeView view)
     {

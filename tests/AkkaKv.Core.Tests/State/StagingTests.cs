@@ -262,7 +262,7 @@ public sealed class StagingTests
 
     private static IEnumerable<(int Database, Item Item)> ItemsOf(KeyValueState state)
     {
-        using var view = state.BeginCapture();
+        using var view = state.OpenView();
         while (view.TryNext(out var items))
         {
             foreach (var item in items.ToArray()) yield return (view.Database, item);
@@ -322,7 +322,7 @@ public sealed class StagingTests
     private void Restart()
     {
         var (snapshot, reader) = (new ArrayBufferWriter<byte>(), new SnapshotReader());
-        var writer = new SnapshotWriter(_log.State.BeginCapture());
+        var writer = new SnapshotWriter(_log.State.OpenView());
         while (writer.WriteNext(snapshot))
         {
         }

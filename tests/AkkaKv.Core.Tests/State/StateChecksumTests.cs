@@ -70,9 +70,9 @@ public sealed class StateChecksumTests
         for (var sequence = 1; sequence <= 2_000; sequence++)
         {
             if (random.OneIn(20)) busy = Reload(busy);
-            if (random.OneIn(10)) busy.Move(0, int.MaxValue, busy.AppliedIndex);
+            if (random.OneIn(10)) busy.Relocate(0, int.MaxValue, busy.AppliedIndex);
             if (random.OneIn(3)) view?.Dispose();
-            if (random.OneIn(5)) view = busy.BeginCapture();
+            if (random.OneIn(5)) view = busy.OpenView();
             if (random.OneIn(3)) busy.Find("key"u8)?.Pin();
             busy.SetTime(new Instant(sequence * 1_000_000_000L));
             plain.Timestamp += random.Below(3);

@@ -8,12 +8,14 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.State;
 
-/// <summary>A log of one entry after another, applied at once, with replies as text: OK, nil, 7, "bulk", -ERR syntax error.</summary>
+/// <summary>
+/// Applies each request immediately as a log entry, and formats the replies as text: OK, nil, 7, "bulk", -ERR syntax error.
+/// </summary>
 internal sealed class TestLog : IResultSink
 {
     public static readonly ClusterId Cluster = new(new Guid("6f1c2a9e-2f57-4f0c-9a53-8a0f6d2b7c11"));
 
-    /// <summary>The one command of a request is a script that must come once more.</summary>
+    /// <summary>The result of a request whose script was deferred and must be submitted again.</summary>
     public const string Deferred = "(again)";
 
     private readonly OperationWriter _writer = new();
@@ -29,7 +31,7 @@ internal sealed class TestLog : IResultSink
 
     public KeyValueState State { get; }
 
-    /// <summary>Those of the last request.</summary>
+    /// <summary>The results of the last request.</summary>
     public string LastResults => _decided[^1].Results;
 
     public long Session { get; set; }
@@ -79,7 +81,7 @@ internal sealed class TestLog : IResultSink
         return Run(writer => ScriptOnAnyKeys.Write(writer, script.Written));
     }
 
-    /// <summary>The same for one command of words; each letter is one byte.</summary>
+    /// <summary>Applies one command, given as Latin-1 arguments, and returns its result.</summary>
     public string Do(params string[] arguments) => Run(writer => writer.Add(arguments));
 
     public long OpenSession(byte slot, long incarnation) =>
@@ -107,7 +109,7 @@ internal sealed class TestLog : IResultSink
         return (outcome, results);
     }
 
-    /// <summary>One request in its binary form.</summary>
+    /// <summary>Encodes one request.</summary>
     public ReadOnlyMemory<byte> RequestBytes(long session, long sequence, long low, Action<OperationWriter> write)
     {
         write(_writer);

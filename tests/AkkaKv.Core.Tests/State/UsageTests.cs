@@ -13,7 +13,7 @@ public sealed class UsageTests
         {
             var usage = Usage.New(Usage.ClockAfter(start)).AfterAccess(Usage.ClockAfter(start + TimeSpan.FromSeconds(2)), 1);
             Assert.Equal(10, usage.IdleAt(Usage.ClockAfter(start + TimeSpan.FromSeconds(12))).TotalSeconds, 0.1);
-            Assert.Equal(0, usage.IdleAt(Usage.ClockAfter(start)).TotalSeconds); // Seen by who still has the time of a moment ago.
+            Assert.Equal(0, usage.IdleAt(Usage.ClockAfter(start)).TotalSeconds); // A thread with a stale clock sees no idle time.
         }
     }
 

@@ -60,7 +60,7 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
     public static string? Difference(KeyValueState one, KeyValueState other)
     {
         if (one.Applied != other.Applied) return $"one is at {one.Applied}, the other at {other.Applied}";
-        if (one.Stamp != other.Stamp) return $"stamps {one.Stamp} and {other.Stamp}";
+        if (one.Timestamp != other.Timestamp) return $"stamps {one.Timestamp} and {other.Timestamp}";
         if (one.Stores != other.Stores && one.Stores.ToString() != other.Stores.ToString()) return "the registries of stores differ";
         if (one.MemoryBytes != other.MemoryBytes) return $"one takes {one.MemoryBytes} bytes, the other {other.MemoryBytes}";
         var left = Describe(one);
@@ -101,7 +101,7 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
     private static List<string> Describe(KeyValueState state)
     {
         var lines = new List<string>();
-        using var view = state.BeginCapture();
+        using var view = state.OpenView();
         while (view.TryNext(out var items))
         {
             foreach (var item in items.Span)

@@ -150,7 +150,7 @@ internal static class MutantCatalog
         },
         new("a server that starts says again what scripts have published")
         {
-            AfterReplicaStep = static server => server.Replica?.State.OldUpTo = LogIndex.Zero,
+            AfterReplicaStep = static server => server.Replica?.State.ReplayedUpTo = LogIndex.Zero,
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
         },
         new("a staging commit marks no keys")

@@ -288,7 +288,7 @@ internal sealed class SimulatedCluster
         var visible = Checks.Visible;
         foreach (var server in Servers)
         {
-            if (server.Replica is not { State.IsHollow: false } replica) return false;
+            if (server.Replica is not { State.IsMetadataOnly: false } replica) return false;
             if (replica.State.Applied != visible || server.Durable!.Last != visible) return false;
         }
 

@@ -151,9 +151,9 @@ internal sealed partial class SimulatedServer
     /// <summary>Captures the state now; it is written a while later, when the state has moved on.</summary>
     private void BeginSnapshot(Replica replica)
     {
-        if (replica.State.IsHollow || _view is not null || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
+        if (replica.State.IsMetadataOnly || _view is not null || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
         if (replica.State.AppliedIndex == LogIndex.Zero || replica.State.AppliedIndex <= _store!.Log.Base.Index) return;
-        _view = replica.State.BeginCapture();
+        _view = replica.State.OpenView();
         _snapshotAt = _view.Position.Index;
         var (generation, check) = (Generation, Checks.ReferenceState.WatchCollections(replica.State));
         Timeline.After(Timeline.Milliseconds(_random.NextDouble() * 30), () =>

@@ -37,7 +37,7 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
     {
         var state = server.Replica!.State;
         var store = MutantCatalog.DatabasesOf(state).First;
-        store.Write(store.LookupForWrite(Key, state.Stamp), "wrong"u8, null, state.AppliedIndex, Item.NoExpiry);
+        store.Write(store.LookupForWrite(Key, state.Timestamp), "wrong"u8, null, state.AppliedIndex, Item.NoExpiry);
         _victims.Add(server);
         cluster.Trace.Log($"{server.Id} applies {state.Applied} differently");
     }
@@ -49,7 +49,7 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
         // Only a later entry shows the difference, so it is not made at the end of a run.
         var isDue = Count == 0 && cluster.Timeline.Steps < cluster.Plan.Steps * 3 / 4
             && cluster.Plan.CorruptedAt <= replica.State.AppliedIndex.Value;
-        if (isDue && replica.State is { IsHollow: false, Checksum: not null }) Corrupt(server);
+        if (isDue && replica.State is { IsMetadataOnly: false, Checksum: not null }) Corrupt(server);
         if (Count > 0 && !_victims.Contains(server) && IsIn(replica.State)) HasSpread = true;
         if (IsAlarmed(server) && (replica.HoldsLease || replica.Status.Ready))
             throw new SafetyViolationException($"R25: {server.Id} has diverged, and holds a lease or is ready");

@@ -3,15 +3,17 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// What the node above knows of a page or of a node: how much there is below it, and at which key it begins. The first child of a node also
-/// has the keys in front of that.
+/// An entry of an inner tree node: a reference to a page or node, the number of elements below it, and its separator key. The first child
+/// of a node also covers the keys before its separator.
 /// </summary>
 internal struct Child
 {
-    /// <summary>The first bytes of the key at which it begins. They tell most keys apart without a look at anything else.</summary>
+    /// <summary>The first eight bytes of the separator key. They decide most comparisons without another memory access.</summary>
     private readonly ulong _order;
 
-    /// <summary>As much of that key as tells it from the one in front; null if <see cref="_order"/> does.</summary>
+    /// <summary>
+    /// The shortest prefix of the first key that separates it from the preceding key; null if <see cref="_order"/> suffices.
+    /// </summary>
     private readonly byte[]? _key;
 
     private Child(object node, long count, long generation, ulong order, byte[]? key)
@@ -23,26 +25,28 @@ internal struct Child
         _key = key;
     }
 
-    /// <summary>A page, or an array of children.</summary>
+    /// <summary>A page (<c>byte[]</c>) or an inner node (<c>Child[]</c>).</summary>
     public object Node { get; private set; }
 
-    /// <summary>Elements below.</summary>
+    /// <summary>The number of elements in the subtree.</summary>
     public long Count { get; private set; }
 
-    /// <summary>The moment in which the <see cref="TreeWriter"/> made the page or the node; 0 if somebody else did.</summary>
+    /// <summary>The generation in which the <see cref="TreeWriter"/> created the page or node; 0 if other code created it.</summary>
     public long Generation { get; private set; }
 
     public static Child Of(byte[] page) => Of(page, Page.Count(page));
 
-    /// <param name="count">Of its elements.</param>
+    /// <param name="count">The number of elements in the page.</param>
     public static Child Of(byte[] page, long count) => new(page, count, 0, 0, null);
 
     public static Child Of(Child[] children) => new(children, Sum(children), 0, 0, null);
 
-    /// <summary>The children of a node; null for a page, or for nothing. Unlike <c>as</c> it is no call into the runtime.</summary>
+    /// <summary>
+    /// Returns the children of an inner node; null for a page or for null. Unlike <c>as</c>, the type test needs no runtime call.
+    /// </summary>
     public static Child[]? ChildrenOf(object? node) => node is not null && node.GetType() == typeof(Child[]) ? (Child[])node : null;
 
-    /// <summary>Elements below all of them.</summary>
+    /// <summary>Returns the total number of elements below the children.</summary>
     public static long Sum(ReadOnlySpan<Child> children)
     {
         var count = 0L;
@@ -51,8 +55,8 @@ internal struct Child
     }
 
     /// <summary>
-    /// The last of them that begins in front of all keys with these first bytes, or the first. They are counted: the processor would guess
-    /// half of the turns of a binary search wrong.
+    /// Returns the index of the last child whose separator prefix is less than <paramref name="order"/>, or 0. It counts linearly, because
+    /// a binary search would mispredict half of its branches.
     /// </summary>
     public static int Before(ReadOnlySpan<Child> children, ulong order)
     {
@@ -61,8 +65,8 @@ internal struct Child
         return index;
     }
 
-    /// <summary>The one of them below which a key stands or would.</summary>
-    /// <param name="order">Of the key.</param>
+    /// <summary>Returns the index of the child whose subtree holds a key, or would hold it.</summary>
+    /// <param name="order">The result of <see cref="OrderOf"/> for the key.</param>
     public static int Find(ReadOnlySpan<Child> children, ulong order, ReadOnlySpan<byte> key)
     {
         var first = Before(children, order);
@@ -77,7 +81,7 @@ internal struct Child
         return first;
     }
 
-    /// <summary>The first bytes of a key as a number; keys in their order have numbers that never fall.</summary>
+    /// <summary>Returns the first eight bytes of a key as a big-endian number. A greater key never has a smaller number.</summary>
     public static ulong OrderOf(ReadOnlySpan<byte> key)
     {
         if (key.Length >= sizeof(ulong)) return BinaryPrimitives.ReadUInt64BigEndian(key);
@@ -86,19 +90,21 @@ internal struct Child
         return key.IsEmpty ? 0 : order << (8 * (sizeof(ulong) - key.Length));
     }
 
-    /// <summary>The same child with a copy of what is below it.</summary>
+    /// <summary>Returns this child with its page or node replaced by a copy.</summary>
     public readonly Child With(object copy) => new(copy, Count, Generation, _order, _key);
 
-    /// <summary>Takes a copy that nobody else has in place of what is below it.</summary>
+    /// <summary>Replaces the page or node with an unshared copy that was created in the given generation.</summary>
     public void ReplaceNode(object copy, long generation) => (Node, Generation) = (copy, generation);
 
-    /// <summary>There are so many elements more below it, or fewer.</summary>
+    /// <summary>Adjusts the element count by a positive or negative amount.</summary>
     public void Grow(long elements) => Count += elements;
 
-    /// <summary>The same child where another one stood.</summary>
+    /// <summary>Returns this child with the separator key of another.</summary>
     public readonly Child At(in Child other) => new(Node, Count, Generation, other._order, other._key);
 
-    /// <summary>The same child between two keys: it begins behind the left one, and not behind the right one.</summary>
+    /// <summary>
+    /// Returns this child with a separator that is greater than <paramref name="left"/> and not greater than <paramref name="right"/>.
+    /// </summary>
     public readonly Child Between(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
         var order = OrderOf(right);
@@ -106,7 +112,7 @@ internal struct Child
         return new Child(Node, Count, Generation, order, prefixSuffices ? null : right[..(left.CommonPrefixLength(right) + 1)].ToArray());
     }
 
-    /// <summary>True if a key belongs here or further on.</summary>
+    /// <summary>Returns true if a key belongs to this child or a later one.</summary>
     public readonly bool BeginsAtOrBefore(ulong order, ReadOnlySpan<byte> key) =>
         _order < order || (_order == order && (_key is null || _key.AsSpan().SequenceCompareTo(key) <= 0));
 }

@@ -4,24 +4,26 @@ using System.Runtime.Intrinsics.X86;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// That of the processor. A search in a page or a node waits for one line after the other, unless all are under way. So they are asked for
-/// without waiting even for the length of their object. That is a hint, which reads nothing: no harm is done when the object is shorter, or
-/// is moved meanwhile.
+/// CPU cache prefetch hints. A search in a page or node would otherwise miss on one cache line after another. A fixed number of lines is
+/// requested, because reading the object's length would itself be a miss. A prefetch does not access memory, so it is harmless if the
+/// object is shorter or the garbage collector moves it.
 /// </summary>
 internal static class CpuCache
 {
     private const int LineBytes = 64;
 
-    /// <summary>Asks for a page or a node.</summary>
+    /// <summary>Prefetches a page or a node.</summary>
     public static void Prefetch(object node) => Prefetch(node, Page.BytesMax);
 
-    /// <summary>The same for one of many: more would only wait for room, and a search in a page ends halfway on average.</summary>
+    /// <summary>
+    /// Prefetches the first half of a page or node, for batches: more loads would only queue, and a page search ends halfway on average.
+    /// </summary>
     public static void PrefetchHalf(object node) => Prefetch(node, Page.BytesMax / 2);
 
-    /// <summary>Asks for an item with a usual key and value.</summary>
+    /// <summary>Prefetches an item with a key and value of typical length.</summary>
     public static void PrefetchItem(object? item) => Prefetch(item, 4 * LineBytes);
 
-    /// <summary>Asks for the first fields of an object, or the first bytes of an array.</summary>
+    /// <summary>Prefetches the first cache line of an object or array.</summary>
     public static void PrefetchLine(object? start) => Prefetch(start, LineBytes);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Goes over the fields of a hash that are there, in their order. The times by name have the same order, so both are walked over side by
-/// side: to look up the time of each field would take ten times as long.
+/// Iterates over the unexpired fields of a hash in tree order. The expiries are stored in the same order, so the two trees are merged,
+/// which is ten times faster than a lookup per field.
 /// </summary>
 internal struct FieldCursor
 {
@@ -20,12 +20,12 @@ internal struct FieldCursor
         SkipExpired();
     }
 
-    /// <summary>The field; the end when there is none left.</summary>
+    /// <summary>The cursor of the current field; the end of the tree if none is left.</summary>
     public readonly TreeCursor Field => _field;
 
     public readonly bool IsFound => _field.IsFound;
 
-    /// <summary>How many fields are in front of it, those included that are gone.</summary>
+    /// <summary>The number of fields before the current one, including expired fields.</summary>
     public long Index { get; private set; }
 
     public void MoveNext()

@@ -1,11 +1,11 @@
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>When fields of a hash expire, in Unix milliseconds. Only hashes that have such fields have this.</summary>
+/// <summary>The expiry times of hash fields, in Unix milliseconds. Only a hash with expiring fields has this index.</summary>
 internal sealed class FieldExpiryIndex : ICollectionIndex
 {
-    /// <param name="times">One or more.</param>
-    /// <param name="fields">How many fields the hash has, with those that do not expire.</param>
-    /// <param name="timestamp">What a reader sees of the hash: fields whose time is over by then are not there.</param>
+    /// <param name="times">The expiries; at least one.</param>
+    /// <param name="fields">The number of fields of the hash, including those without an expiry.</param>
+    /// <param name="timestamp">The time of the read. Fields that have expired by then are hidden.</param>
     public FieldExpiryIndex(ScoreIndex times, long fields, long timestamp = 0)
     {
         Times = times;
@@ -24,7 +24,7 @@ internal sealed class FieldExpiryIndex : ICollectionIndex
 
     public long Soonest { get; }
 
-    /// <summary>What a snapshot says of the fields of a hash; false if they are not the fields, or no times.</summary>
+    /// <summary>Rebuilds the index from a snapshot. Returns false if a time is malformed or belongs to no field.</summary>
     public static bool TryRestore(Tree fields, Tree times, out ICollectionIndex? index)
     {
         index = null;
@@ -37,6 +37,6 @@ internal sealed class FieldExpiryIndex : ICollectionIndex
         return true;
     }
 
-    /// <summary>When no field is left; <see cref="Item.NoExpiry"/> if some have no time.</summary>
+    /// <summary>The time at which the last field expires; <see cref="Item.NoExpiry"/> if some field has no expiry.</summary>
     public long EndsAt { get; }
 }

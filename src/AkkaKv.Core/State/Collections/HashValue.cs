@@ -3,12 +3,12 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Fields and their values. A field may have a time at which it expires: it is gone when an entry has a stamp that reaches it, as a key is
-/// (rule R14), and what is gone is removed later and a little at a time, however many fields end at once.
+/// A Redis hash. Like a key, a field expires with the first entry whose timestamp reaches its expiry (rule R14). Expired fields are hidden
+/// immediately and removed incrementally, however many expire at once.
 /// </summary>
-/// <param name="Elements">The fields and their values, those included that are gone and still to be removed.</param>
-/// <param name="Times">When fields expire; not all of them do.</param>
-/// <param name="Timestamp">The time at which one looks.</param>
+/// <param name="Elements">The fields and values, including expired fields that have not been removed yet.</param>
+/// <param name="Times">The expiries of the fields that have one.</param>
+/// <param name="Timestamp">The time at which expiry is evaluated.</param>
 internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long Timestamp) : ICollectionValue<HashValue>
 {
     public static ItemType Type => ItemType.Hash;
@@ -28,14 +28,14 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
             ? new HashValue(elements, times.Times, Math.Max(timestamp, times.Timestamp))
             : new HashValue(elements, default, timestamp);
 
-    /// <summary>Where a field stands; a place without an element when it is not there.</summary>
+    /// <summary>Returns the cursor of a field. It has no element if the field is absent or expired.</summary>
     public TreeCursor Find(ReadOnlySpan<byte> field)
     {
         var cursor = Fields.Find(field);
         return IsLive(cursor) ? cursor : default;
     }
 
-    /// <summary>The places in <see cref="Elements"/> of the fields that are there; null when all of them are.</summary>
+    /// <summary>Returns the indexes in <see cref="Elements"/> of the unexpired fields; null if no field has expired.</summary>
     public long[]? FindLiveIndexes()
     {
         if (ExpiredCount == 0) return null;
@@ -44,20 +44,22 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
         return indexes;
     }
 
-    /// <summary>Begins with the first field.</summary>
+    /// <summary>Returns a cursor at the first unexpired field.</summary>
     public FieldCursor EnumerateFields() => new(this);
 
-    /// <summary>True if a field stands at a place, and is not gone.</summary>
+    /// <summary>Returns true if the cursor is at an unexpired field.</summary>
     public bool IsLive(in TreeCursor cursor) => cursor.IsFound && (Times.IsEmpty || ExpiryOf(NameTree.At(cursor)) > Timestamp);
 
-    /// <summary>Unix milliseconds; <see cref="Item.NoExpiry"/> for a field that has no time, or is not there.</summary>
+    /// <summary>
+    /// Returns the expiry of a field in Unix milliseconds; <see cref="Item.NoExpiry"/> if the field has none or is absent.
+    /// </summary>
     public long ExpiryOf(ReadOnlySpan<byte> field) => Times.TryGet(field, out var time) ? (long)time : Item.NoExpiry;
 
-    /// <summary>With a field, which loses the time that it had or gets another one.</summary>
+    /// <summary>Returns the hash with a field set, and its expiry replaced by <paramref name="expireAt"/>.</summary>
     public HashValue Put(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAt = Item.NoExpiry, TreeWriter? writer = null) =>
         (this with { Elements = Fields.Put(field, value, writer).Tree }).Expire(field, expireAt);
 
-    /// <summary>With fields, each with its value behind it. Those that are there keep their times.</summary>
+    /// <summary>Returns the hash with several fields set, given as field-value pairs. Unexpired fields keep their expiries.</summary>
     public HashValue Put(RequestArguments pairs)
     {
         using var edit = new TreeEdit(pairs.Count / 2);
@@ -72,29 +74,32 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
         return this with { Elements = edit.ApplyTo(Elements), Times = times };
     }
 
-    /// <summary>With another time for a field that is there: none, a later one, or one that has passed, which removes it.</summary>
+    /// <summary>
+    /// Returns the hash with the expiry of an existing field changed. <see cref="Item.NoExpiry"/> clears the expiry, and a past time
+    /// removes the field.
+    /// </summary>
     public HashValue Expire(ReadOnlySpan<byte> field, long expireAt) =>
         expireAt == Item.NoExpiry ? this with { Times = Times.Remove(field) }
         : expireAt <= Timestamp ? Remove(field)
         : this with { Times = Times.Put(field, (ulong)expireAt) };
 
-    /// <summary>Without a field that is there.</summary>
+    /// <summary>Returns the hash without a field, which must exist.</summary>
     public HashValue Remove(ReadOnlySpan<byte> field) => this with { Elements = Fields.Find(field).Remove(), Times = Times.Remove(field) };
 
-    /// <summary>The same for many fields.</summary>
-    /// <param name="fields">The first of them, and what stands behind it.</param>
-    /// <param name="step">From one field to the next.</param>
-    /// <param name="expireAt">Of all of them.</param>
+    /// <summary>Returns the hash with the expiry of several existing fields changed.</summary>
+    /// <param name="fields">The arguments, starting at the first field.</param>
+    /// <param name="step">The distance between fields in the arguments.</param>
+    /// <param name="expireAt">The new expiry of all the fields.</param>
     public HashValue Expire(RequestArguments fields, int step, long expireAt) =>
         expireAt == Item.NoExpiry ? this with { Times = Times.Remove(fields, step) }
         : expireAt <= Timestamp ? Remove(fields, step)
         : this with { Times = Times.Put(fields, step, (ulong)expireAt) };
 
-    /// <summary>Without any of these fields, as far as they are there.</summary>
+    /// <summary>Returns the hash without the given fields. Absent fields are ignored.</summary>
     public HashValue Remove(RequestArguments fields, int step = 1, TreeWriter? writer = null) =>
         this with { Elements = Fields.Remove(fields, step, writer).Tree, Times = Times.Remove(fields, step) };
 
-    /// <summary>Without some of those that are gone.</summary>
+    /// <summary>Returns the hash with up to <paramref name="max"/> expired fields removed.</summary>
     public HashValue Sweep(int max, out int removed)
     {
         var hash = this;

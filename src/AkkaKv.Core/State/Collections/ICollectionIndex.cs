@@ -1,11 +1,11 @@
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>What an item keeps beside the elements of its collection. It never changes, either.</summary>
+/// <summary>Data that an item stores in addition to the elements of its collection. It is immutable.</summary>
 internal interface ICollectionIndex
 {
-    /// <summary>What of it a snapshot has to carry, in an order; empty when it follows from the elements of the collection.</summary>
+    /// <summary>The part of the index that a snapshot must store; empty if the index can be rebuilt from the elements.</summary>
     Tree AuxiliaryElements { get; }
 
-    /// <summary>Bytes that it takes on the heap: the same on all replicas.</summary>
+    /// <summary>The heap bytes of the index. The estimate is the same on all replicas.</summary>
     long MemoryBytes { get; }
 }

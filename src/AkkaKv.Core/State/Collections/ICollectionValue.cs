@@ -1,10 +1,10 @@
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// What a key holds that is no string. A write makes another one, and <see cref="Operations.Execution"/> gives that to the key. The old
-/// one stays as it is, unless the write is given a <see cref="TreeWriter"/>: that uses it up.
+/// The value of a collection. A write returns a new value, which the command then stores under the key. The old value stays valid, unless
+/// the write was given a <see cref="TreeWriter"/>, which may modify it in place.
 /// </summary>
-/// <typeparam name="TSelf">The type itself.</typeparam>
+/// <typeparam name="TSelf">The implementing type.</typeparam>
 internal interface ICollectionValue<TSelf>
     where TSelf : struct, ICollectionValue<TSelf>
 {
@@ -12,12 +12,12 @@ internal interface ICollectionValue<TSelf>
 
     Tree Elements { get; }
 
-    /// <summary>What else the item keeps; null for nothing.</summary>
+    /// <summary>The data that the item stores in addition to the elements; null if there is none.</summary>
     ICollectionIndex? Index { get; }
 
     bool IsEmpty { get; }
 
-    /// <summary>The collection of an item.</summary>
-    /// <param name="timestamp">The time at which one looks at it, Unix milliseconds.</param>
+    /// <summary>Creates the value from the trees of an item.</summary>
+    /// <param name="timestamp">The time at which expiry is evaluated, in Unix milliseconds.</param>
     static abstract TSelf Of(Tree elements, ICollectionIndex? index, long timestamp);
 }

@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>Elements in the order in which they were put there. They have no keys in the tree: a place is found by counting.</summary>
+/// <summary>A Redis list. Its elements have empty keys in the tree and are addressed by index.</summary>
 internal readonly record struct ListValue(Tree Elements) : ICollectionValue<ListValue>
 {
     public static ItemType Type => ItemType.List;
@@ -13,14 +13,14 @@ internal readonly record struct ListValue(Tree Elements) : ICollectionValue<List
 
     public static ListValue Of(Tree elements, ICollectionIndex? index, long timestamp) => new(elements);
 
-    /// <summary>With another element at one of its ends.</summary>
+    /// <summary>Returns the list with an element added at one end.</summary>
     public ListValue Push(ReadOnlySpan<byte> element, bool isLeft, TreeWriter? writer = null)
     {
         var cursor = isLeft ? Elements.First : Elements.End;
         return new(writer?.Insert(ref cursor, [], element) ?? cursor.Insert([], element));
     }
 
-    /// <summary>What is left from one place up to another, which is not part of it.</summary>
+    /// <summary>Returns the elements from index <paramref name="start"/> up to, but excluding, <paramref name="end"/>.</summary>
     public ListValue Between(long start, long end)
     {
         if (start >= end) return default;
@@ -28,6 +28,6 @@ internal readonly record struct ListValue(Tree Elements) : ICollectionValue<List
         return new ListValue(start == 0 ? elements : elements.First.RemoveTo(elements.At(start)));
     }
 
-    /// <summary>Without so many elements at one of its ends.</summary>
+    /// <summary>Returns the list with <paramref name="count"/> elements removed from one end.</summary>
     public ListValue Without(long count, bool isLeft) => isLeft ? Between(count, long.MaxValue) : Between(0, Count - count);
 }

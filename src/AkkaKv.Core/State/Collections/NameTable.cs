@@ -3,17 +3,17 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Names that come in the order of their bytes, each with a number by which other elements refer to it, and a few bytes of record. Numbers
-/// are small: one that was given up is given again.
+/// A table of names inside a shared tree, ordered by their bytes. Each name has a fixed-length record, and a number by which other elements
+/// refer to it. Freed numbers are reused, which keeps them small.
 /// </summary>
-/// <param name="Owner">Whose names they are; he has the kinds 0 and 1 of shelves for them.</param>
+/// <param name="Owner">The owner of the table, which reserves the section kinds 0 and 1 for it.</param>
 /// <param name="RecordBytes">The length of a record.</param>
 internal readonly record struct NameTable(uint Owner, int RecordBytes)
 {
-    /// <summary>Records and names, by number.</summary>
+    /// <summary>The records and names, by number.</summary>
     private TreeSection Records => new(Owner, 0);
 
-    /// <summary>Numbers, by name.</summary>
+    /// <summary>The numbers, by name.</summary>
     private TreeSection Names => new(Owner, 1);
 
     public static uint NumberAt(in TreeCursor cursor) => BinaryPrimitives.ReadUInt32BigEndian(cursor.Value);
@@ -27,7 +27,7 @@ internal readonly record struct NameTable(uint Owner, int RecordBytes)
         return cursor.IsFound;
     }
 
-    /// <summary>The first name; the next ones follow as long as <see cref="Has"/> says so.</summary>
+    /// <summary>Returns the cursor of the first name. Further names follow as long as <see cref="Has"/> returns true.</summary>
     public TreeCursor First(Tree tree) => Names.From(tree, []);
 
     public bool Has(in TreeCursor cursor) => Names.Has(cursor);
@@ -36,7 +36,7 @@ internal readonly record struct NameTable(uint Owner, int RecordBytes)
 
     public ReadOnlySpan<byte> NameOf(Tree tree, uint number) => Find(tree, number).Value[RecordBytes..];
 
-    /// <summary>The tree with another name.</summary>
+    /// <summary>Returns the tree with a new name added.</summary>
     public Tree Add(Tree tree, ReadOnlySpan<byte> name, ReadOnlySpan<byte> record, out uint number)
     {
         number = FreeNumber(tree);
@@ -45,7 +45,7 @@ internal readonly record struct NameTable(uint Owner, int RecordBytes)
         return Names.Put(Records.Put(tree, key, [.. record, .. name]), name, key);
     }
 
-    /// <summary>The tree with another record of a name that is there.</summary>
+    /// <summary>Returns the tree with the record of an existing name replaced.</summary>
     public Tree Put(Tree tree, uint number, ReadOnlySpan<byte> record)
     {
         var cursor = Find(tree, number);
@@ -65,7 +65,7 @@ internal readonly record struct NameTable(uint Owner, int RecordBytes)
         return Records.Find(tree, key);
     }
 
-    /// <summary>The smallest one: in front of it every number is as great as its place.</summary>
+    /// <summary>Finds the smallest unused number by binary search: every number before it equals its own index.</summary>
     private uint FreeNumber(Tree tree)
     {
         var first = Records.From(tree, []).Index;

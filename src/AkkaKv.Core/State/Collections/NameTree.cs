@@ -4,17 +4,16 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Names, each once, and what belongs to each: the fields of a hash, the members of a set. Their order is that of a hash of the name, the
-/// same on all servers, so that a cursor of HSCAN is a place in that order and means the same everywhere, whatever is added or removed
-/// between two calls. The hash has no secret: who makes names whose hashes are equal, at some minutes for each, only gets them all in one
-/// step of a scan.
+/// A tree of unique names with values: the fields of a hash or the members of a set. Names are ordered by a hash that is the same on all
+/// servers. An HSCAN cursor is a position in that order, so it stays valid across servers and modifications. The hash is not secret:
+/// crafting collisions takes minutes each, and only makes a scan return those names in one step.
 /// </summary>
 internal readonly struct NameTree(Tree tree)
 {
-    /// <summary>In front of each name in the key of its element.</summary>
+    /// <summary>The length of the hash that precedes each name in the key of its element.</summary>
     public const int HashBytes = sizeof(uint);
 
-    /// <summary>Keys up to this length are put together on the stack.</summary>
+    /// <summary>Keys up to this length are built on the stack.</summary>
     public const int StackBufferBytes = 256;
 
     private static readonly KeyHash Hash = new(default);
@@ -34,9 +33,9 @@ internal readonly struct NameTree(Tree tree)
         return new NameTree(Tree.Put(key, value, writer));
     }
 
-    /// <summary>Without any of these names, as far as they are there.</summary>
-    /// <param name="names">The first of them, and what stands behind it.</param>
-    /// <param name="step">From one name to the next.</param>
+    /// <summary>Returns the tree without the given names. Absent names are ignored.</summary>
+    /// <param name="names">The arguments, starting at the first name.</param>
+    /// <param name="step">The distance between names in the arguments.</param>
     public NameTree Remove(RequestArguments names, int step, TreeWriter? writer = null)
     {
         if (names.Count == 0) return this;
@@ -46,27 +45,27 @@ internal readonly struct NameTree(Tree tree)
         return new NameTree(edit.ApplyTo(Tree));
     }
 
-    /// <summary>Adds a name, or replaces what belongs to it, as a part of an edit.</summary>
+    /// <summary>Adds a name or replaces its value, as part of a batch edit.</summary>
     public static void Put(TreeEdit edit, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         Span<byte> buffer = stackalloc byte[StackBufferBytes];
         edit.Put(KeyOf(name, buffer), value);
     }
 
-    /// <summary>Removes a name as a part of an edit, if it is there.</summary>
+    /// <summary>Removes a name if it exists, as part of a batch edit.</summary>
     public static void Remove(TreeEdit edit, ReadOnlySpan<byte> name)
     {
         Span<byte> buffer = stackalloc byte[StackBufferBytes];
         edit.Remove(KeyOf(name, buffer));
     }
 
-    /// <summary>The name that stands at a place.</summary>
+    /// <summary>Returns the name at a cursor.</summary>
     public static ReadOnlySpan<byte> At(in TreeCursor cursor) => In(cursor.Key);
 
-    /// <summary>The name in the key of an element.</summary>
+    /// <summary>Returns the name in the key of an element.</summary>
     public static ReadOnlySpan<byte> In(ReadOnlySpan<byte> key) => key[HashBytes..];
 
-    /// <summary>Where a scan goes on from a cursor, 0 or what <see cref="ScanCursorAt"/> said.</summary>
+    /// <summary>Returns the position at which a scan continues, given 0 or a result of <see cref="ScanCursorAt"/>.</summary>
     public TreeCursor From(long scanCursor)
     {
         if (scanCursor is < 0 or > 1L + uint.MaxValue) return Tree.At(long.MaxValue);
@@ -77,14 +76,14 @@ internal readonly struct NameTree(Tree tree)
         return cursor;
     }
 
-    /// <summary>The cursor with which a scan comes to this place: more than 0, and the same for names whose hashes are equal.</summary>
+    /// <summary>Returns the scan cursor of a position. It is positive, and equal for names with equal hashes.</summary>
     public static long ScanCursorAt(in TreeCursor cursor) => 1L + BinaryPrimitives.ReadUInt32BigEndian(cursor.Key);
 
-    /// <summary>Where a name stands, as far as its hash says: see <see cref="Child.OrderOf"/>.</summary>
+    /// <summary>Returns the approximate position of a name in the order, for prefetching. See <see cref="Child.OrderOf"/>.</summary>
     public static ulong OrderOf(ReadOnlySpan<byte> name) => (Hash.Compute(name) << 32) | uint.MaxValue;
 
-    /// <summary>What a name has as its key in the tree.</summary>
-    /// <param name="buffer">Takes it, if it is not too long.</param>
+    /// <summary>Returns the tree key of a name.</summary>
+    /// <param name="buffer">Holds the key if it fits; otherwise an array is allocated.</param>
     public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> name, Span<byte> buffer)
     {
         var key = HashBytes + name.Length <= buffer.Length ? buffer[..(HashBytes + name.Length)] : new byte[HashBytes + name.Length];

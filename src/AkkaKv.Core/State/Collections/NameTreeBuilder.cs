@@ -3,16 +3,14 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>
-/// Makes a tree of many <see cref="NameTree"/> that come in any order, at a tenth of what it costs to add them one by one.
-/// </summary>
+/// <summary>Builds a <see cref="NameTree"/> from unsorted names, about ten times faster than inserting them one by one.</summary>
 internal sealed class NameTreeBuilder
 {
-    /// <summary>Elements as they stand in pages, in the order in which they came.</summary>
+    /// <summary>The elements in page encoding, in the order in which they were added.</summary>
     private byte[] _elements = new byte[1024];
     private int _length;
 
-    /// <summary>Of each element the hash of its name, and where it lies.</summary>
+    /// <summary>For each element, the hash of its name in the high half and its offset in the low half.</summary>
     private readonly List<ulong> _sortKeys = [];
 
     public void Add(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
@@ -25,7 +23,7 @@ internal sealed class NameTreeBuilder
         _length += length;
     }
 
-    /// <summary>The tree of all that was added; false if a name came twice. The builder is of no more use.</summary>
+    /// <summary>Builds the tree. Returns false if a name was added twice. The builder cannot be used afterwards.</summary>
     public bool TryComplete(out Tree tree)
     {
         var sortKeys = CollectionsMarshal.AsSpan(_sortKeys);

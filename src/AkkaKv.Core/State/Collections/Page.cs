@@ -5,22 +5,24 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// A page is an array that holds elements in their order, back to back, each as the length of its key, the length of its value, key and
-/// value. To find an element is to hop over those before it, a nanosecond or two for each; so a page needs no index, and to
-/// change one is to copy what is in front, the element, and what is behind.
+/// The leaf of a tree: a byte array of consecutive elements, each encoded as key length, value length, key and value. A page has no index,
+/// because skipping an element takes only a nanosecond or two. A write copies the bytes before the element, the new element, and the bytes
+/// after it.
 /// </summary>
 internal static class Page
 {
     /// <summary>
-    /// A page of a tree is cut when it grows beyond this. Smaller ones take more memory for each element, larger ones more time for each
-    /// write. Lists of long elements have larger ones, see <see cref="TreeSplicer"/>.
+    /// The size beyond which a page is split. Smaller pages need more memory per element, and larger ones make writes slower. Lists of long
+    /// elements use larger pages, see <see cref="TreeSplicer"/>.
     /// </summary>
     public const int BytesMax = 1024;
 
-    /// <summary>The same for the only page of a small collection, which so does without a node above it.</summary>
+    /// <summary>
+    /// The size beyond which the only page of a collection is split. It is larger, so that small collections need no inner node.
+    /// </summary>
     public const int OnlyPageBytesMax = 4096;
 
-    /// <summary>The element at a place.</summary>
+    /// <summary>Decodes the element at an offset.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Element Read(ReadOnlySpan<byte> page, int at)
     {
@@ -37,7 +39,7 @@ internal static class Page
         return new Element(start, start + (int)keyLength, start + (int)keyLength + (int)valueLength);
     }
 
-    /// <summary>Bytes that an element takes.</summary>
+    /// <summary>Returns the encoded length of an element.</summary>
     public static int LengthOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         checked(Varint.LengthOf((ulong)key.Length) + Varint.LengthOf((ulong)value.Length) + key.Length + value.Length);
 
@@ -48,7 +50,7 @@ internal static class Page
         return count;
     }
 
-    /// <summary>Where the element with so many in front of it stands; the end of the page if there are not so many.</summary>
+    /// <summary>Returns the offset of the element with an index; the length of the page if there are too few elements.</summary>
     public static int At(ReadOnlySpan<byte> page, long index)
     {
         var at = 0;
@@ -56,7 +58,7 @@ internal static class Page
         return at;
     }
 
-    /// <summary>Where a key stands, or would, and how many elements stand before it.</summary>
+    /// <summary>Returns the offset at which a key is or would be, and the number of elements before it.</summary>
     public static (int At, int Before) Find(ReadOnlySpan<byte> page, ReadOnlySpan<byte> key, out bool isFound)
     {
         var order = Child.OrderOf(key);
@@ -76,7 +78,10 @@ internal static class Page
         return (at, before);
     }
 
-    /// <summary>Hops over short elements whose keys begin with less. It calls nothing, and so keeps its place in a register.</summary>
+    /// <summary>
+    /// Skips short elements whose key prefix is less than <paramref name="order"/>. The loop makes no calls, so that its offset stays in a
+    /// register.
+    /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static (int At, int Before) SkipLess(ReadOnlySpan<byte> page, int at, int before, ulong order)
     {
@@ -86,7 +91,7 @@ internal static class Page
             var prefix = page.Slice(at, PrefixBytes);
             int key = prefix[0], value = prefix[1];
 
-            // What stands behind a key of less than eight bytes can only make it seem greater.
+            // For a key shorter than eight bytes this also reads the following bytes, which can only stop the loop early.
             if ((key | value) >= 0x80 || BinaryPrimitives.ReadUInt64BigEndian(prefix[2..]) >= order) break;
             at += 2 + key + value;
         }
@@ -94,11 +99,13 @@ internal static class Page
         return (at, before);
     }
 
-    /// <summary>Where the last element in front of a place stands.</summary>
+    /// <summary>Returns the offset of the last element before an offset.</summary>
     public static int Before(ReadOnlySpan<byte> page, int offset) => Before(page, offset, out _);
 
+    /// <summary>Returns the offset of the last element before an offset.</summary>
     /// <param name="lengths">
-    /// Of up to eight elements in front of that one, the nearest in the lowest byte; they end at one whose length does not fit.
+    /// The lengths of up to eight elements before the returned one, the nearest in the lowest byte. The sequence stops at an element longer
+    /// than 255 bytes.
     /// </param>
     public static int Before(ReadOnlySpan<byte> page, int offset, out ulong lengths)
     {
@@ -112,7 +119,7 @@ internal static class Page
         return at;
     }
 
-    /// <summary>A page of what stands in front, an element, and what stands behind.</summary>
+    /// <summary>Creates a page from the bytes before an element, the element, and the bytes after it.</summary>
     public static byte[] Join(ReadOnlySpan<byte> front, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ReadOnlySpan<byte> back)
     {
         var page = GC.AllocateUninitializedArray<byte>(checked(front.Length + LengthOf(key, value) + back.Length));
@@ -122,7 +129,7 @@ internal static class Page
         return page;
     }
 
-    /// <summary>Writes an element to where there is room for <see cref="LengthOf"/>.</summary>
+    /// <summary>Encodes an element into a span of at least <see cref="LengthOf"/> bytes.</summary>
     public static void Write(Span<byte> target, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         target = target[Varint.Write(target, (ulong)key.Length)..];
@@ -140,8 +147,9 @@ internal static class Page
     }
 
     /// <summary>
-    /// Where to cut a page of two elements or more, so that its longer part is as short as can be. A full page that has got a short
-    /// element thus leaves no part that is longer than it was: only a single element ever has more than <see cref="OnlyPageBytesMax"/>.
+    /// Returns the offset that splits a page of at least two elements so that the longer part is as short as possible. When a short element
+    /// overflows a page, neither part is then longer than the page was. Only a page with a single element ever exceeds
+    /// <see cref="OnlyPageBytesMax"/>.
     /// </summary>
     public static int Middle(ReadOnlySpan<byte> page)
     {
@@ -159,5 +167,5 @@ internal static class Page
     public static ReadOnlySpan<byte> LastKeyOf(ReadOnlySpan<byte> page) => KeyAt(page, Before(page, page.Length));
 }
 
-/// <summary>Where an element lies in its page: the key up to the value, the value up to the end.</summary>
+/// <summary>The offsets of an element in its page: the start of the key, the start of the value, and the end of the value.</summary>
 internal readonly record struct Element(int Key, int Value, int End);

@@ -2,21 +2,21 @@ using System.Buffers;
 
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>Makes pages of elements that come in their order, in runs as they stand in other pages.</summary>
+/// <summary>Packs ordered runs of encoded elements into pages.</summary>
 internal sealed class PagePacker : IDisposable
 {
     private readonly byte[] _buffer = ArrayPool<byte>.Shared.Rent(2 * Page.OnlyPageBytesMax);
     private readonly List<byte[]> _pages = [];
     private int _length;
 
-    /// <summary>Begins anew.</summary>
+    /// <summary>Discards all pages and buffered elements.</summary>
     public void Clear()
     {
         _pages.Clear();
         _length = 0;
     }
 
-    /// <summary>Adds a part of a page.</summary>
+    /// <summary>Adds the elements in a range of a page.</summary>
     public void Add(byte[] page, int start, int end)
     {
         if (end - start <= Page.OnlyPageBytesMax)
@@ -27,10 +27,10 @@ internal sealed class PagePacker : IDisposable
 
         Invariant.Holds(end - start == page.Length);
         Flush(Page.BytesMax);
-        _pages.Add(page); // One large element, so there is no other part of it, and it need not be copied.
+        _pages.Add(page); // Such a page holds a single large element, so it is shared instead of copied.
     }
 
-    /// <summary>Adds a few elements, or a large one.</summary>
+    /// <summary>Adds a few encoded elements, or a single large one.</summary>
     public void Add(ReadOnlySpan<byte> elements)
     {
         if (elements.Length > Page.OnlyPageBytesMax)
@@ -45,8 +45,8 @@ internal sealed class PagePacker : IDisposable
         _length += elements.Length;
     }
 
-    /// <summary>The pages; good until they are cleared.</summary>
-    /// <param name="onlyPageBytesMax">How long a page may be that is the only one.</param>
+    /// <summary>Returns the pages. The list is valid until <see cref="Clear"/> is called.</summary>
+    /// <param name="onlyPageBytesMax">The maximum size of the page if there is only one.</param>
     public List<byte[]> Complete(int onlyPageBytesMax)
     {
         Flush(_pages.Count == 0 ? onlyPageBytesMax : Page.BytesMax);
@@ -70,7 +70,7 @@ internal sealed class PagePacker : IDisposable
         _length = 0;
     }
 
-    /// <summary>Makes full pages until what is left would be one, or two that are half full.</summary>
+    /// <summary>Emits full pages until at most two pages' worth of bytes remains.</summary>
     private void EmitFullPages()
     {
         var start = 0;

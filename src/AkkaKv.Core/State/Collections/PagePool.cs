@@ -1,31 +1,34 @@
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Pages that nobody has any more, by their length. Where elements come and go, one page soon grows to the length that another one has
-/// left behind. A new array would live long enough to be moved twice by the garbage collector, which costs more than the write itself.
+/// A pool of unreferenced pages, by exact length. Under insertions and removals, one page soon grows to a length that another has just
+/// released. A newly allocated page would live long enough to be promoted twice by the garbage collector, which costs more than the write
+/// itself.
 /// <para>
-/// Those of one length are a chain of links, and a write adds its old page with the link that its new one has just left: so it waits for
-/// memory once, where a dictionary of stacks makes it wait eight times.
+/// The pages of one length form a linked list in a shared array. A write returns its old page in the link that renting the new page has
+/// just freed, so it causes one cache miss where a dictionary of stacks causes eight.
 /// </para>
 /// </summary>
 internal sealed class PagePool
 {
-    /// <summary>Of all of them; beyond that they are let go, as they have lengths that nobody asks for.</summary>
+    /// <summary>
+    /// The limit on the total size. Beyond it the pool is cleared, because it has filled up with lengths that are not requested.
+    /// </summary>
     private const int BytesMax = 2 * 1024 * 1024;
 
     private const int PagesPerLengthMax = 32;
 
-    /// <summary>The one at 0 ends all chains.</summary>
+    /// <summary>The links of all chains. Index 0 is the end marker.</summary>
     private readonly List<PageLink> _links = [default];
 
-    /// <summary>By length; as long as the longest page so far needs it.</summary>
+    /// <summary>The chains by page length. The array grows on demand.</summary>
     private PageChain[] _chains = [];
 
-    /// <summary>The first of the links that have no page.</summary>
+    /// <summary>The first link of the free list.</summary>
     private int _free;
     private int _bytes;
 
-    /// <summary>An array of just this length, with anything in it.</summary>
+    /// <summary>Returns an array of exactly this length, with undefined contents.</summary>
     public byte[] Rent(int length)
     {
         if (length >= _chains.Length || _chains[length].Count == 0) return GC.AllocateUninitializedArray<byte>(length);

@@ -1,21 +1,21 @@
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>Many changes to what is pending in a group, made at once; of each id one change.</summary>
-/// <param name="group">As it is before.</param>
-/// <param name="entriesMax">How many will change, at most.</param>
+/// <summary>A batch of changes to the pending entries list of a consumer group, with at most one change per id.</summary>
+/// <param name="group">The group before the changes.</param>
+/// <param name="entriesMax">The maximum number of entries to change.</param>
 internal sealed class PendingEdit(StreamGroup group, long entriesMax) : IDisposable
 {
-    /// <summary>An entry is an element, and stands with its consumer: with the one before, and with the next one.</summary>
+    /// <summary>A change touches up to three elements: the entry, and its index entries under the old and the new consumer.</summary>
     private const int ElementsPerEntry = 3;
 
     private readonly TreeEdit _edit = new(checked(ElementsPerEntry * (int)entriesMax));
 
-    /// <summary>An entry is pending for a consumer, and for nobody else.</summary>
+    /// <summary>Makes an entry pending for a consumer, replacing any previous owner.</summary>
     public void Put(StreamId id, in PendingEntry entry) => group.Put(_edit, id, entry);
 
     public void Remove(StreamId id, in PendingEntry entry) => group.Remove(_edit, id, entry);
 
-    /// <summary>The group with all these changes.</summary>
+    /// <summary>Returns the group with all changes applied.</summary>
     public StreamGroup Apply() => group with { All = _edit.ApplyTo(group.All) };
 
     public void Dispose() => _edit.Dispose();

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>How the scores of a member become one.</summary>
+/// <summary>The AGGREGATE option, which combines the scores of a member.</summary>
 internal enum Aggregate
 {
     Sum,
@@ -13,15 +13,15 @@ internal enum Aggregate
     Count,
 }
 
-/// <summary>One of several sets, sorted or not, of which a sorted set is made.</summary>
-/// <param name="Elements">Those of a plain set have no scores; each counts as 1.</param>
-/// <param name="Weight">What its scores are multiplied by.</param>
+/// <summary>An input of ZUNION or ZINTER: a sorted or plain set with a weight.</summary>
+/// <param name="Elements">The members. Those of a plain set have the score 1.</param>
+/// <param name="Weight">The factor for the scores.</param>
 internal readonly record struct WeightedSet(Tree Elements, double Weight)
 {
     /// <summary>Every element counts as 1, as in a plain set.</summary>
     public bool IgnoresScores { get; init; }
 
-    /// <summary>What the element at a place counts for: nothing where infinity is multiplied by nothing.</summary>
+    /// <summary>Returns the weighted score of the element at a cursor. Infinity times zero is 0.</summary>
     public double ScoreAt(in TreeCursor cursor)
     {
         var score = IgnoresScores ? Weight : Weight * SortedSetValue.ScoreOfElement(cursor);
@@ -30,12 +30,12 @@ internal readonly record struct WeightedSet(Tree Elements, double Weight)
 }
 
 /// <summary>
-/// Union and intersection of sets with scores: their members, from which the order follows. The scores of a member are put together in the
-/// order of the sets, so that sums are the same to the last digit.
+/// Computes unions and intersections of weighted sets as trees of members. Scores are combined in the order of the input sets, so that
+/// floating-point sums are identical on all replicas.
 /// </summary>
 internal static class ScoreAlgebra
 {
-    /// <summary>What is in any of them.</summary>
+    /// <summary>Returns the members that are in any of the sets.</summary>
     public static Tree Union(ReadOnlySpan<WeightedSet> sets, Aggregate aggregate)
     {
         var cursors = new TreeCursor[sets.Length];
@@ -65,7 +65,7 @@ internal static class ScoreAlgebra
         return union.Complete();
     }
 
-    /// <summary>What is in all of them; best the smallest comes first.</summary>
+    /// <summary>Returns the members that are in all of the sets. It is fastest if the smallest set is first.</summary>
     public static Tree Intersection(ReadOnlySpan<WeightedSet> sets, Aggregate aggregate)
     {
         var first = sets[0];
@@ -93,7 +93,7 @@ internal static class ScoreAlgebra
     {
         Aggregate.Min => Math.Min(one, other),
         Aggregate.Max => Math.Max(one, other),
-        _ => double.IsNaN(one + other) ? 0 : one + other, // Opposite infinities, as in Redis.
+        _ => double.IsNaN(one + other) ? 0 : one + other, // Opposite infinities add up to 0, as in Redis.
     };
 
     private static int Compare(TreeCursor[] cursors, int left, int right)

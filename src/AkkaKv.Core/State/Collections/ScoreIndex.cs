@@ -4,23 +4,24 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Names, each with a number, and all of them in the order of these numbers as well; of equal numbers, in that of their bytes.
+/// Maps names to numbers, and also orders the names by number and then by their bytes. Sorted sets use it for scores, and hashes for field
+/// expiries.
 /// </summary>
-/// <param name="Members">The numbers, by name.</param>
-/// <param name="Order">The names behind their numbers. It follows from the members.</param>
+/// <param name="Members">The numbers by name.</param>
+/// <param name="Order">The keys formed of number and name. This tree can be rebuilt from the members.</param>
 internal readonly record struct ScoreIndex(Tree Members, Tree Order)
 {
-    /// <summary>In front of each name in the order.</summary>
+    /// <summary>The length of the number that precedes each name in <see cref="Order"/>.</summary>
     public const int NumberBytes = sizeof(ulong);
 
-    /// <summary>Keys up to this length are put together on the stack.</summary>
+    /// <summary>Keys up to this length are built on the stack.</summary>
     public const int StackBufferBytes = 256;
 
     public bool IsEmpty => Members.IsEmpty;
 
     public long Count => Members.Count;
 
-    /// <summary>The ranking that has these members.</summary>
+    /// <summary>Builds the index for a tree of members.</summary>
     public static ScoreIndex Of(Tree members)
     {
         var numbers = new ulong[members.Count];
@@ -58,14 +59,14 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return true;
     }
 
-    /// <summary>How many come before a name in the order; -1 if it is not there.</summary>
+    /// <summary>Returns the zero-based rank of a name; -1 if it is absent.</summary>
     public long RankOf(ReadOnlySpan<byte> name)
     {
         Span<byte> buffer = stackalloc byte[StackBufferBytes];
         return Members.TryGet(NameTree.KeyOf(name, buffer), out var number) ? Order.CountBefore(KeyOf(name, number, buffer)) : -1;
     }
 
-    /// <summary>Where a name stands among the members, or would.</summary>
+    /// <summary>Returns the cursor in <see cref="Members"/> at which a name is or would be.</summary>
     public TreeCursor FindMember(ReadOnlySpan<byte> name) => new NameTree(Members).Find(name);
 
     public ScoreIndex Put(ReadOnlySpan<byte> name, ulong number, TreeWriter? writer = null)
@@ -74,7 +75,8 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return Put(ref member, name, number, writer);
     }
 
-    /// <param name="member">What <see cref="FindMember"/> says of the name.</param>
+    /// <summary>Returns the index with the number of a name set.</summary>
+    /// <param name="member">The result of <see cref="FindMember"/> for the name.</param>
     public ScoreIndex Put(ref TreeCursor member, ReadOnlySpan<byte> name, ulong number, TreeWriter? writer)
     {
         Span<byte> buffer = stackalloc byte[StackBufferBytes];
@@ -87,7 +89,7 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return new ScoreIndex(writer?.Put(ref member, key, bytes) ?? member.Put(key, bytes), order);
     }
 
-    /// <summary>Without a name, if it is there.</summary>
+    /// <summary>Returns the index without a name. An absent name is ignored.</summary>
     public ScoreIndex Remove(ReadOnlySpan<byte> name, TreeWriter? writer = null)
     {
         if (IsEmpty) return this;
@@ -97,7 +99,7 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return new ScoreIndex(writer?.Remove(ref cursor) ?? cursor.Remove(), order);
     }
 
-    /// <summary>With one number for many names, see <see cref="NameTree.Remove(RequestArguments, int, TreeWriter)"/>.</summary>
+    /// <summary>Returns the index with the same number set for several names, which are <paramref name="step"/> arguments apart.</summary>
     public ScoreIndex Put(RequestArguments names, int step, ulong number)
     {
         using var edit = new ScoreIndexEdit(this, names.Count);
@@ -105,7 +107,9 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return edit.Complete();
     }
 
-    /// <summary>Without any of these names, see <see cref="NameTree.Remove(RequestArguments, int, TreeWriter)"/>.</summary>
+    /// <summary>
+    /// Returns the index without several names, which are <paramref name="step"/> arguments apart. Absent names are ignored.
+    /// </summary>
     public ScoreIndex Remove(RequestArguments names, int step)
     {
         if (IsEmpty || names.Count == 0) return this;
@@ -114,7 +118,7 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return edit.Complete();
     }
 
-    /// <summary>The first place in the order whose number is this or more; the end if there is none.</summary>
+    /// <summary>Returns the first cursor in <see cref="Order"/> whose number is at least the given one; the end if there is none.</summary>
     public TreeCursor From(ulong number)
     {
         var cursor = Find([], number);
@@ -122,7 +126,7 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return cursor;
     }
 
-    /// <summary>Where a name with this number stands in the order, or would.</summary>
+    /// <summary>Returns the cursor in <see cref="Order"/> at which a name with this number is or would be.</summary>
     public TreeCursor Find(ReadOnlySpan<byte> name, ulong number)
     {
         Span<byte> buffer = stackalloc byte[StackBufferBytes];
@@ -131,8 +135,8 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return Order.Find(KeyOf(name, bytes, buffer));
     }
 
-    /// <summary>Those of a stretch alone, or all others: a walk over all of them.</summary>
-    /// <param name="range">One name or more.</param>
+    /// <summary>Returns only the members in a rank range, or only those outside it. This visits all members.</summary>
+    /// <param name="range">A non-empty range.</param>
     public ScoreIndex Filter(RankRange range, bool keepsRange)
     {
         var order = new TreeBuilder();
@@ -151,7 +155,9 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return new ScoreIndex(members.Complete(), order.Complete());
     }
 
-    /// <summary>The order with another key for an element. One that passes no neighbour stays where it is.</summary>
+    /// <summary>
+    /// Returns the order tree with the key of an element changed. An element that passes no neighbour is overwritten at its position.
+    /// </summary>
     private static Tree Move(TreeCursor cursor, ReadOnlySpan<byte> key, TreeWriter? writer) => cursor.CanReplaceKey(key)
         ? writer?.Put(ref cursor, key, []) ?? cursor.Put(key, [])
         : (writer?.Remove(ref cursor) ?? cursor.Remove()).Put(key, [], writer);
@@ -168,8 +174,8 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return difference != 0 ? difference : NameTree.At(member).SequenceCompareTo(NameAt(orderCursor));
     }
 
-    /// <summary>What a name has as its key in the order.</summary>
-    /// <param name="buffer">Takes it, if it is not too long.</param>
+    /// <summary>Returns the key of a name in <see cref="Order"/>.</summary>
+    /// <param name="buffer">Holds the key if it fits; otherwise an array is allocated.</param>
     public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> number, Span<byte> buffer)
     {
         var key = NumberBytes + name.Length <= buffer.Length ? buffer[..(NumberBytes + name.Length)] : new byte[NumberBytes + name.Length];
@@ -178,7 +184,7 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
         return key;
     }
 
-    /// <summary>Where an element lies whose key is a name.</summary>
+    /// <summary>The location of an element whose key is a name.</summary>
     private readonly record struct NameInPage(byte[] Page, int At)
     {
         public ReadOnlySpan<byte> Name => NameTree.In(Collections.Page.KeyAt(Page, At));

@@ -2,8 +2,11 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>Many changes to a ranking, made at once as <see cref="TreeEdit"/> does. No name gets two different numbers.</summary>
-/// <param name="changesMax">How many will be noted, at most.</param>
+/// <summary>
+/// A batch of changes to a <see cref="ScoreIndex"/>, applied like a <see cref="TreeEdit"/>. A batch must not give one name two different
+/// numbers.
+/// </summary>
+/// <param name="changesMax">The maximum number of changes.</param>
 internal sealed class ScoreIndexEdit(ScoreIndex scoreIndex, int changesMax) : IDisposable
 {
     private readonly TreeEdit _members = new(changesMax);
@@ -20,7 +23,7 @@ internal sealed class ScoreIndexEdit(ScoreIndex scoreIndex, int changesMax) : ID
         NameTree.Put(_members, name, bytes);
     }
 
-    /// <summary>Removes a name, if it is there.</summary>
+    /// <summary>Removes a name if it exists.</summary>
     public void Remove(ReadOnlySpan<byte> name)
     {
         var cursor = new NameTree(scoreIndex.Members).Find(name);
@@ -29,7 +32,7 @@ internal sealed class ScoreIndexEdit(ScoreIndex scoreIndex, int changesMax) : ID
         _order.Remove(ScoreIndex.KeyOf(name, cursor.Value, stackalloc byte[ScoreIndex.StackBufferBytes]));
     }
 
-    /// <summary>The ranking with all changes that were noted.</summary>
+    /// <summary>Returns the index with all changes applied.</summary>
     public ScoreIndex Complete() => new(_members.ApplyTo(scoreIndex.Members), _order.ApplyTo(scoreIndex.Order));
 
     public void Dispose()

@@ -3,18 +3,20 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Union, intersection and difference. All sets have one order, so they are walked over side by side, or looked into where that is less
-/// work, and the result comes in that order, too.
+/// Computes unions, intersections and differences of sets. All sets have the same order, so they are merged, or probed by lookups if that
+/// is cheaper. The result is produced in order too.
 /// </summary>
 internal static class SetAlgebra
 {
-    /// <summary>Steps of a walk that take as long as one look into a large set.</summary>
+    /// <summary>The number of cursor steps that cost as much as one lookup in a large set.</summary>
     private const int StepsPerLookup = 16;
 
-    /// <summary>Looks at an element that take as long as merging one.</summary>
+    /// <summary>The cost of merging one element, in element visits.</summary>
     public const int MergeCost = 4;
 
-    /// <summary>Elements looked at to find out which of <paramref name="first"/> are in the others, at most.</summary>
+    /// <summary>
+    /// Returns an upper bound on the element visits needed to test all members of <paramref name="first"/> against the other sets.
+    /// </summary>
     public static long WorkOf(SetValue first, ReadOnlySpan<SetValue> others)
     {
         var work = first.Count;
@@ -22,7 +24,7 @@ internal static class SetAlgebra
         return work;
     }
 
-    /// <summary>What is in any of them.</summary>
+    /// <summary>Returns the members that are in any of the sets.</summary>
     public static SetValue Union(ReadOnlySpan<SetValue> sets)
     {
         var queue = new Queue<Tree>();
@@ -31,8 +33,8 @@ internal static class SetAlgebra
         return new SetValue(queue.Count == 0 ? default : queue.Dequeue());
     }
 
-    /// <summary>The members of a set that all others have, or that none of them has.</summary>
-    /// <param name="limit">Enough of them.</param>
+    /// <summary>Returns the members of a set that are in all of the others, or in none of them.</summary>
+    /// <param name="limit">The maximum number of members to return.</param>
     public static SetValue Choose(SetValue first, ReadOnlySpan<SetValue> others, bool areInOthers, long limit = long.MaxValue)
     {
         var chosen = new TreeBuilder();
@@ -64,14 +66,14 @@ internal static class SetAlgebra
         return merged.Complete();
     }
 
-    /// <summary>Says of keys that come in their order whether a set has them.</summary>
-    /// <param name="keys">How many will come.</param>
+    /// <summary>Tests keys, given in ascending order, for membership in a set.</summary>
+    /// <param name="keys">The expected number of keys, which decides between scanning and lookups.</param>
     internal struct MemberFinder(Tree set, long keys)
     {
         private readonly bool _scans = set.Count <= StepsPerLookup * keys;
         private TreeCursor _cursor = set.First;
 
-        /// <summary>Where the key stands that it has just found.</summary>
+        /// <summary>The cursor of the key that was found last.</summary>
         [UnscopedRef]
         public readonly ref readonly TreeCursor Found => ref _cursor;
 

@@ -2,7 +2,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>Members, each once.</summary>
+/// <summary>A Redis set.</summary>
 internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetValue>
 {
     public static ItemType Type => ItemType.Set;
@@ -20,7 +20,7 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
     public bool Has(ReadOnlySpan<byte> member) =>
         Elements.TryGet(NameTree.KeyOf(member, stackalloc byte[NameTree.StackBufferBytes]), out _);
 
-    /// <summary>With a member, unless it is there.</summary>
+    /// <summary>Returns the set with a member added, or the same set if the member exists.</summary>
     public SetValue Add(ReadOnlySpan<byte> member, TreeWriter? writer = null)
     {
         var key = NameTree.KeyOf(member, stackalloc byte[NameTree.StackBufferBytes]);
@@ -28,7 +28,7 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
         return cursor.IsFound ? this : new SetValue(writer?.Put(ref cursor, key, []) ?? cursor.Put(key, []));
     }
 
-    /// <summary>With all of these members, whichever of them are there already.</summary>
+    /// <summary>Returns the set with several members added. Existing members are ignored.</summary>
     public SetValue Add(RequestArguments members, TreeWriter? writer = null)
     {
         if (members.Count == 1) return Add(members[0], writer);
@@ -37,6 +37,6 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
         return new SetValue(edit.ApplyTo(Elements));
     }
 
-    /// <summary>Without any of these members.</summary>
+    /// <summary>Returns the set without the given members.</summary>
     public SetValue Remove(RequestArguments members, TreeWriter? writer = null) => new(Members.Remove(members, step: 1, writer).Tree);
 }

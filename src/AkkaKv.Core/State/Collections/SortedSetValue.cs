@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Members, each with a score, and all of them in the order of these; of equal scores, in that of their bytes. A rank, a count and the
-/// beginning of a range each cost one way down a tree, however many members there are.
+/// A Redis sorted set, ordered by score and then by the bytes of the member. A rank, a count and the start of a range each take logarithmic
+/// time.
 /// </summary>
 internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollectionValue<SortedSetValue>
 {
@@ -12,7 +12,7 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
 
     public Tree Elements => ScoreIndex.Members;
 
-    /// <summary>The order.</summary>
+    /// <summary>The members in score order; null for an empty set.</summary>
     public ICollectionIndex? Index => IsEmpty ? null : new SortedOrder(ScoreIndex.Order);
 
     public long Count => Elements.Count;
@@ -22,7 +22,9 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
     public static SortedSetValue Of(Tree elements, ICollectionIndex? index, long timestamp) =>
         new(new ScoreIndex(elements, (index as SortedOrder)?.Members ?? default));
 
-    /// <summary>A number for each score, in the order of the scores. It is what elements have as their value; -0 is 0.</summary>
+    /// <summary>
+    /// Encodes a score as an unsigned number with the same ordering, which is what elements store. Negative zero becomes zero.
+    /// </summary>
     public static ulong NumberOf(double score)
     {
         var bits = BitConverter.DoubleToInt64Bits(score + 0.0);
@@ -35,13 +37,13 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
         return BitConverter.Int64BitsToDouble(bits ^ ((~bits >> 63) | long.MinValue));
     }
 
-    /// <summary>True for what an element of a sorted set may have as its value.</summary>
+    /// <summary>Returns true if the bytes are a valid encoded score.</summary>
     public static bool IsScore(ReadOnlySpan<byte> value) =>
         value.Length == sizeof(ulong) && BinaryPrimitives.ReadUInt64BigEndian(value) is var number
         && ScoreOf(number) is var score && !double.IsNaN(score) && NumberOf(score) == number;
 
-    /// <summary>What a snapshot says of a sorted set; false if there are members without a score.</summary>
-    /// <param name="buildsIndex">False if nobody needs the index.</param>
+    /// <summary>Rebuilds the score order of a sorted set from a snapshot. Returns false if a score is invalid.</summary>
+    /// <param name="buildsIndex">False if the caller only validates the data.</param>
     public static bool TryRestoreIndex(Tree members, bool buildsIndex, out ICollectionIndex? index)
     {
         index = null;
@@ -54,10 +56,10 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
         return true;
     }
 
-    /// <summary>The score of the member that stands at a place in the order.</summary>
+    /// <summary>Returns the score at a cursor in the order tree.</summary>
     public static double ScoreAt(in TreeCursor orderCursor) => ScoreOf(ScoreIndex.NumberAt(orderCursor));
 
-    /// <summary>The same for a place among the elements. The members of a plain set have no scores; each counts as 1.</summary>
+    /// <summary>Returns the score at a cursor in the member tree. A member of a plain set has the score 1.</summary>
     public static double ScoreOfElement(in TreeCursor cursor) =>
         cursor.Value.IsEmpty ? 1 : ScoreOf(BinaryPrimitives.ReadUInt64BigEndian(cursor.Value));
 
@@ -68,23 +70,26 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
         return isFound;
     }
 
-    /// <summary>How many members come before this one; -1 if it is not there.</summary>
+    /// <summary>Returns the zero-based rank of a member; -1 if it is absent.</summary>
     public long RankOf(ReadOnlySpan<byte> member) => ScoreIndex.RankOf(member);
 
     public SortedSetValue Put(ReadOnlySpan<byte> member, double score, TreeWriter? writer = null) =>
         new(ScoreIndex.Put(member, NumberOf(score), writer));
 
-    /// <summary>The same where it was looked for already, see <see cref="ScoreIndex.FindMember"/>.</summary>
+    /// <summary>Returns the set with the score of a member set, given its cursor from <see cref="ScoreIndex.FindMember"/>.</summary>
     public SortedSetValue Put(ref TreeCursor cursor, ReadOnlySpan<byte> member, double score, TreeWriter? writer) =>
         new(ScoreIndex.Put(ref cursor, member, NumberOf(score), writer));
 
-    /// <summary>Without a member, if it is there.</summary>
+    /// <summary>Returns the set without a member. An absent member is ignored.</summary>
     public SortedSetValue Remove(ReadOnlySpan<byte> member, TreeWriter? writer = null) => new(ScoreIndex.Remove(member, writer));
 
-    /// <summary>How many have less than a score, or <paramref name="orEqual"/> not more.</summary>
+    /// <summary>Returns the number of members with a lower score, or with <paramref name="orEqual"/> a lower or equal one.</summary>
     public long CountBelow(double score, bool orEqual) => ScoreIndex.Find([], NumberOf(score) + (orEqual ? 1UL : 0)).Index;
 
-    /// <summary>How many come before a name where all members have one score, or <paramref name="orEqual"/> not behind it.</summary>
+    /// <summary>
+    /// Returns the number of members that sort before a name, or with <paramref name="orEqual"/> up to and including it. All members must
+    /// have the same score.
+    /// </summary>
     public long CountBefore(ReadOnlySpan<byte> name, bool orEqual)
     {
         if (IsEmpty) return 0;
@@ -92,7 +97,7 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
         return cursor.Index + (orEqual && cursor.IsFound ? 1 : 0);
     }
 
-    /// <summary>Those of a stretch and no others.</summary>
+    /// <summary>Returns the set of the members in a rank range.</summary>
     public SortedSetValue Slice(RankRange range)
     {
         if (range.Count == Count) return this;
@@ -103,7 +108,7 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
         return new(edit.Complete());
     }
 
-    /// <summary>All but those of a stretch.</summary>
+    /// <summary>Returns the set without the members in a rank range.</summary>
     public SortedSetValue Without(RankRange range)
     {
         if (range.Count == Count) return default;
@@ -116,7 +121,7 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
     }
 }
 
-/// <summary>The members of a sorted set in the order of their scores, which follows from them.</summary>
+/// <summary>The members of a sorted set in score order. Snapshots omit it, because it can be rebuilt.</summary>
 internal sealed record SortedOrder(Tree Members) : ICollectionIndex
 {
     public Tree AuxiliaryElements => default;
@@ -124,26 +129,29 @@ internal sealed record SortedOrder(Tree Members) : ICollectionIndex
     public long MemoryBytes => HeapSize.SortedOrder + HeapSize.OfTree(Members.Bytes);
 }
 
-/// <summary>Members that are neighbours in the order of a sorted set: from one place up to another, counted from 0.</summary>
+/// <summary>A zero-based, half-open range of ranks in a sorted set.</summary>
 internal readonly record struct RankRange(long Start, long End)
 {
-    /// <summary>Looks at an element that take as long as adding or removing one of many at once.</summary>
+    /// <summary>The cost of adding or removing one member in a batch, in element visits.</summary>
     public const int WriteCost = 64;
 
-    /// <summary>The same for copying one from an old set to a new one.</summary>
+    /// <summary>The cost of copying one member to a new set, in element visits.</summary>
     private const int CopyCost = 4;
 
     public long Count => Math.Max(0, End - Start);
 
-    /// <summary>It is so much of a set that all others are better copied than these added or removed.</summary>
-    /// <param name="size">Of the set that they are in.</param>
+    /// <summary>Returns true if the range is so large that rebuilding the set is cheaper than adding or removing its members.</summary>
+    /// <param name="size">The size of the set.</param>
     public bool IsLargePartOf(long size) => WriteCost * Count >= CopyCost * size;
 
-    /// <summary>Looks at an element that it takes to make one sorted set of these members, or one of the others.</summary>
-    /// <param name="size">Of the set that they are in.</param>
+    /// <summary>Returns the cost, in element visits, of building a set of the members inside or outside the range.</summary>
+    /// <param name="size">The size of the set.</param>
     public long SplitCost(long size) => Count == size ? 0 : Math.Min(WriteCost * Count, CopyCost * size);
 
-    /// <summary>Without so many at the side where one begins to read, and of the rest so many at most; all if that is negative.</summary>
+    /// <summary>
+    /// Applies a LIMIT clause: skips <paramref name="offset"/> members in reading direction and keeps at most <paramref name="count"/>, or
+    /// all if it is negative.
+    /// </summary>
     public RankRange Limit(long offset, long count, bool isReversed)
     {
         if (offset < 0 || offset >= Count) return default;

@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>A consumer of a group. Times are Unix milliseconds.</summary>
-/// <param name="Number">His number in the group.</param>
-/// <param name="Seen">When he last asked for something.</param>
-/// <param name="Active">When he last got something, or <see cref="Never"/>.</param>
+/// <summary>A consumer in a consumer group. Times are in Unix milliseconds.</summary>
+/// <param name="Number">The number of the consumer within its group.</param>
+/// <param name="Seen">The time of its last attempted read or claim.</param>
+/// <param name="Active">The time of its last successful read or claim, or <see cref="Never"/>.</param>
 internal readonly record struct StreamConsumer(uint Number, long Seen, long Active)
 {
     public const long Never = -1;
@@ -21,10 +21,10 @@ internal readonly record struct StreamConsumer(uint Number, long Seen, long Acti
     }
 }
 
-/// <summary>An entry that was delivered and not yet acknowledged.</summary>
-/// <param name="Consumer">Who has it.</param>
-/// <param name="Time">When he got it, Unix milliseconds.</param>
-/// <param name="Deliveries">How often it was delivered.</param>
+/// <summary>A stream entry that was delivered but not yet acknowledged.</summary>
+/// <param name="Consumer">The number of the consumer that owns it.</param>
+/// <param name="Time">The time of the last delivery, in Unix milliseconds.</param>
+/// <param name="Deliveries">The delivery count.</param>
 internal readonly record struct PendingEntry(uint Consumer, long Time, long Deliveries)
 {
     public const int Bytes = sizeof(uint) + (2 * sizeof(long));

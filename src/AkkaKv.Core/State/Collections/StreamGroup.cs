@@ -3,39 +3,39 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// One of the groups of a stream: each entry goes to one of its consumers, for whom it is pending until he acknowledges it. It never
-/// changes; what changes something makes another one, whose <see cref="Saved"/> is for the stream.
+/// A consumer group of a stream. Each entry is delivered to one consumer and stays pending until it is acknowledged. The value is
+/// immutable: a change returns a new group, and its <see cref="Saved"/> tree is then stored in the stream.
 /// </summary>
-/// <param name="All">All groups of the stream.</param>
-/// <param name="Number">Its number among them.</param>
-/// <param name="Last">The id of the last entry that was delivered.</param>
-/// <param name="Read">How many entries were added up to that; -1 when it is not known.</param>
+/// <param name="All">The tree of all groups of the stream.</param>
+/// <param name="Number">The number of this group in that tree.</param>
+/// <param name="Last">The id of the last delivered entry.</param>
+/// <param name="Read">The number of entries added up to that id; -1 if it is unknown.</param>
 internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last, long Read)
 {
     private const int RecordBytes = StreamId.Bytes + sizeof(long);
 
-    /// <summary>Elements that can be copied in the time that it takes to remove one.</summary>
+    /// <summary>The number of elements that can be copied in the time that one removal takes.</summary>
     private const int CopiesPerRemoval = 8;
 
-    /// <summary>The groups by name. What belongs to one of them has the next number as its owner.</summary>
+    /// <summary>The groups by name, under owner 0. The data of each group has the group's number plus one as its owner.</summary>
     private static readonly NameTable Names = new(0, RecordBytes);
 
     private uint Owner => Number + 1;
 
     private NameTable Consumers => new(Owner, StreamConsumer.RecordBytes);
 
-    /// <summary>What is pending, by id.</summary>
+    /// <summary>The pending entries, by id.</summary>
     private TreeSection Pending => new(Owner, 2);
 
-    /// <summary>The ids that are pending, by consumer.</summary>
+    /// <summary>The pending ids, by consumer.</summary>
     private TreeSection Owned => new(Owner, 3);
 
     public long PendingCount => Pending.CountIn(All);
 
-    /// <summary>The first id that is pending; only when there is one.</summary>
+    /// <summary>The lowest pending id. At least one entry must be pending.</summary>
     public StreamId FirstPending => StreamId.Read(TreeSection.KeyAt(PendingFrom(StreamId.Zero)));
 
-    /// <summary>The last one.</summary>
+    /// <summary>The highest pending id. At least one entry must be pending.</summary>
     public StreamId LastPending
     {
         get
@@ -48,7 +48,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
 
     public long ConsumerCount => Consumers.CountIn(All);
 
-    /// <summary>All groups of the stream as this one has made them.</summary>
+    /// <summary>The tree of all groups, with the current <see cref="Last"/> and <see cref="Read"/> of this group written to it.</summary>
     public Tree Saved
     {
         get
@@ -62,7 +62,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
 
     public static long CountIn(Tree all) => Names.CountIn(all);
 
-    /// <summary>Names and groups, in the order of the names.</summary>
+    /// <summary>Enumerates the groups in the order of their names.</summary>
     public static IEnumerable<StreamGroup> In(Tree all)
     {
         for (var cursor = Names.First(all); Names.Has(cursor); cursor.MoveNext()) yield return Of(all, NameTable.NumberAt(cursor));
@@ -75,7 +75,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
         return isFound;
     }
 
-    /// <summary>The groups with another one, whose name is not among them.</summary>
+    /// <summary>Returns the tree of groups with a new group, whose name must be unused.</summary>
     public static Tree Create(Tree all, ReadOnlySpan<byte> name, StreamId last, long read)
     {
         all = Names.Add(all, name, stackalloc byte[RecordBytes], out var number);
@@ -84,7 +84,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
 
     public ReadOnlySpan<byte> Name() => Names.NameOf(All, Number);
 
-    /// <summary>The groups without this one.</summary>
+    /// <summary>Returns the tree of groups without this group.</summary>
     public Tree Destroyed() => Names.Remove(TreeSection.RemoveOwner(All, Owner), Number);
 
     public bool TryFindConsumer(ReadOnlySpan<byte> name, out StreamConsumer consumer)
@@ -104,10 +104,10 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
 
     public ReadOnlySpan<byte> NameOf(uint consumer) => Consumers.NameOf(All, consumer);
 
-    /// <summary>How many entries are pending for a consumer.</summary>
+    /// <summary>Returns the number of entries that are pending for a consumer.</summary>
     public long CountOf(uint consumer) => OwnedFrom(consumer + 1, StreamId.Zero).Index - OwnedFrom(consumer, StreamId.Zero).Index;
 
-    /// <summary>With a consumer whose name is new.</summary>
+    /// <summary>Returns the group with a new consumer, whose name must be unused.</summary>
     public StreamGroup AddConsumer(ReadOnlySpan<byte> name, long now, out StreamConsumer consumer)
     {
         var all = Consumers.Add(All, name, stackalloc byte[StreamConsumer.RecordBytes], out var number);
@@ -115,7 +115,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
         return (this with { All = all }).Put(consumer);
     }
 
-    /// <summary>With other times of a consumer who is there.</summary>
+    /// <summary>Returns the group with the times of an existing consumer updated.</summary>
     public StreamGroup Put(in StreamConsumer consumer)
     {
         Span<byte> record = stackalloc byte[StreamConsumer.RecordBytes];
@@ -123,10 +123,10 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
         return this with { All = Consumers.Put(All, consumer.Number, record) };
     }
 
-    /// <summary>How much work it is to remove a consumer, in elements looked at.</summary>
+    /// <summary>Returns the cost of removing a consumer, in element visits.</summary>
     public long WorkOfRemoval(uint consumer) => Math.Min(CopiesPerRemoval * CountOf(consumer), 2 * All.Count);
 
-    /// <summary>Without a consumer, and without what is pending for him.</summary>
+    /// <summary>Returns the group without a consumer and its pending entries.</summary>
     public StreamGroup RemoveConsumer(uint consumer)
     {
         var all = All;
@@ -160,7 +160,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
         return cursor.IsFound;
     }
 
-    /// <summary>What is pending from an id on, for all consumers or for one, in the order of ids.</summary>
+    /// <summary>Enumerates the pending entries from an id on, in id order, for one consumer or for all.</summary>
     public IEnumerable<(StreamId Id, PendingEntry Entry)> ListPending(StreamId from, uint? consumer = null)
     {
         if (consumer is { } owner)
@@ -178,7 +178,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
             yield return (StreamId.Read(TreeSection.KeyAt(cursor)), PendingEntry.Read(cursor.Value));
     }
 
-    /// <summary>With an entry that is pending for a consumer, and for nobody else.</summary>
+    /// <summary>Returns the group with an entry pending for a consumer, replacing any previous owner.</summary>
     public StreamGroup Put(StreamId id, in PendingEntry entry)
     {
         Span<byte> key = stackalloc byte[StreamId.Bytes];
@@ -192,7 +192,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
         return this with { All = Owned.Put(all, OwnedKey(entry.Consumer, id, stackalloc byte[OwnedKeyBytes]), []) };
     }
 
-    /// <summary>The same as a part of an edit of <see cref="All"/>.</summary>
+    /// <summary>Makes an entry pending for a consumer, as part of a batch edit of <see cref="All"/>.</summary>
     public void Put(TreeEdit edit, StreamId id, in PendingEntry entry)
     {
         Span<byte> key = stackalloc byte[OwnedKeyBytes];
@@ -210,7 +210,7 @@ internal readonly record struct StreamGroup(Tree All, uint Number, StreamId Last
         Pending.Remove(edit, key[sizeof(uint)..]);
     }
 
-    /// <summary>Without an entry that is pending.</summary>
+    /// <summary>Returns the group without a pending entry.</summary>
     public StreamGroup Remove(StreamId id, in PendingEntry entry) =>
         this with { All = Find(FindOwned(All, entry.Consumer, id).Remove(), id).Remove() };
 

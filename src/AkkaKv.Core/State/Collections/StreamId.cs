@@ -4,14 +4,13 @@ using System.Buffers.Text;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Names an entry of a stream: a time in milliseconds and a number among those that have the same one. As 16 bytes, big-endian, ids have
-/// the order of their bytes.
+/// The id of a stream entry: a time in milliseconds and a sequence number. The 16-byte big-endian encoding preserves the order of ids.
 /// </summary>
 internal readonly record struct StreamId(UInt128 Value)
 {
     public const int Bytes = 16;
 
-    /// <summary>Characters of the longest one as text.</summary>
+    /// <summary>The maximum length of an id as text.</summary>
     public const int TextMax = 41;
 
     public StreamId(ulong time, ulong number)
@@ -19,7 +18,7 @@ internal readonly record struct StreamId(UInt128 Value)
     {
     }
 
-    /// <summary>No entry has it: it stands in front of all.</summary>
+    /// <summary>The id 0-0, which precedes all entries and which no entry can have.</summary>
     public static StreamId Zero => default;
 
     public static StreamId Max => new(UInt128.MaxValue);
@@ -28,10 +27,10 @@ internal readonly record struct StreamId(UInt128 Value)
 
     public ulong Number => (ulong)Value;
 
-    /// <summary>The one behind it; that of the last one is <see cref="Zero"/>.</summary>
+    /// <summary>The following id. <see cref="Max"/> wraps around to <see cref="Zero"/>.</summary>
     public StreamId Next => new(unchecked(Value + 1));
 
-    /// <summary>The one in front of it; that of the first one is <see cref="Max"/>.</summary>
+    /// <summary>The preceding id. <see cref="Zero"/> wraps around to <see cref="Max"/>.</summary>
     public StreamId Previous => new(unchecked(Value - 1));
 
     public static bool operator <(StreamId left, StreamId right) => left.Value < right.Value;
@@ -44,8 +43,8 @@ internal readonly record struct StreamId(UInt128 Value)
 
     public static StreamId Read(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadUInt128BigEndian(bytes));
 
-    /// <summary>Reads <c>time-number</c> or a time alone.</summary>
-    /// <param name="number">The number when there is none.</param>
+    /// <summary>Parses <c>time-number</c> or a time alone.</summary>
+    /// <param name="number">The sequence number to use if the text has none.</param>
     public static bool TryParse(ReadOnlySpan<byte> text, ulong number, out StreamId id)
     {
         id = default;
@@ -57,7 +56,8 @@ internal readonly record struct StreamId(UInt128 Value)
 
     public void Write(Span<byte> bytes) => BinaryPrimitives.WriteUInt128BigEndian(bytes, Value);
 
-    /// <param name="buffer">Takes the text: <see cref="TextMax"/> bytes.</param>
+    /// <summary>Formats the id as text.</summary>
+    /// <param name="buffer">A buffer of at least <see cref="TextMax"/> bytes.</param>
     public ReadOnlySpan<byte> Format(Span<byte> buffer)
     {
         Utf8Formatter.TryFormat(Time, buffer, out var length);

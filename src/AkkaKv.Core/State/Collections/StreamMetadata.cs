@@ -2,22 +2,22 @@ using System.Buffers.Binary;
 
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>What a stream keeps beside its entries.</summary>
-/// <param name="Last">The greatest id that an entry ever had, or was said to have had: the next one is greater.</param>
-/// <param name="Deleted">The greatest id of the entries that were deleted one by one, not for the length of the stream.</param>
-/// <param name="Added">How many entries were ever added.</param>
-/// <param name="Groups">See <see cref="StreamGroup"/>.</param>
+/// <summary>The state of a stream other than its entries.</summary>
+/// <param name="Last">The highest id ever added or set by XSETID. The next entry must have a higher one.</param>
+/// <param name="Deleted">The highest id deleted individually, as opposed to by trimming.</param>
+/// <param name="Added">The number of entries ever added.</param>
+/// <param name="Groups">The consumer groups, see <see cref="StreamGroup"/>.</param>
 internal sealed record StreamMetadata(StreamId Last, StreamId Deleted, long Added, Tree Groups) : ICollectionIndex
 {
-    /// <summary>That of a key that is absent.</summary>
+    /// <summary>The metadata of a stream whose key is absent.</summary>
     public static readonly StreamMetadata None = new(StreamId.Zero, StreamId.Zero, 0, default);
 
     private const int CounterBytes = (2 * StreamId.Bytes) + sizeof(long);
 
-    /// <summary>The object without its groups.</summary>
+    /// <summary>The heap size of this object without its groups.</summary>
     private const int HeapBytes = 80;
 
-    /// <summary>For snapshots the figures stand in front of the groups.</summary>
+    /// <summary>The key under which a snapshot stores the counters. It sorts before all groups.</summary>
     private static ReadOnlySpan<byte> CountersKey => [0, 0, 0, 0];
 
     public Tree AuxiliaryElements
@@ -34,7 +34,7 @@ internal sealed record StreamMetadata(StreamId Last, StreamId Deleted, long Adde
 
     public long MemoryBytes => HeapBytes + (Groups.IsEmpty ? 0 : HeapSize.OfTree(Groups.Bytes));
 
-    /// <summary>Makes it of what a snapshot says; false if that is impossible.</summary>
+    /// <summary>Rebuilds the metadata from the auxiliary elements in a snapshot. Returns false if they are invalid.</summary>
     public static bool TryRestore(Tree auxiliary, out ICollectionIndex? index)
     {
         index = null;

@@ -1,11 +1,11 @@
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Entries in the order of their ids, and the groups of consumers who read them. A stream stays when its last entry goes: what was read
-/// must not be read again.
+/// A Redis stream: entries ordered by id, and consumer groups. The key survives the removal of its last entry, so that ids and group
+/// positions are preserved.
 /// </summary>
-/// <param name="Elements">The entries: their fields and values by id, as <see cref="Operations.Streams.EntryFields"/> has them.</param>
-/// <param name="Metadata">What else there is.</param>
+/// <param name="Elements">The encoded fields and values of the entries, by id.</param>
+/// <param name="Metadata">The counters and the consumer groups.</param>
 internal readonly record struct StreamValue(Tree Elements, StreamMetadata Metadata) : ICollectionValue<StreamValue>
 {
     public static ItemType Type => ItemType.Stream;
@@ -14,18 +14,18 @@ internal readonly record struct StreamValue(Tree Elements, StreamMetadata Metada
 
     public ICollectionIndex? Index => Metadata;
 
-    /// <summary>False for the one that stands for an absent key.</summary>
+    /// <summary>False for the placeholder that represents an absent key.</summary>
     public bool Exists => !ReferenceEquals(Metadata, StreamMetadata.None);
 
     public long Count => Elements.Count;
 
-    /// <summary>That of the first entry; <see cref="StreamId.Zero"/> when there is none.</summary>
+    /// <summary>The id of the first entry; <see cref="StreamId.Zero"/> if the stream is empty.</summary>
     public StreamId FirstId => Elements.IsEmpty ? StreamId.Zero : IdAt(Elements.First);
 
-    /// <summary>That of the last entry that is there.</summary>
+    /// <summary>The id of the last existing entry; <see cref="StreamId.Zero"/> if the stream is empty.</summary>
     public StreamId LastId => Elements.IsEmpty ? StreamId.Zero : IdAt(Elements.At(Count - 1));
 
-    /// <summary>Of all groups together, and one more for each of them.</summary>
+    /// <summary>The number of consumers in all groups, plus the number of groups.</summary>
     public long ConsumerCount
     {
         get
@@ -41,7 +41,7 @@ internal readonly record struct StreamValue(Tree Elements, StreamMetadata Metada
 
     public static StreamId IdAt(in TreeCursor cursor) => StreamId.Read(cursor.Key);
 
-    /// <summary>Where an entry stands or would.</summary>
+    /// <summary>Returns the cursor at which an entry is or would be.</summary>
     public TreeCursor Find(StreamId id)
     {
         Span<byte> key = stackalloc byte[StreamId.Bytes];
@@ -49,26 +49,26 @@ internal readonly record struct StreamValue(Tree Elements, StreamMetadata Metada
         return Elements.Find(key);
     }
 
-    /// <summary>The same for who looks for many in their order: most of them stand next to the one before.</summary>
-    /// <param name="cursor">Where the last one stood; changed to where this one does.</param>
+    /// <summary>Finds one of several ascending ids, trying the next entry before a full search.</summary>
+    /// <param name="cursor">The cursor of the previous id, which is moved to this one.</param>
     public void Find(StreamId id, ref TreeCursor cursor)
     {
         if (cursor.IsFound) cursor.MoveNext();
         if (!cursor.IsFound || IdAt(cursor) != id) cursor = Find(id);
     }
 
-    /// <summary>How many entries there are in front of an id.</summary>
+    /// <summary>Returns the number of entries before an id.</summary>
     public long CountBefore(StreamId id) => Elements.IsEmpty ? 0 : Find(id).Index;
 
     public long CountAfter(StreamId id) => Count - CountBefore(id) - (Find(id).IsFound ? 1 : 0);
 
     /// <summary>
-    /// How many entries were ever added up to an id, that one included: what was there and is not any more counts as well. -1 if entries
-    /// behind it were deleted, since nobody knows how many.
+    /// Returns the number of entries ever added up to and including an id, counting removed ones. Returns -1 if a later entry was deleted,
+    /// which makes the number unknown.
     /// </summary>
     public long AddedUpTo(StreamId id) => id < Metadata.Deleted ? -1 : Metadata.Added - CountAfter(id);
 
-    /// <summary>With an entry whose id is greater than all others.</summary>
+    /// <summary>Returns the stream with an entry appended. Its id must be higher than all earlier ids.</summary>
     public StreamValue Add(StreamId id, ReadOnlySpan<byte> fields, TreeWriter? writer = null)
     {
         Span<byte> key = stackalloc byte[StreamId.Bytes];
@@ -76,14 +76,14 @@ internal readonly record struct StreamValue(Tree Elements, StreamMetadata Metada
         return new StreamValue(Elements.Put(key, fields, writer), Metadata with { Last = id, Added = Metadata.Added + 1 });
     }
 
-    /// <summary>Without an entry that stands somewhere.</summary>
+    /// <summary>Returns the stream without the entry at a cursor.</summary>
     public StreamValue Delete(in TreeCursor cursor)
     {
         var id = IdAt(cursor);
         return new StreamValue(cursor.Remove(), id > Metadata.Deleted ? Metadata with { Deleted = id } : Metadata);
     }
 
-    /// <summary>True if a group has still to read an entry, or a consumer to acknowledge it.</summary>
+    /// <summary>Returns true if any group has not yet read or acknowledged an entry.</summary>
     public bool IsNeeded(StreamId id)
     {
         foreach (var group in StreamGroup.In(Metadata.Groups))
@@ -94,7 +94,7 @@ internal readonly record struct StreamValue(Tree Elements, StreamMetadata Metada
         return false;
     }
 
-    /// <summary>Without an id among what is pending, in all groups.</summary>
+    /// <summary>Returns the stream with an id removed from the pending entries of all groups.</summary>
     public StreamValue RemovePending(StreamId id)
     {
         var groups = Metadata.Groups;
@@ -106,8 +106,8 @@ internal readonly record struct StreamValue(Tree Elements, StreamMetadata Metada
         return WithGroups(groups);
     }
 
-    /// <summary>Without the first ones.</summary>
-    /// <param name="count">How many go, one or more.</param>
+    /// <summary>Returns the stream without its oldest entries.</summary>
+    /// <param name="count">The number of entries to remove, at least one.</param>
     public StreamValue Trim(long count) => this with { Elements = Elements.First.RemoveTo(Elements.At(count)) };
 
     public StreamValue WithGroups(Tree groups) => this with { Metadata = Metadata with { Groups = groups } };

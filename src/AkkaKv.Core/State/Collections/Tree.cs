@@ -1,21 +1,21 @@
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// What is under hashes, sets, sorted sets and lists: elements in an order, by their keys or just by place, in a counted B+ tree. A write
-/// makes a new one, which shares all with the old one but a page and the nodes above it, some 2 KB in a tree of a million. So whoever has
-/// a tree has one moment for as long as he likes: a reader on another thread, a capture, a copy. Only what nobody else has is changed in
-/// place, by the <see cref="TreeWriter"/>.
+/// The counted B+ tree behind all collections, with elements ordered by key or by position. The tree is persistent: a write returns a new
+/// tree that shares everything with the old one except one page and the nodes above it, about 2 KB for a million elements. A reader on
+/// another thread, a view or a copy of a key can therefore keep its version indefinitely. Only <see cref="TreeWriter"/> modifies in place,
+/// and only unshared nodes.
 /// <para>
-/// The root is null when it is empty, a page as long as it is small, and then an array of up to 16 children: pages, or such arrays again.
-/// How a tree is divided depends on its history, its order does not: so nothing but the order may be seen outside.
+/// The root is null for an empty tree, a page for a small one, and otherwise an array of up to 16 children, which are pages or further
+/// arrays. The page layout depends on history and differs between replicas, so only the order of elements may affect any result.
 /// </para>
 /// </summary>
-/// <param name="Root">All there is of it, to be kept in an item.</param>
-/// <param name="Bytes">Of its elements, as they stand in pages: the same on all replicas, which what it takes on the heap is not.</param>
+/// <param name="Root">The root page or node.</param>
+/// <param name="Bytes">The encoded size of the elements. Unlike the actual heap size, it is the same on all replicas.</param>
 /// <param name="Generation">The <see cref="Child.Generation"/> of the root.</param>
 internal readonly record struct Tree(object? Root, long Bytes, long Generation = 0)
 {
-    /// <summary>Pages that a new tree can take over in the time in which one element is removed from this one.</summary>
+    /// <summary>The number of pages that a rebuild can reuse in the time that removing one element takes.</summary>
     private const int PagesPerRemoval = 16;
 
     private const int RelocatedBytesMax = 64 * 1024;
@@ -24,7 +24,7 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
 
     public long Count => Child.ChildrenOf(Root) is { } children ? Child.Sum(children) : Page.Count((byte[]?)Root);
 
-    /// <summary>True up to 128 elements of up to 64 bytes, as long as Redis keeps a collection in one piece.</summary>
+    /// <summary>True for at most 128 elements of at most 64 bytes each, the limit up to which Redis uses a listpack.</summary>
     public bool IsSmall
     {
         get
@@ -36,21 +36,21 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
         }
     }
 
-    /// <summary>The tree with an element, in place of the one that has its key, if one does.</summary>
+    /// <summary>Returns the tree with an element added or replaced.</summary>
     public Tree Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, TreeWriter? writer)
     {
         var cursor = Find(key);
         return writer?.Put(ref cursor, key, value) ?? cursor.Put(key, value);
     }
 
-    /// <summary>The tree without a key, if it is there.</summary>
+    /// <summary>Returns the tree without a key. An absent key is ignored.</summary>
     public Tree Remove(ReadOnlySpan<byte> key, TreeWriter? writer)
     {
         var cursor = Find(key);
         return cursor.IsFound ? writer?.Remove(ref cursor) ?? cursor.Remove() : this;
     }
 
-    /// <summary>The tree without the elements at these places, which are in their order.</summary>
+    /// <summary>Returns the tree without the elements at the given indexes, which must be ascending.</summary>
     public Tree Without(ReadOnlySpan<long> indexes)
     {
         if (PagesPerRemoval * (long)indexes.Length > Bytes / Page.BytesMax) return TreeBuilder.Without(this, indexes);
@@ -59,22 +59,22 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
         return tree;
     }
 
-    /// <summary>The same in other places of memory; itself if that would take long.</summary>
+    /// <summary>Returns a deep copy to reduce heap fragmentation, or this tree if it is too large to copy quickly.</summary>
     public Tree Relocate() => Bytes > RelocatedBytesMax ? this : this with { Root = TreeSplicer.Copy(Root) };
 
-    /// <summary>The first element, or the end of an empty tree.</summary>
+    /// <summary>The cursor of the first element, or the end if the tree is empty.</summary>
     public TreeCursor First => TreeCursor.Of(this, 0);
 
-    /// <summary>Behind the last element.</summary>
+    /// <summary>The cursor after the last element.</summary>
     public TreeCursor End => TreeCursor.Of(this, long.MaxValue);
 
-    /// <summary>Where a key stands or would.</summary>
+    /// <summary>Returns the cursor at which a key is or would be.</summary>
     public TreeCursor Find(ReadOnlySpan<byte> key) => TreeCursor.Of(this, key);
 
-    /// <summary>Where the element stands that has so many in front of it; the end if there are not so many.</summary>
+    /// <summary>Returns the cursor of the element with an index; the end if there are too few elements.</summary>
     public TreeCursor At(long index) => TreeCursor.Of(this, index);
 
-    /// <summary>The value of a key, for who needs no way from there.</summary>
+    /// <summary>Looks up the value of a key without building a cursor.</summary>
     public bool TryGet(scoped ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
         var (node, order) = (Root, Child.OrderOf(key));
@@ -86,7 +86,9 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
         return isFound;
     }
 
-    /// <summary>How many elements stand in front of a key, or would: <see cref="TreeCursor.Index"/> in one pass.</summary>
+    /// <summary>
+    /// Returns the number of elements before a key. It equals <see cref="TreeCursor.Index"/>, but needs only one descent.
+    /// </summary>
     public long CountBefore(ReadOnlySpan<byte> key)
     {
         var (node, order, count) = (Root, Child.OrderOf(key), 0L);

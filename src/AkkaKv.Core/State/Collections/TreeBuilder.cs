@@ -1,8 +1,6 @@
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>
-/// Makes a tree of many elements that come in their order, at a tenth of what it costs to add them one by one, and with full pages.
-/// </summary>
+/// <summary>Bulk-loads a tree from ordered elements. It fills the pages, and is about ten times faster than inserting one by one.</summary>
 internal sealed class TreeBuilder
 {
     private readonly byte[] _page = new byte[Page.BytesMax];
@@ -10,12 +8,12 @@ internal sealed class TreeBuilder
     private int _length;
     private long _bytes;
 
-    /// <summary>Where the last element on the page begins; -1 before the first.</summary>
+    /// <summary>The offset of the last element in the current page; -1 before the first element.</summary>
     private int _last = -1;
 
     public long Count { get; private set; }
 
-    /// <summary>A tree without the elements at these places, which are in their order. Pages that keep all of theirs are shared.</summary>
+    /// <summary>Builds a tree without the elements at the given ascending indexes. Unaffected pages are shared.</summary>
     public static Tree Without(Tree tree, ReadOnlySpan<long> indexes)
     {
         var rest = new TreeBuilder();
@@ -25,7 +23,9 @@ internal sealed class TreeBuilder
         return rest.Complete();
     }
 
-    /// <summary>Adds an element behind the others. False if its key is not behind theirs, where <paramref name="isOrdered"/>.</summary>
+    /// <summary>
+    /// Appends an element. With <paramref name="isOrdered"/>, returns false if its key is too short or not greater than the previous key.
+    /// </summary>
     public bool TryAdd(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isOrdered)
     {
         if (isOrdered && (key.Length < sizeof(uint) || (Count > 0 && LastKey.SequenceCompareTo(key) >= 0))) return false;
@@ -47,7 +47,7 @@ internal sealed class TreeBuilder
         return true;
     }
 
-    /// <summary>The tree of all that was added; the builder is of no more use.</summary>
+    /// <summary>Returns the tree. The builder cannot be used afterwards.</summary>
     public Tree Complete()
     {
         ClosePage();
@@ -91,7 +91,7 @@ internal sealed class TreeBuilder
         }
     }
 
-    /// <summary>Adds an element as it stands in a page.</summary>
+    /// <summary>Appends an element that is already encoded.</summary>
     private void Add(ReadOnlySpan<byte> element)
     {
         if (element.Length > _page.Length - _length) ClosePage();

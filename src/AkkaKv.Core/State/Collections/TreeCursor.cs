@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// A place in a tree and the way there: an element, or where one would stand. It goes on from element to element in both directions, and it
-/// says where the tree is to change. It is good as long as its tree is.
+/// A position in a tree, with the path from the root. It is either at an element or at the gap where one would be inserted. A cursor moves
+/// in both directions and specifies where a write changes the tree. It is valid as long as its tree is.
 /// </summary>
 internal struct TreeCursor
 {
@@ -14,10 +14,13 @@ internal struct TreeCursor
     private byte[] _page;
     private Element _element;
 
-    /// <summary>Lengths of the elements in front, as far as they are known: pages can only be read from their beginning on.</summary>
+    /// <summary>
+    /// The cached lengths of the preceding elements, one per byte. They speed up <see cref="MovePrevious"/>, because a page can only be
+    /// decoded forwards.
+    /// </summary>
     private ulong _lengthsBefore;
 
-    /// <param name="key">Where this key stands or would; keys have an order then.</param>
+    /// <summary>Returns the cursor at which a key is or would be. The tree must be ordered by key.</summary>
     public static TreeCursor Of(Tree tree, ReadOnlySpan<byte> key)
     {
         var cursor = new TreeCursor { _tree = tree };
@@ -30,7 +33,7 @@ internal struct TreeCursor
         return cursor;
     }
 
-    /// <param name="index">Elements in front of it, 0 or more; the end of the tree if there are not so many.</param>
+    /// <summary>Returns the cursor of the element with a zero-based index; the end of the tree if there are too few elements.</summary>
     public static TreeCursor Of(Tree tree, long index)
     {
         var cursor = new TreeCursor { _tree = tree };
@@ -48,20 +51,20 @@ internal struct TreeCursor
         return cursor;
     }
 
-    /// <summary>An element stands here.</summary>
+    /// <summary>True if the cursor is at an element.</summary>
     public readonly bool IsFound => _element.End > 0;
 
     public readonly ReadOnlySpan<byte> Key => _page.AsSpan(_element.Key, _element.Value - _element.Key);
 
     public readonly ReadOnlySpan<byte> Value => _page.AsSpan(_element.Value, _element.End - _element.Value);
 
-    /// <summary>The key, for who keeps it.</summary>
+    /// <summary>The key, as memory that references the page.</summary>
     public readonly ReadOnlyMemory<byte> KeyMemory => _page.AsMemory(_element.Key, _element.Value - _element.Key);
 
-    /// <summary>The value, for who keeps it.</summary>
+    /// <summary>The value, as memory that references the page.</summary>
     public readonly ReadOnlyMemory<byte> ValueMemory => _page.AsMemory(_element.Value, _element.End - _element.Value);
 
-    /// <summary>How many elements are in front of it.</summary>
+    /// <summary>The number of elements before the cursor.</summary>
     public readonly long Index
     {
         get
@@ -79,15 +82,15 @@ internal struct TreeCursor
 
     internal int Start { get; private set; }
 
-    /// <summary>Behind the element; <see cref="Start"/> if none stands here.</summary>
+    /// <summary>The offset after the element in its page; <see cref="Start"/> if the cursor is not at an element.</summary>
     internal readonly int End => IsFound ? _element.End : Start;
 
     internal readonly byte[] CurrentPage => _page;
 
-    /// <summary>Nodes on the way here.</summary>
+    /// <summary>The number of inner nodes on the path.</summary>
     internal readonly int Depth => _depth;
 
-    /// <summary>That in which it is.</summary>
+    /// <summary>The tree that the cursor belongs to.</summary>
     internal readonly Tree Tree => _tree;
 
     internal PathStep this[int level]
@@ -100,7 +103,7 @@ internal struct TreeCursor
 
     internal readonly bool IsOnLastPage => FindBranchLevel(1) < 0;
 
-    /// <summary>Goes to the next element; from where none stands, to the first behind it. False at the end of the tree.</summary>
+    /// <summary>Moves to the next element, or from a gap to the element after it. Returns false at the end of the tree.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool MoveNext()
     {
@@ -115,17 +118,17 @@ internal struct TreeCursor
         return false;
     }
 
-    /// <summary>Goes to the first element of the next page. False at the end of the tree.</summary>
+    /// <summary>Moves to the first element of the next page. Returns false at the end of the tree.</summary>
     public bool MoveToNextPage() => SkipBytes(_page.Length - Start);
 
-    /// <summary>Goes on over elements of its page that have so many bytes. False at the end of the tree.</summary>
+    /// <summary>Skips whole elements of the current page with the given total length. Returns false at the end of the tree.</summary>
     public bool SkipBytes(int bytes)
     {
         (Start, _element) = (Start + bytes, default);
         return MoveNext();
     }
 
-    /// <summary>Goes to the element before. False at the beginning of the tree.</summary>
+    /// <summary>Moves to the previous element. Returns false at the start of the tree.</summary>
     public bool MovePrevious()
     {
         if (Start > 0 || MovePage(-1))
@@ -140,12 +143,15 @@ internal struct TreeCursor
         return false;
     }
 
-    /// <summary>True if another key would stand just here if this element were gone, as far as its page can tell.</summary>
+    /// <summary>
+    /// Returns true if the current key can be replaced by another without breaking the order. Only neighbours on the same page are checked,
+    /// so the result is false at a page boundary.
+    /// </summary>
     public readonly bool CanReplaceKey(ReadOnlySpan<byte> key) => key.SequenceCompareTo(Key) > 0
         ? End < _page.Length && key.SequenceCompareTo(Page.KeyAt(_page, End)) < 0
         : Start > 0 && key.SequenceCompareTo(Page.LastKeyOf(_page.AsSpan(0, Start))) > 0;
 
-    /// <summary>Asks for the pages behind this one, as far as they have so many elements and the same node above them.</summary>
+    /// <summary>Prefetches the following pages under the same parent node, until they cover the given number of elements.</summary>
     public readonly void PrefetchNext(long elements)
     {
         if (_depth == 0) return;
@@ -153,15 +159,15 @@ internal struct TreeCursor
         while ((elements -= pages[index].Count) > 0 && ++index < pages.Length) CpuCache.Prefetch(pages[index].Node);
     }
 
-    /// <summary>The tree with an element here, in place of the one that stands here, if one does.</summary>
+    /// <summary>Returns the tree with an element at this position, replacing the current element if there is one.</summary>
     public readonly Tree Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         new(TreeSplicer.Rebuild(this, TreeSplicer.Write(this, End, key, value)), _tree.Bytes - (End - Start) + Page.LengthOf(key, value));
 
-    /// <summary>The tree with another element in front of this one.</summary>
+    /// <summary>Returns the tree with an element inserted before this position.</summary>
     public readonly Tree Insert(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         new(TreeSplicer.Rebuild(this, TreeSplicer.Write(this, Start, key, value)), _tree.Bytes + Page.LengthOf(key, value));
 
-    /// <summary>The tree without the element that stands here.</summary>
+    /// <summary>Returns the tree without the current element.</summary>
     public readonly Tree Remove()
     {
         var parts = default(TreeSplicer.Parts);
@@ -169,10 +175,15 @@ internal struct TreeCursor
         return new Tree(TreeSplicer.Rebuild(this, parts), _tree.Bytes - (End - Start));
     }
 
-    /// <summary>The tree without what stands from here up to another place in it, which is not in front of this one.</summary>
+    /// <summary>
+    /// Returns the tree without the elements from this cursor up to, but excluding, <paramref name="end"/>, which must not precede it.
+    /// </summary>
     public readonly Tree RemoveTo(in TreeCursor end) => TreeRangeRemover.Remove(this, end, _tree.Bytes);
 
-    /// <summary>A page that takes the place of this one, and has so many elements more. Those of a root are not counted.</summary>
+    /// <summary>
+    /// Returns the child for a page that replaces the current one and has <paramref name="more"/> additional elements. A root page needs no
+    /// count.
+    /// </summary>
     internal readonly Child ChildOf(byte[] page, int more) =>
         Child.Of(page, _depth == 0 ? 0 : _path[_depth - 1].Child.Count + more);
 
@@ -187,7 +198,7 @@ internal struct TreeCursor
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void ReadElement() => _element = Page.Read(_page, Start);
 
-    /// <summary>The lowest node on the way that has another child in a direction; -1 when none has.</summary>
+    /// <summary>Returns the deepest level of the path that has a further child in a direction; -1 if there is none.</summary>
     private readonly int FindBranchLevel(int direction)
     {
         var level = _depth - 1;
@@ -195,7 +206,7 @@ internal struct TreeCursor
         return level;
     }
 
-    /// <summary>Goes to the beginning of the next page, or to the end of the one before.</summary>
+    /// <summary>Moves to the start of the next page or the end of the previous one.</summary>
     private bool MovePage(int direction)
     {
         var level = FindBranchLevel(direction);
@@ -211,8 +222,8 @@ internal struct TreeCursor
     }
 
     /// <summary>
-    /// A node on the way, and which of its children is next. Neighbours that are nearly empty become one, so a tree of so many levels has
-    /// more elements than any memory.
+    /// The inner nodes from the root to the page, each with the index of the child taken. Underfull siblings are merged, so a tree that
+    /// fits in memory never has 16 levels.
     /// </summary>
     [InlineArray(16)]
     private struct CursorPath

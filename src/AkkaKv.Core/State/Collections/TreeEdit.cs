@@ -3,33 +3,33 @@ using System.Buffers;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Many changes to a tree whose keys have an order, made at once: in the order of the keys, so that each page and each node that they touch
-/// is made anew once, not once for each of them. Of several changes of one key the last one counts.
+/// A batch of changes to a tree that is ordered by key. The changes are sorted and applied together, so each affected page and node is
+/// copied only once. If a key is changed several times, the last change wins.
 /// </summary>
-/// <param name="changesMax">How many will be noted, at most.</param>
+/// <param name="changesMax">The maximum number of changes.</param>
 internal sealed class TreeEdit(int changesMax) : IDisposable
 {
     private readonly ulong[] _orders = ArrayPool<ulong>.Shared.Rent(changesMax);
 
-    /// <summary>Where the element of each change begins; the complement of that for one that is to go.</summary>
+    /// <summary>The offset of each change in <see cref="_elements"/>; its bitwise complement for a removal.</summary>
     private readonly int[] _starts = ArrayPool<int>.Shared.Rent(changesMax);
 
-    /// <summary>The elements as they stand in pages.</summary>
+    /// <summary>The elements in page encoding.</summary>
     private byte[] _elements = ArrayPool<byte>.Shared.Rent(Math.Max(256, 32 * changesMax));
     private readonly PagePacker _pages = new();
     private int _length;
     private int _count;
 
-    /// <summary>Of the tree that is being made.</summary>
+    /// <summary>The <see cref="Tree.Bytes"/> of the tree that is being built.</summary>
     private long _bytes;
 
-    /// <summary>Notes an element, in place of the one that has its key, if one does.</summary>
+    /// <summary>Records that an element is to be added or replaced.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => AddChange(key, value, isRemoval: false);
 
-    /// <summary>Notes that there is to be no element with a key.</summary>
+    /// <summary>Records that a key is to be removed if it exists.</summary>
     public void Remove(ReadOnlySpan<byte> key) => AddChange(key, [], isRemoval: true);
 
-    /// <summary>The tree with all changes that were noted.</summary>
+    /// <summary>Returns the tree with all changes applied.</summary>
     public Tree ApplyTo(Tree tree)
     {
         if (_count == 0) return tree;
@@ -75,7 +75,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         _length += length;
     }
 
-    /// <summary>Puts the changes into the order of their keys, one for each.</summary>
+    /// <summary>Sorts the changes by key, and keeps only the last change of each key.</summary>
     private void Sort()
     {
         Array.Sort(_orders, _starts, 0, _count);
@@ -105,7 +105,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
 
     private ReadOnlySpan<byte> KeyOf(int start) => Page.KeyAt(_elements, OffsetOf(start));
 
-    /// <summary>Appends what takes the place of a page or a node when some of the changes are made there.</summary>
+    /// <summary>Applies a range of the changes to a page or node, and appends its replacements to a list.</summary>
     private void Change(in Child child, int from, int to, List<Child> into, bool isRoot = false)
     {
         if (from == to)
@@ -127,14 +127,14 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
             var end = i + 1 == children.Length ? to : FirstIn(children[i + 1], from, to);
             var next = i == 0 ? children[0].At(child) : children[i];
             if (from < end || followsChange) Change(next, from, end, below);
-            else below.Add(next); // To see if it is small, it would have to be fetched from memory.
+            else below.Add(next); // No merge is attempted, because checking the child's size would cost a cache miss.
             (followsChange, from) = (from < end, end);
         }
 
         Group(below, into);
     }
 
-    /// <summary>The first of some changes that belongs to a child or further on.</summary>
+    /// <summary>Returns the first change in a range that belongs to the child or a later one.</summary>
     private int FirstIn(in Child child, int from, int to)
     {
         while (from < to)
@@ -157,7 +157,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
             var element = _starts[i] < 0 ? default : _elements.AsSpan(offset, Page.Read(_elements, offset).End - offset);
             at += Page.Find(page.AsSpan(at), KeyOf(_starts[i]), out var isFound).At;
             var end = isFound ? Page.Read(page, at).End : at;
-            if (element.SequenceEqual(page.AsSpan(at, end - at))) continue; // It is as it should be.
+            if (element.SequenceEqual(page.AsSpan(at, end - at))) continue; // The change has no effect.
 
             _pages.Add(page, copied, at);
             _pages.Add(element);
@@ -181,7 +181,7 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         }
     }
 
-    /// <summary>Makes nodes of children, as few as possible and equally full.</summary>
+    /// <summary>Groups children into the fewest possible nodes of equal size.</summary>
     private static void Group(List<Child> children, List<Child> into)
     {
         var nodes = (children.Count + TreeSplicer.ChildrenMax - 1) / TreeSplicer.ChildrenMax;

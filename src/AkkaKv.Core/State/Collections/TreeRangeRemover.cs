@@ -1,12 +1,13 @@
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// How a tree is made that lacks a run of another one's elements: in the time of two descents, however many they are. Only their bytes have
-/// to be counted, page by page, or those of the rest if that is less.
+/// Removes a range of elements from a tree by copying the two boundary paths, whatever the length of the range. Only the byte count needs a
+/// pass over pages: those of the removed range or of the remainder, whichever is smaller.
 /// </summary>
 internal static class TreeRangeRemover
 {
-    /// <param name="bytes">Of the whole tree.</param>
+    /// <summary>Returns the tree without the elements from one cursor up to, but excluding, another.</summary>
+    /// <param name="bytes">The <see cref="Tree.Bytes"/> of the original tree.</param>
     public static Tree Remove(in TreeCursor from, in TreeCursor to, long bytes)
     {
         var fork = ForkOf(from, to);
@@ -38,7 +39,7 @@ internal static class TreeRangeRemover
         return new Tree(root, isMost ? BytesOf(root) : bytes - BytesBetween(from, to, fork));
     }
 
-    /// <summary>The first level on which the ways to two places part; that below all nodes if they are on one page.</summary>
+    /// <summary>Returns the first level at which the paths of two cursors diverge; their depth if both are on the same page.</summary>
     private static int ForkOf(in TreeCursor from, in TreeCursor to)
     {
         var level = 0;
@@ -46,7 +47,7 @@ internal static class TreeRangeRemover
         return level;
     }
 
-    /// <summary>A node without what stands behind a way, or null if nothing is left.</summary>
+    /// <summary>Returns the part of a node before the path, followed by <paramref name="child"/>; null if that is empty.</summary>
     private static Child? FrontOf(in TreeCursor.PathStep step, Child? child)
     {
         var front = step.Children.AsSpan(0, step.Index);
@@ -54,7 +55,7 @@ internal static class TreeRangeRemover
         return Child.Of([.. front, child.Value.At(step.Children[step.Index])]);
     }
 
-    /// <summary>The same for what stands in front of it.</summary>
+    /// <summary>Returns <paramref name="child"/> followed by the part of a node after the path; null if that is empty.</summary>
     private static Child? BackOf(in TreeCursor.PathStep step, Child? child)
     {
         var back = step.Children.AsSpan(step.Index + 1);

@@ -3,34 +3,34 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Elements of a tree whose keys begin alike, as if they had a tree of their own. So one tree has things of several kinds and owners: a
-/// snapshot takes them like any others, how many there are of a kind is the distance of two places, and what belongs to one owner goes in
-/// one step.
+/// The elements of a tree that share a key prefix, treated as a tree of their own. One tree can thus hold data of several kinds and owners:
+/// a snapshot stores it like any other tree, the size of a section is the distance between two cursors, and all data of one owner is
+/// removed as one range.
 /// </summary>
-/// <param name="Owner">Whose they are: his elements stand together.</param>
-/// <param name="Kind">What they are.</param>
+/// <param name="Owner">The first part of the prefix, which keeps the elements of one owner adjacent.</param>
+/// <param name="Kind">The second part of the prefix.</param>
 internal readonly record struct TreeSection(uint Owner, byte Kind)
 {
     private const int PrefixBytes = sizeof(uint) + 1;
 
-    /// <summary>Keys up to this length are put together on the stack.</summary>
+    /// <summary>Keys up to this length are built on the stack.</summary>
     private const int StackBufferBytes = 256;
 
-    /// <summary>What tells an element from the others of its shelf.</summary>
+    /// <summary>Returns the key at a cursor without the section prefix.</summary>
     public static ReadOnlySpan<byte> KeyAt(in TreeCursor cursor) => cursor.Key[PrefixBytes..];
 
-    /// <summary>The tree without anything of an owner.</summary>
+    /// <summary>Returns the tree without any section of an owner.</summary>
     public static Tree RemoveOwner(Tree tree, uint owner) =>
         new TreeSection(owner, 0).From(tree, []).RemoveTo(new TreeSection(owner + 1, 0).From(tree, []));
 
-    /// <summary>Where an element of this shelf stands or would.</summary>
+    /// <summary>Returns the cursor at which a key of this section is or would be.</summary>
     public TreeCursor Find(Tree tree, ReadOnlySpan<byte> key)
     {
         Span<byte> buffer = stackalloc byte[StackBufferBytes];
         return tree.Find(BuildKey(key, buffer));
     }
 
-    /// <summary>The first element whose key is this or behind it; see <see cref="Has"/>.</summary>
+    /// <summary>Returns the first element at or after a key. It may belong to a later section, see <see cref="Has"/>.</summary>
     public TreeCursor From(Tree tree, ReadOnlySpan<byte> key)
     {
         var cursor = Find(tree, key);
@@ -38,7 +38,7 @@ internal readonly record struct TreeSection(uint Owner, byte Kind)
         return cursor;
     }
 
-    /// <summary>True if an element stands at a place, and is one of this shelf.</summary>
+    /// <summary>Returns true if the cursor is at an element of this section.</summary>
     public bool Has(in TreeCursor cursor) =>
         cursor.IsFound && cursor.Key.Length >= PrefixBytes && BinaryPrimitives.ReadUInt32BigEndian(cursor.Key) == Owner
             && cursor.Key[4] == Kind;
@@ -52,14 +52,14 @@ internal readonly record struct TreeSection(uint Owner, byte Kind)
         return tree.Find(fullKey).Put(fullKey, value);
     }
 
-    /// <summary>Puts an element there as a part of an edit.</summary>
+    /// <summary>Adds or replaces an element as part of a batch edit.</summary>
     public void Put(TreeEdit edit, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         Span<byte> buffer = stackalloc byte[StackBufferBytes];
         edit.Put(BuildKey(key, buffer), value);
     }
 
-    /// <summary>Removes an element as a part of an edit, if it is there.</summary>
+    /// <summary>Removes an element if it exists, as part of a batch edit.</summary>
     public void Remove(TreeEdit edit, ReadOnlySpan<byte> key)
     {
         Span<byte> buffer = stackalloc byte[StackBufferBytes];

@@ -3,26 +3,33 @@ using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>How a tree is made that differs from another one in one place.</summary>
+/// <summary>
+/// Path copying: builds a tree that differs from another at one position, splitting and merging pages and nodes as needed.
+/// </summary>
 internal static class TreeSplicer
 {
-    /// <summary>Children of a node.</summary>
+    /// <summary>The maximum number of children of an inner node.</summary>
     public const int ChildrenMax = 16;
 
-    /// <summary>A page that is shorter becomes one with a neighbour, if that has room.</summary>
+    /// <summary>A page below this size is merged with a neighbour if the result fits.</summary>
     private const int SmallPageBytes = Page.BytesMax / 4;
 
-    /// <summary>Of a list's page that grows beyond <see cref="Page.BytesMax"/>.</summary>
+    /// <summary>The maximum number of elements in a list page that exceeds <see cref="Page.BytesMax"/>.</summary>
     private const int LongPageElementsMax = 31;
 
-    /// <summary>True if the page of a place is neither cut, nor joined, nor dropped when it has so many bytes more, or fewer.</summary>
+    /// <summary>
+    /// Returns true if the page at a cursor can grow or shrink by <paramref name="growth"/> bytes without being split, merged or dropped.
+    /// </summary>
     public static bool KeepsShape(in TreeCursor cursor, int growth)
     {
         var length = cursor.CurrentPage.Length + growth;
         return length > 0 && length <= BytesMaxAt(cursor) && (growth >= 0 || cursor.Depth == 0 || length >= SmallPageBytes);
     }
 
-    /// <summary>The page, or the pages, that take the place of one when what is between a place and an end becomes an element.</summary>
+    /// <summary>
+    /// Returns the pages that replace the page at a cursor when the bytes from the cursor up to <paramref name="end"/> are replaced by an
+    /// element.
+    /// </summary>
     public static Parts Write(in TreeCursor cursor, int end, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var parts = default(Parts);
@@ -36,8 +43,8 @@ internal static class TreeSplicer
             return parts;
         }
 
-        // What is large stands alone, or each write would copy its neighbours; and so does what comes behind the last or before the first,
-        // since more will.
+        // A large element gets its own page, so that writes to its neighbours do not copy it. So does an element at either end of the tree,
+        // because more are likely to follow there.
         var isAlone = length > Page.BytesMax / 2 || page.Length > Page.OnlyPageBytesMax
             || (back.IsEmpty && cursor.IsOnLastPage) || (front.IsEmpty && cursor.IsOnFirstPage);
         if (isAlone)
@@ -55,7 +62,7 @@ internal static class TreeSplicer
         return parts;
     }
 
-    /// <summary>All pages and nodes anew.</summary>
+    /// <summary>Returns a deep copy of a page or node.</summary>
     public static object? Copy(object? node) => node switch
     {
         byte[] page => page.Clone(),
@@ -63,10 +70,10 @@ internal static class TreeSplicer
         _ => null,
     };
 
-    /// <summary>The root of the tree in which these parts take the place of a page.</summary>
+    /// <summary>Returns the root of the tree in which the parts replace the page at a cursor.</summary>
     public static object? Rebuild(in TreeCursor cursor, Parts parts) => Rebuild(cursor, parts, cursor.Depth);
 
-    /// <summary>The same for parts that take the place of a node, which is so many nodes below the root.</summary>
+    /// <summary>Returns the root of the tree in which the parts replace the node at a depth on the path of a cursor.</summary>
     public static object? Rebuild(in TreeCursor cursor, Parts parts, int depth)
     {
         for (var level = depth - 1; level >= 0; level--) Splice(cursor[level].Children, cursor[level].Index, 1, ref parts);
@@ -76,14 +83,17 @@ internal static class TreeSplicer
         return root;
     }
 
-    /// <summary>Makes one child of two neighbours, if one of them is small and the result would not soon have to be cut again.</summary>
+    /// <summary>Merges two siblings if one of them is small and the result would not soon be split again.</summary>
     public static bool TryMergeSmall(in Child left, in Child right, out Child merged)
     {
         merged = default;
         return (IsSmall(left) || IsSmall(right)) && TryMerge(left, right, out merged);
     }
 
-    /// <summary>Makes of a node one in which parts take the place of one child or more, or two.</summary>
+    /// <summary>
+    /// Replaces <paramref name="count"/> children of a node with the parts. On return, the parts hold the replacement for the node itself:
+    /// zero, one or two nodes.
+    /// </summary>
     public static void Splice(Child[] children, int index, int count, ref Parts parts)
     {
         var (from, to) = (index, index + count);
@@ -110,15 +120,16 @@ internal static class TreeSplicer
             return;
         }
 
-        // Behind the last one more will come.
+        // After an append, keep the left node full, because more appends are likely.
         var cut = to == children.Length ? ChildrenMax : all.Length / 2;
         parts.Add(Child.Of(all[..cut]));
         parts.Add(Child.Of(all[cut..]).At(all[cut]));
     }
 
     /// <summary>
-    /// Elements without keys are those of a list, which is written at its ends and read in ranges. Each page that a range crosses costs as
-    /// much as ten of its elements, so it may be as long as a first page while it has few. With more, each push would hop over them.
+    /// Returns the size limit of the page at a cursor. Elements without keys belong to a list, which is written at its ends and read in
+    /// ranges. Crossing a page boundary costs as much as reading ten elements, so a list page may be larger while it has few elements. With
+    /// many, each push would have to skip over them.
     /// </summary>
     private static int BytesMaxAt(in TreeCursor cursor) =>
         cursor.Depth == 0 || (cursor.CurrentPage is [0, ..] && cursor[cursor.Depth - 1].Child.Count < LongPageElementsMax)
@@ -128,7 +139,7 @@ internal static class TreeSplicer
     private static bool IsSmall(in Child child) =>
         Child.ChildrenOf(child.Node) is { } children ? children.Length < ChildrenMax / 4 : ((byte[])child.Node).Length < SmallPageBytes;
 
-    /// <summary>Makes one child of two neighbours, if it would not soon have to be cut again.</summary>
+    /// <summary>Merges two siblings if the result would not soon be split again.</summary>
     public static bool TryMerge(in Child left, in Child right, out Child merged)
     {
         merged = default;
@@ -148,7 +159,7 @@ internal static class TreeSplicer
         return true;
     }
 
-    /// <summary>What takes the place of a child: what is left of it, what is new, and the rest.</summary>
+    /// <summary>Up to three children that replace one: the part before a change, the new element, and the part after it.</summary>
     internal struct Parts
     {
         private ThreeChildren _parts;
@@ -160,7 +171,7 @@ internal static class TreeSplicer
 
         public void Add(in Child child) => _parts[Count++] = child;
 
-        /// <summary>Adds a page behind the others.</summary>
+        /// <summary>Appends a page and computes its separator key.</summary>
         public void Add(byte[] page)
         {
             var child = Child.Of(page);

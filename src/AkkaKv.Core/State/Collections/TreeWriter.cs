@@ -1,44 +1,65 @@
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Changes single elements in place, where nobody else can see that: so a write leaves next to nothing to the garbage collector. What
-/// somebody else may have is copied first, as by <see cref="TreeCursor.Put"/>, and is the writer's own from then on.
-/// <para>
-/// Who may have what is told by age. The writer counts moments, and each of its copies says in which one it was made
-/// (<see cref="Child.Generation"/>); what was made otherwise counts as older than all. A moment ends when the writer finds that somebody
-/// has a collection. If he has it for ever, what is older is never changed again (<see cref="CollectionItem.OwnedSince"/>). If it is only
-/// lent, to a capture, to a transaction that may put it back, or to a reader who is not done, that holds until all loans are over. Thus a
-/// whole tree is given away, and taken back, in no time.
-/// </para>
-/// <para>A change uses up the tree that it is made to, and all places in it. The replica's thread only.</para>
+/// Modifies single elements of a tree in place where nothing else can see the change, so that a write creates almost no garbage. A node or
+/// page that may be shared is copied first, and the copy can then be modified in place by later writes. Used on the replica's thread only.
+/// A write invalidates the tree that it is given, and all cursors into it.
 /// </summary>
+/// <remarks>
+/// <para>
+/// Sharing is tracked by age instead of reference counts. The writer has a generation counter, and tags each copy with the current value
+/// (<see cref="Child.Generation"/>); nodes created by other code have generation 0. Before the first change to an item, the writer tries to
+/// acquire its <see cref="TreeOwnership"/>, so that no new reader can enter. If the trees turn out to be shared, it starts a new
+/// generation, which makes every existing node older than one of two thresholds:
+/// </para>
+/// <list type="bullet">
+/// <item>
+/// Pinned trees may be referenced forever. The new generation becomes the <see cref="CollectionItem.OwnedSince"/> of the replacement item,
+/// and is passed on to its successors.
+/// </item>
+/// <item>
+/// Borrowed trees are needed for a limited time, by a view, an undo log or a reader that has not exited. The new generation becomes a
+/// threshold for all collections, which <see cref="EndBorrows"/> resets once no borrower is left.
+/// </item>
+/// </list>
+/// <para>
+/// The invariant is that a node or page is modified in place, or returned to the pool, only if its generation is at least both thresholds.
+/// Whatever a shared tree can reach existed when the sharing was detected, so it is below a threshold and stays unchanged. Sharing a whole
+/// tree, and regaining it after a borrow, thus takes constant time. A write that must split or merge pages falls back to path copying.
+/// </para>
+/// </remarks>
 internal sealed class TreeWriter
 {
     private readonly PagePool _pool = new();
 
-    /// <summary>Items that were taken while readers looked at them: one for each thread at most, besides those that are done.</summary>
+    /// <summary>The items that had active readers when they were acquired. At most one per reading thread still has any.</summary>
     private readonly List<CollectionItem> _beingRead = [];
     private long _generation;
 
-    /// <summary>What was made before may be lent, in whatever collection; 0 when nothing is.</summary>
+    /// <summary>Nodes older than this generation may be borrowed, in any collection; 0 if nothing is borrowed.</summary>
     private long _borrowedBefore;
 
-    /// <summary>Whose trees are about to be changed; null for a key that is absent.</summary>
+    /// <summary>The item whose trees are about to be changed; null for an absent key.</summary>
     private CollectionItem? _item;
     private bool _isBorrowed;
 
-    /// <summary>That of the item that will take its place; null until it is taken.</summary>
+    /// <summary>
+    /// The <see cref="CollectionItem.OwnedSince"/> for the replacement of the current item; null until the item is acquired.
+    /// </summary>
     private long? _ownedSince;
 
-    /// <summary>Turns to the trees of an item, or to none. After a change another item must take its place.</summary>
-    /// <param name="isBorrowed">A capture or a transaction needs it as it is.</param>
+    /// <summary>Selects the item to modify, or none. After a change the caller must replace that item.</summary>
+    /// <param name="isBorrowed">True if a view or an undo log needs the item unchanged.</param>
     public void SetItem(CollectionItem? item, bool isBorrowed = false)
     {
         if (item is null || item != _item) _ownedSince = null;
         (_item, _isBorrowed) = (item, isBorrowed);
     }
 
-    /// <summary>No capture is open and no transaction is under way. Readers may still hold the loans up.</summary>
+    /// <summary>
+    /// Resets the borrow threshold, unless a reader is still inside an acquired item. Must only be called while no view or undo scope is
+    /// open.
+    /// </summary>
     public void EndBorrows()
     {
         if (_borrowedBefore == 0) return;
@@ -46,8 +67,8 @@ internal sealed class TreeWriter
         if (_beingRead.Count == 0) _borrowedBefore = 0;
     }
 
-    /// <summary>Takes the trees from the item to which it is turned, unless it has: nobody begins to look at them from now on.</summary>
-    /// <returns>The <see cref="CollectionItem.OwnedSince"/> of the item that must take its place.</returns>
+    /// <summary>Acquires the trees of the selected item, once, so that no new reader can enter unless they are pinned.</summary>
+    /// <returns>The <see cref="CollectionItem.OwnedSince"/> for the replacement item.</returns>
     public long Acquire() => _ownedSince ??= _item is null ? 0 : AcquireFrom(_item);
 
     /// <inheritdoc cref="TreeCursor.Put"/>
@@ -83,7 +104,8 @@ internal sealed class TreeWriter
     }
 
     /// <summary>
-    /// Room for an element of so many bytes in place of what stands from a place up to an end; false if pages must be cut or joined.
+    /// Replaces the bytes from a cursor up to <paramref name="end"/> with uninitialized space for an element, copying shared nodes on the
+    /// path. Returns false, without changing the tree, if pages would have to be split or merged.
     /// </summary>
     private bool TryReserve(ref TreeCursor cursor, int end, int length, out Tree tree, out Span<byte> buffer)
     {
@@ -124,7 +146,7 @@ internal sealed class TreeWriter
         return true;
     }
 
-    /// <summary>Puts a copy where the node or page is that has so many nodes above it.</summary>
+    /// <summary>Links a copy in place of the node or page at a depth on the path, and tags it with the current generation.</summary>
     private void Link(ref Tree tree, in TreeCursor cursor, int depth, object copy)
     {
         if (depth == 0) tree = new Tree(copy, tree.Bytes, _generation);

@@ -30,10 +30,10 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
         using var store = StoppedStore.Open(LocalFiles.In(directory));
         var recovery = new PointInTimeBackup(store);
         var state = recovery.LoadBase(directory, backup);
-        if (!end.Includes(state.AppliedIndex, state.Stamp))
+        if (!end.Includes(state.AppliedIndex, state.Timestamp))
         {
             throw new IOException(
-                $"--until is before {backup ?? "the server's snapshot"}, which ends with {Describe(state.AppliedIndex, state.Stamp)}. "
+                $"--until is before {backup ?? "the server's snapshot"}, which ends with {Describe(state.AppliedIndex, state.Timestamp)}. "
                 + "Start from an earlier backup (--from), or try another server, whose snapshot may be older.");
         }
 
@@ -41,7 +41,7 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
         if (state.AppliedIndex == LogIndex.Zero)
             throw new IOException($"{directory} held no data yet at that time.");
         var written = BackupFile.Write(file, sink => WriteSnapshot(state, sink));
-        output.WriteLine($"{file}: all data as of {Describe(written.AppliedIndex, written.Stamp)}, read back and verified.");
+        output.WriteLine($"{file}: all data as of {Describe(written.AppliedIndex, written.Timestamp)}, read back and verified.");
         output.WriteLine(
             next is null ? "This is the server's last entry." : $"Excluded: {Describe(next.Index, next.Timestamp)} and all later ones.");
         return ExitCode.Success;
@@ -89,7 +89,7 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
 
     private static void WriteSnapshot(KeyValueState state, BackupFile.ChunkSink sink)
     {
-        using var view = state.BeginCapture();
+        using var view = state.OpenView();
         var (writer, chunk) = (new SnapshotWriter(view), new System.Buffers.ArrayBufferWriter<byte>());
         while (writer.WriteNext(chunk))
         {

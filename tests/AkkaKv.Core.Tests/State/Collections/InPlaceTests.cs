@@ -4,7 +4,7 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Tests.State.Collections;
 
-/// <summary>Single elements are written in place, and nobody can tell who has the collection as it was.</summary>
+/// <summary>Elements are written in place, but holders of an earlier version of the collection never see a change.</summary>
 public sealed class InPlaceTests
 {
     private static readonly byte[] Key = TestLog.Bytes("k");
@@ -12,7 +12,7 @@ public sealed class InPlaceTests
     private readonly TestLog _log = new();
     private readonly Prng _random = new(1);
 
-    /// <summary>Of each type a single page, and a tree with two levels of nodes.</summary>
+    /// <summary>For each type, a collection with a single page and one with two levels of inner nodes.</summary>
     public static TheoryData<ItemType, int> Collections => new()
     {
         { ItemType.Hash, 20 }, { ItemType.Hash, 1500 }, { ItemType.Set, 20 }, { ItemType.Set, 1500 },
@@ -115,7 +115,9 @@ public sealed class InPlaceTests
         Assert.Same(page, ((CollectionItem)_log.State.Peek(Key)!).Elements.Root);
     }
 
-    /// <summary>Or each page would be copied once more after each of these, and moved twice by the garbage collector.</summary>
+    /// <summary>
+    /// Otherwise each of these events would cause every page to be copied again, and promoted twice by the garbage collector.
+    /// </summary>
     [Theory]
     [InlineData("a read")]
     [InlineData("a read that is overtaken")]
@@ -150,7 +152,9 @@ public sealed class InPlaceTests
         byte[] PageOfField() => new NameTree(((CollectionItem)log.State.Peek(Key)!).Elements).Find("field"u8).CurrentPage;
     }
 
-    /// <summary>Loans overlap in any way, and are mixed with what is given away. The twin copies all that it changes.</summary>
+    /// <summary>
+    /// Interleaves borrows and pins at random. The twin state pins before every write, so it always copies and serves as the reference.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Collections))]
     public void Overlapping_borrows_and_pins_each_keep_their_version(ItemType type, int names)
@@ -164,7 +168,7 @@ public sealed class InPlaceTests
         {
             var key = TestLog.Bytes(_random.Below(4) == 0 ? "copy" : "k");
             var choice = _random.Below(40);
-            if (choice < 2) held.Add((_log.State.Peek(key), TextOf(_log.State.Peek(key)), _log.State.BeginCapture()));
+            if (choice < 2) held.Add((_log.State.Peek(key), TextOf(_log.State.Peek(key)), _log.State.OpenView()));
             else if (choice < 3) held.Add((_log.State.Find(key), TextOf(_log.State.Peek(key)), null));
             else if (choice < 8) Release();
             else if (choice < 12) ReadDuringWrites(key);
@@ -213,7 +217,7 @@ public sealed class InPlaceTests
         }
     }
 
-    /// <summary>Trees grow and shrink through all their heights, and are given away at any time.</summary>
+    /// <summary>The trees grow and shrink through all heights, and are pinned at random times.</summary>
     [Theory]
     [InlineData(1, 8, 900, 3)]
     [InlineData(2, 60, 500, 10)]
@@ -244,7 +248,7 @@ public sealed class InPlaceTests
 
     private KeyValueState Restored(Action meanwhile)
     {
-        var (writer, bytes, reader) = (new SnapshotWriter(_log.State.BeginCapture()), new ArrayBufferWriter<byte>(), new SnapshotReader());
+        var (writer, bytes, reader) = (new SnapshotWriter(_log.State.OpenView()), new ArrayBufferWriter<byte>(), new SnapshotReader());
         do meanwhile();
         while (writer.WriteNext(bytes));
         reader.Append(bytes.WrittenSpan);

@@ -2,7 +2,7 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Tests.State.Collections;
 
-/// <summary>The list under the commands, against a plain one.</summary>
+/// <summary>Compares <see cref="ListValue"/> with a simple list model.</summary>
 public sealed class ListValueTests
 {
     [Theory]
@@ -17,7 +17,7 @@ public sealed class ListValueTests
         Assert.InRange(list.Elements.At(500).CurrentPage.Length, pageBytes - elementBytes - 3, pageBytes);
     }
 
-    /// <summary>A push at the end hops over all elements of the last page, and one command may have 32,000 of them.</summary>
+    /// <summary>A push to the tail skips over all elements of the last page, and one command may push 32,000 elements.</summary>
     [Fact]
     public void A_long_element_makes_no_larger_page_for_short_ones()
     {
@@ -76,7 +76,7 @@ public sealed class ListValueTests
         }
     }
 
-    /// <summary>Whoever takes the ends off a long list leaves no tall tree of a few elements.</summary>
+    /// <summary>Trimming both ends of a long list must not leave a tall tree with few elements.</summary>
     [Fact]
     public void Short_slice_of_a_long_list_is_a_shallow_tree()
     {

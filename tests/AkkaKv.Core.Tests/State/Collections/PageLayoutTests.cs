@@ -5,7 +5,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.State.Collections;
 
-/// <summary>A replica that has loaded a snapshot has other pages than one that has not, and nobody can tell.</summary>
+/// <summary>
+/// A replica that loaded a snapshot has a different page layout than one that applied the log. The difference must not be observable.
+/// </summary>
 public sealed class PageLayoutTests
 {
     private readonly KeyValueState _grown;
@@ -27,7 +29,7 @@ public sealed class PageLayoutTests
     [Fact]
     public void Snapshots_are_identical_regardless_of_page_layout() => Assert.Equal(SnapshotOf(_grown), SnapshotOf(_loaded));
 
-    /// <summary>The first page is cut where a long element lies across its middle, and then several fields change at once.</summary>
+    /// <summary>The first page is split where a long element crosses its middle, and then several fields change in one batch.</summary>
     [Fact]
     public void Page_split_at_a_long_element_keeps_no_removed_field()
     {
@@ -44,7 +46,7 @@ public sealed class PageLayoutTests
         TreeTests.CheckNodes(((CollectionItem)log.State.Find("hash"u8)!).Elements);
     }
 
-    /// <summary>A collection outgrows its first page only once, so it takes many to meet all the ways in which that can happen.</summary>
+    /// <summary>A collection outgrows its first page only once, so many collections are needed to cover all cases.</summary>
     [Fact]
     public void Small_collections_of_mixed_element_sizes_match_a_reference()
     {
@@ -79,7 +81,7 @@ public sealed class PageLayoutTests
         }
     }
 
-    /// <summary>Short elements of a page are written in a row, each length in its way, and long ones end the row.</summary>
+    /// <summary>Replies encode runs of short elements on length-specific fast paths, and a long element ends a run.</summary>
     [Fact]
     public void Elements_of_all_lengths_are_read_as_they_were_written()
     {
@@ -102,7 +104,9 @@ public sealed class PageLayoutTests
         static string Letters(int count) => new([.. Enumerable.Range(0, count).Select(static i => (char)('a' + (i % 23)))]);
     }
 
-    /// <summary>What a command has written until then counts in the work of an entry.</summary>
+    /// <summary>
+    /// The bytes written before the limit is reached are charged to the entry, so they must not depend on the page layout.
+    /// </summary>
     [Theory]
     [InlineData("LRANGE list 0 -1")]
     [InlineData("SMEMBERS set")]
@@ -129,5 +133,5 @@ public sealed class PageLayoutTests
         return TestLog.Text(reply.Written.Span);
     }
 
-    private static byte[] SnapshotOf(KeyValueState state) => SnapshotTests.Write(state.BeginCapture());
+    private static byte[] SnapshotOf(KeyValueState state) => SnapshotTests.Write(state.OpenView());
 }

@@ -4,7 +4,7 @@ namespace AkkaKv.Core.Tests.State.Collections;
 
 public sealed class PagePoolTests
 {
-    /// <summary>With many lengths they become too many, and are let go several times.</summary>
+    /// <summary>With many different lengths, the pool exceeds its limit and is cleared several times.</summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5_000)]

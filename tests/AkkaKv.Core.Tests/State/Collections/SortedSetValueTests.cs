@@ -2,7 +2,7 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Tests.State.Collections;
 
-/// <summary>A sorted set, against a plain sorted list of its members.</summary>
+/// <summary>Compares <see cref="SortedSetValue"/> with a simple sorted model.</summary>
 public sealed class SortedSetValueTests
 {
     [Theory]
@@ -34,7 +34,7 @@ public sealed class SortedSetValueTests
         }
     }
 
-    /// <summary>Most of these steps pass no neighbour, some pass one, and some cross the border of a page.</summary>
+    /// <summary>Most of these updates pass no neighbour, some pass one, and some cross a page boundary.</summary>
     [Fact]
     public void Scores_that_move_a_little_keep_the_order()
     {
@@ -64,7 +64,7 @@ public sealed class SortedSetValueTests
         Assert.Equal(SortedSetValue.NumberOf(0), SortedSetValue.NumberOf(-0.0));
     }
 
-    /// <summary>Takes a stretch out, or everything else, and sometimes goes on with that.</summary>
+    /// <summary>Checks slicing and removing a random rank range, and sometimes continues with the remainder.</summary>
     private static (SortedSetValue Set, SortedSetModel SortedSetModel) Cut(Prng random, SortedSetValue set, SortedSetModel model)
     {
         var members = model.Order.ToList();
@@ -99,7 +99,7 @@ public sealed class SortedSetValueTests
             Assert.Equal(model.Order.Count(one => one.Score <= score), set.CountBelow(score, orEqual: true));
         }
 
-        // A restored set gets its order from its members.
+        // A restored set rebuilds its order from its members.
         Assert.Equal(Keys(set.ScoreIndex.Order), Keys(ScoreIndex.Of(set.Elements).Order));
     }
 

@@ -2,7 +2,7 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Tests.State.Collections;
 
-/// <summary>The tree under all collections, against the plainest lists there are.</summary>
+/// <summary>Compares <see cref="Tree"/> with simple list models.</summary>
 public sealed class TreeTests
 {
     private readonly List<(Tree Tree, List<(string Key, string Value)> Elements)> _versions = [];
@@ -29,7 +29,7 @@ public sealed class TreeTests
             Assert.True(found.SequenceEqual(cursor.Value));
             Assert.Equal(cursor.Index, tree.CountBefore(TestLog.Bytes(key)));
 
-            // By turns it grows and shrinks.
+            // The tree alternately grows and shrinks.
             if (random.Below(10) < (step / 6_000 % 2 == 0 ? 8 : 2))
             {
                 var value = new string((char)('a' + random.Below(26)), random.Below(valueBytesMax));
@@ -66,7 +66,7 @@ public sealed class TreeTests
         var tree = default(Tree);
         for (var step = 0; step < 30_000; step++)
         {
-            // Mostly at the ends, as queues do.
+            // Most changes are at the ends, as in a queue.
             var index = random.Pick(0, model.Count, random.Below(model.Count + 1));
             var cursor = tree.At(index);
             Assert.Equal(index < model.Count, cursor.IsFound);
@@ -94,7 +94,7 @@ public sealed class TreeTests
         foreach (var (old, elements) in _versions) Check(old, elements, savesVersion: false);
     }
 
-    /// <summary>Many changes at once make the tree that they make one by one.</summary>
+    /// <summary>A batch must produce the same elements as the individual changes.</summary>
     [Theory]
     [InlineData(1, 40, 20)]
     [InlineData(2, 400, 20)]
@@ -109,7 +109,7 @@ public sealed class TreeTests
         var tree = default(Tree);
         for (var step = 0; step < 200; step++)
         {
-            // By turns it grows and shrinks; some changes are of the same key.
+            // The tree alternately grows and shrinks, and a batch may change a key several times.
             var count = random.Below(random.Pick(3, 100, keys)) + 1;
             var puts = step / 40 % 2 == 0 ? 8 : 1;
             using var edit = new TreeEdit(count);
@@ -140,7 +140,7 @@ public sealed class TreeTests
         foreach (var (old, elements) in _versions) Check(old, elements, savesVersion: false);
     }
 
-    /// <summary>What stands beside a change is not made anew, and that is what makes it quick.</summary>
+    /// <summary>Batch edits are fast because unchanged pages are shared.</summary>
     [Fact]
     public void Batch_edit_copies_only_the_changed_pages()
     {
@@ -187,7 +187,7 @@ public sealed class TreeTests
         foreach (var (old, elements) in _versions) Check(old, elements, savesVersion: false);
     }
 
-    /// <summary>Elements that come in their order leave full pages, whichever end they come to.</summary>
+    /// <summary>Ascending and descending insertions both leave full pages.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
@@ -203,7 +203,7 @@ public sealed class TreeTests
         Assert.InRange(tree.Bytes / PagesOf(tree.Root), Page.BytesMax * 9 / 10, Page.BytesMax * 11 / 10);
     }
 
-    /// <summary>Keys begin alike or not, and some are the beginning of others.</summary>
+    /// <summary>Returns keys of which some share a prefix and some are prefixes of others.</summary>
     private static string KeyOf(int number) => $"{number * 7919 % 5:0000}{number}{new string('\0', number % 3)}";
 
     private void Check(Tree tree, List<(string Key, string Value)> elements, bool savesVersion = true)
@@ -229,7 +229,9 @@ public sealed class TreeTests
         if (savesVersion) _versions.Add((tree, elements));
     }
 
-    /// <summary>All pages are equally deep, they and the nodes are not too large, and what they say of others is true.</summary>
+    /// <summary>
+    /// Asserts that all pages have the same depth, that pages and nodes respect their size limits, and that the stored counts are correct.
+    /// </summary>
     internal static void CheckNodes(Tree tree) => Assert.Equal(tree.Bytes, BytesOf(tree.Root, out _));
 
     private static long BytesOf(object? node, out int depth)
