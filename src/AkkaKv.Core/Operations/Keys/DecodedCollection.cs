@@ -18,7 +18,7 @@ internal readonly record struct DecodedCollection(string? Error, long Work = 0, 
     /// <summary>An upper bound for the hash and the lengths that <see cref="NameTreeBuilder"/> stores with each name.</summary>
     private const int NameOverheadBytes = 16;
 
-    /// <summary>True if a stream had records of idempotent producers (XADD IDMP), which the store does not keep.</summary>
+    /// <summary>True if a stream had records of idempotent producers (XADD IDMP), which are not stored.</summary>
     public bool DroppedProducers { get; private init; }
 
     /// <param name="encoding">The RDB type.</param>

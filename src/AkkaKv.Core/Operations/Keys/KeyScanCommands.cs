@@ -19,7 +19,7 @@ internal sealed class AllKeys() : Operation(
         {
             foreach (var item in items.Span)
             {
-                if ((x.View is { } capture && item.IsExpired(capture.ExpiryTime)) || !x.Matches(x[1], item.Key)) continue;
+                if ((x.View is { } view && item.IsExpired(view.ExpiryTime)) || !x.Matches(x[1], item.Key)) continue;
                 found.Add(item);
                 bytes += item.Key.Length;
             }

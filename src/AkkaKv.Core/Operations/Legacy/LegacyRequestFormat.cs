@@ -27,13 +27,13 @@ internal static class LegacyRequestFormat
         while (!payload.IsEmpty)
         {
             Invariant.Holds(RequestCodec.TryRead(ref payload, out var request));
-            var rest = request.Commands;
-            while (!rest.IsEmpty)
+            var remaining = request.Commands;
+            while (!remaining.IsEmpty)
             {
-                var length = BinaryPrimitives.ReadInt32LittleEndian(rest);
-                var body = new CommandBody(rest.Slice(sizeof(int) + 1, length - 1));
-                Translate(rest[sizeof(int)], ref body, commands);
-                rest = rest[(sizeof(int) + length)..];
+                var length = BinaryPrimitives.ReadInt32LittleEndian(remaining);
+                var body = new CommandBody(remaining.Slice(sizeof(int) + 1, length - 1));
+                Translate(remaining[sizeof(int)], ref body, commands);
+                remaining = remaining[(sizeof(int) + length)..];
             }
 
             Invariant.Holds(commands.Count == request.Count);

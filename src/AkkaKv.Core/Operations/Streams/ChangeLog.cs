@@ -73,8 +73,8 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
             foreach (var entry in entries)
             {
                 if (entry.Index > end || IsEnough(countMax)) break;
-                if (!state.Outcomes.TryFind(entry.Position, out var idle)) return RetryLater(); // The entry is being replaced.
-                Collect(entry, idle, after, last, countMax);
+                if (!state.Outcomes.TryFind(entry.Position, out var noOps)) return RetryLater(); // The entry is being replaced.
+                Collect(entry, noOps, after, last, countMax);
                 if (!IsEnough(countMax)) seen = new StreamId((ulong)entry.Index.Value, ulong.MaxValue);
                 scannedBytes += entry.EncodedLength;
                 next = entry.Index.Next;
@@ -141,7 +141,7 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
 
     private static StreamId IdOf(CommandPosition change) => new((ulong)change.Index.Value, (ulong)change.Number);
 
-    private void Collect(Entry entry, ReadOnlySpan<CommandRange> idle, StreamId after, StreamId last, long countMax)
+    private void Collect(Entry entry, ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
     {
         if (entry.Kind == EntryKind.Barrier) return;
         var payload = KeyValueState.RequestsOf(entry);
@@ -155,28 +155,28 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
             {
                 var begin = commands;
                 Invariant.Holds(_reader.TryRead(ref commands, out var command));
-                Collect(entry, payload, begin[..^commands.Length], ref number, ref idle, after, last, countMax);
+                Collect(entry, payload, begin[..^commands.Length], ref number, ref noOps, after, last, countMax);
                 if (command.Operation is not Transaction) continue;
                 var queued = Transaction.CommandsOf(command.Arguments);
                 while (!queued.IsEmpty)
                 {
                     begin = queued;
                     Invariant.Holds(_queuedReader.TryRead(ref queued, out _));
-                    Collect(entry, payload, begin[..^queued.Length], ref number, ref idle, after, last, countMax);
+                    Collect(entry, payload, begin[..^queued.Length], ref number, ref noOps, after, last, countMax);
                 }
             }
         }
     }
 
     private void Collect(
-        Entry entry, ReadOnlyMemory<byte> payload, ReadOnlySpan<byte> command, ref int number, ref ReadOnlySpan<CommandRange> idle,
+        Entry entry, ReadOnlyMemory<byte> payload, ReadOnlySpan<byte> command, ref int number, ref ReadOnlySpan<CommandRange> noOps,
         StreamId after,
         StreamId last, long countMax)
     {
         var id = new StreamId((ulong)entry.Index.Value, (ulong)number++);
-        while (!idle.IsEmpty && idle[0].End < number) idle = idle[1..];
-        var isIdle = !idle.IsEmpty && idle[0].Begin < number;
-        if (isIdle || id <= after || id > last || IsEnough(countMax)) return;
+        while (!noOps.IsEmpty && noOps[0].End < number) noOps = noOps[1..];
+        var isNoOp = !noOps.IsEmpty && noOps[0].Begin < number;
+        if (isNoOp || id <= after || id > last || IsEnough(countMax)) return;
         var offset = (int)Unsafe.ByteOffset(ref MemoryMarshal.GetReference(payload.Span), ref MemoryMarshal.GetReference(command));
         _found.Add(new ChangeRecord(id, entry.Timestamp, payload.Slice(offset, command.Length)));
         _bytes += command.Length;
@@ -197,7 +197,7 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
         reply.Array(2 * (3 + keys + (hasRequest ? 1 : 0)));
         WriteField(reply, "command"u8, NameOf(operation));
         WriteField(reply, "database"u8, command.Database);
-        WriteField(reply, "time"u8, found.Stamp);
+        WriteField(reply, "time"u8, found.Timestamp);
         for (var (i, key) = (first, 1); key <= keys; i += keySpec.Step, key++)
         {
             if (key == 1) reply.Bulk("key"u8);
@@ -237,7 +237,7 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
     private static void WriteField(ReplyWriter reply, ReadOnlySpan<byte> name, long value) =>
         WriteField(reply, name, value.ToString(CultureInfo.InvariantCulture));
 
-    private readonly record struct ChangeRecord(StreamId Id, long Stamp, ReadOnlyMemory<byte> Command);
+    private readonly record struct ChangeRecord(StreamId Id, long Timestamp, ReadOnlyMemory<byte> Command);
 }
 
 /// <summary>A command that reads the change log when its first key is <see cref="ChangeLog.Name"/>.</summary>

@@ -50,8 +50,8 @@ internal static class HyperLogLog
     public static (int Register, byte Rank) Locate(ReadOnlySpan<byte> element)
     {
         var hash = Murmur.Hash(element);
-        var rest = (hash >> IndexBits) | (1UL << (64 - IndexBits));
-        return ((int)hash & (Registers - 1), (byte)(BitOperations.TrailingZeroCount(rest) + 1));
+        var tail = (hash >> IndexBits) | (1UL << (64 - IndexBits));
+        return ((int)hash & (Registers - 1), (byte)(BitOperations.TrailingZeroCount(tail) + 1));
     }
 
     /// <summary>Reads one register of a dense value.</summary>
@@ -250,10 +250,10 @@ file static class Murmur
             hash = unchecked((hash ^ (Mix(BinaryPrimitives.ReadUInt64LittleEndian(data) * Factor) * Factor)) * Factor);
         if (!data.IsEmpty)
         {
-            Span<byte> rest = stackalloc byte[sizeof(ulong)];
-            rest.Clear();
-            data.CopyTo(rest);
-            hash = unchecked((hash ^ BinaryPrimitives.ReadUInt64LittleEndian(rest)) * Factor);
+            Span<byte> tail = stackalloc byte[sizeof(ulong)];
+            tail.Clear();
+            data.CopyTo(tail);
+            hash = unchecked((hash ^ BinaryPrimitives.ReadUInt64LittleEndian(tail)) * Factor);
         }
 
         return Mix(unchecked(Mix(hash) * Factor));
