@@ -1,4 +1,4 @@
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Tests.State;
 using static AkkaKv.Core.Tests.Operations.DumpTests;
 using static AkkaKv.Core.Tests.State.TestLog;

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 

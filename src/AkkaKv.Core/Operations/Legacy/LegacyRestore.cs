@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Legacy;

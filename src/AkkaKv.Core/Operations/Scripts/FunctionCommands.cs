@@ -1,5 +1,5 @@
 using System.Text;
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 

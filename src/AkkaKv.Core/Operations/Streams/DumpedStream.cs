@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Streams;

@@ -1,4 +1,4 @@
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Streams;

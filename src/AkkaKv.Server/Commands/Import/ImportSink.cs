@@ -1,6 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Server.Commands.Import;

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Server.Commands.Import;

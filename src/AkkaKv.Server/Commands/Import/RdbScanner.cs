@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using AkkaKv.Core;
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 

@@ -1,4 +1,4 @@
-using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;

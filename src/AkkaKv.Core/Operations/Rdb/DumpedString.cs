@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Buffers.Text;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>An RDB string: length-prefixed bytes, an integer of one, two or four bytes, or LZF-compressed data.</summary>
 internal readonly ref struct DumpedString

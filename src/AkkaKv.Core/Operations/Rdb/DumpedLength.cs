@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>
 /// The RDB length encoding: <c>00</c> and 6 bits, <c>01</c> and 14 bits, or a marker byte followed by 4 or 8 bytes. The prefix <c>11</c>

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>Builds a DUMP payload.</summary>
 internal sealed class DumpWriter

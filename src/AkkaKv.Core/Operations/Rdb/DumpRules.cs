@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>Which encodings the decoder accepts, and what decoding one collection may cost.</summary>
 /// <param name="Level">The feature level. Level 3 adds the encodings of Redis 8.6 to 8.8 and Valkey 9.</param>

@@ -3,7 +3,7 @@ using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>A collection decoded from its RDB encoding. RESTORE and import share this decoder.</summary>
 /// <param name="Error">The error reply; null if the encoding is valid and within the limits.</param>

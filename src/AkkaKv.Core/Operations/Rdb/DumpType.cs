@@ -1,6 +1,6 @@
 using AkkaKv.Core.State;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>
 /// The RDB type byte that starts a DUMP payload and identifies the data type and its encoding. Unlisted values are not supported.

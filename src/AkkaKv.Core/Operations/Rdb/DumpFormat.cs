@@ -3,7 +3,7 @@ using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>
 /// The payload of DUMP and RESTORE, compatible with Redis and Valkey: the type (u8), the value in RDB encoding, the RDB version (u16) and a

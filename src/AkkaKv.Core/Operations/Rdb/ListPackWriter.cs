@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>Builds a listpack: see <see cref="Packing.ListPack"/>.</summary>
 internal sealed class ListPackWriter

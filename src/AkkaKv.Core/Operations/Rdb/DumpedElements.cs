@@ -3,7 +3,7 @@ using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>
 /// Enumerates the elements of a collection in any supported RDB encoding. The input is untrusted: malformed bytes never throw, and the

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Buffers.Text;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>How Redis packs small elements into one string.</summary>
 public enum Packing

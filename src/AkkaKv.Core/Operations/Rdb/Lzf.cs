@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Operations.Keys;
+namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>
 /// Decompresses LZF (M. Lehmann), the compression used in RDB files. A control byte n below 32 precedes n + 1 literal bytes. Any other
