@@ -23,8 +23,8 @@ public sealed class SoftwareTooOldException : Exception
     /// <param name="needed">The feature level of the data.</param>
     /// <param name="supported">The highest level that this build supports.</param>
     public SoftwareTooOldException(int needed, int supported)
-        : this($"This version of the software is too old for the data of this cluster, which has feature level {needed}: it knows only "
-            + $"{supported}. Nothing is damaged: start the server with the version that the others have")
+        : this($"The data of this cluster has feature level {needed}, but this version supports only up to level "
+            + $"{supported}. Nothing is damaged: start this server with the same version as the other servers")
     {
     }
 }

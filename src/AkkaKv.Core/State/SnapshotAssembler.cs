@@ -15,7 +15,7 @@ namespace AkkaKv.Core.State;
 /// <param name="onItem">Receives each item, except staged ones.</param>
 internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
 {
-    private const string ElementIsTruncated = "an element is cut off";
+    private const string ElementIsTruncated = "an element is truncated";
 
     private readonly List<SessionImage> _sessions = [];
     private KeyValueState? _state;
@@ -99,13 +99,13 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
         _sessionsExpected = ReadInt32(ref payload);
         if (index < LogIndex.Zero || _itemsExpected < 0 || _lastSessionId < 0 || _sessionsExpected < 0)
             throw Damaged("the header holds a negative number");
-        if (!StoreRegistry.TryDecode(payload, out _stores)) throw Damaged("the registry of stores is malformed");
+        if (!StoreRegistry.TryDecode(payload, out _stores)) throw Damaged("the store registry is malformed");
         _state = new KeyValueState(cluster) { IsMetadataOnly = !loadsItems, Operations = SupportedOperations };
     }
 
     private void ReadLevel(ReadOnlySpan<byte> payload)
     {
-        if (_blocks != 1 || payload.Length != sizeof(int)) throw Damaged("the feature level is out of place");
+        if (_blocks != 1 || payload.Length != sizeof(int)) throw Damaged("the feature level is out of order");
         var level = ReadInt32(ref payload);
         if (level <= 1) throw Damaged("the feature level is invalid");
         State.RestoreLevel(level);
@@ -159,7 +159,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
         _resultsExpected = ReadInt64(ref payload);
         var previous = _sessions.Count == 0 ? 0 : _sessions[^1].Id;
         if (id <= previous || id > _lastSessionId || slot >= Limits.ReplicasMax || low < 0 || _resultsExpected < 0)
-            throw Damaged("a session holds an impossible number");
+            throw Damaged("a session holds an invalid number");
         _results = [];
         _sessions.Add(new SessionImage(id, new ReplicaId(slot), incarnation, low, _results));
     }
@@ -169,10 +169,10 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
         if (_sessionsRestored || _sessions.Count == 0 || payload.IsEmpty) throw Damaged("results are out of order");
         while (!payload.IsEmpty)
         {
-            if (payload.Length < SnapshotFormat.ResultHeaderBytes) throw Damaged("a result is cut off");
+            if (payload.Length < SnapshotFormat.ResultHeaderBytes) throw Damaged("a result is truncated");
             var sequence = ReadInt64(ref payload);
             var length = ReadInt32(ref payload);
-            if (length < 0 || length > payload.Length) throw Damaged("a result is cut off");
+            if (length < 0 || length > payload.Length) throw Damaged("a result is truncated");
             var previous = _results.Count == 0 ? _sessions[^1].Low - 1 : _results[^1].Sequence;
             if (sequence <= previous || _results.Count == _resultsExpected) throw Damaged("a result is out of order");
             _results.Add((sequence, payload[..length].ToArray()));
@@ -208,17 +208,17 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
 
     private void ReadItem(ref ReadOnlySpan<byte> payload)
     {
-        if (payload.Length < SnapshotFormat.ItemHeaderBytes - (Version == 1 ? 1 : 0)) throw Damaged("an item is cut off");
+        if (payload.Length < SnapshotFormat.ItemHeaderBytes - (Version == 1 ? 1 : 0)) throw Damaged("an item is truncated");
         var typeByte = Version == 1 ? (byte)0 : ReadByte(ref payload);
         var (type, hasAuxiliary) = ((ItemType)(typeByte & ~SnapshotFormat.HasAuxiliary), (typeByte & SnapshotFormat.HasAuxiliary) != 0);
         var version = new LogIndex(ReadInt64(ref payload));
         var expireAt = ReadInt64(ref payload);
         var keyLength = ReadInt32(ref payload);
         var length = ReadInt32(ref payload);
-        if (version <= LogIndex.Zero || version > _position.Index) throw Damaged("an item has an impossible version");
-        if (hasAuxiliary && payload.Length < sizeof(int)) throw Damaged("an item is cut off");
+        if (version <= LogIndex.Zero || version > _position.Index) throw Damaged("an item has an invalid version");
+        if (hasAuxiliary && payload.Length < sizeof(int)) throw Damaged("an item is truncated");
         var auxiliaryCount = hasAuxiliary ? ReadInt32(ref payload) : 0;
-        if (keyLength < 0 || keyLength > payload.Length) throw Damaged("an item is cut off");
+        if (keyLength < 0 || keyLength > payload.Length) throw Damaged("an item is truncated");
         var key = payload[..keyLength];
         payload = payload[keyLength..];
         if (type != ItemType.String)
@@ -234,7 +234,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
             return;
         }
 
-        if (hasAuxiliary || length < 0 || length > payload.Length) throw Damaged("an item is cut off");
+        if (hasAuxiliary || length < 0 || length > payload.Length) throw Damaged("an item is truncated");
         if (loadsItems && !Store.TryRestore(key, payload[..length], version, expireAt)) throw Damaged("a key occurs twice");
         Sink?.Invoke(_database, Item.Create(key, null, 0, payload[..length], null, version, expireAt));
         _items++;
@@ -276,8 +276,8 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
         var items = ReadInt64(ref payload);
         var blocks = ReadInt64(ref payload);
         if (_elements is not null) throw Damaged("elements are missing");
-        if (items != _itemsExpected || items != _items) throw Damaged("the number of items does not agree");
-        if (blocks != _blocks) throw Damaged("the number of blocks does not agree");
+        if (items != _itemsExpected || items != _items) throw Damaged("the number of items does not match");
+        if (blocks != _blocks) throw Damaged("the number of blocks does not match");
         IsComplete = true;
     }
 

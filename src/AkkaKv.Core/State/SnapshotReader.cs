@@ -74,7 +74,7 @@ public sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = nu
 
         var header = rest[..SnapshotFormat.BlockHeaderBytes];
         if (BinaryPrimitives.ReadUInt32LittleEndian(header[5..]) != SnapshotFormat.Checksum(_offset, header[..5]))
-            throw new SnapshotDamagedException(_offset, "the head of a block does not match its checksum");
+            throw new SnapshotDamagedException(_offset, "a block header does not match its checksum");
 
         var length = BinaryPrimitives.ReadInt32LittleEndian(header[1..]);
         if (length < 0) throw new SnapshotDamagedException(_offset, "a block has a negative length");
