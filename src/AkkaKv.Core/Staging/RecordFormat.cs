@@ -28,8 +28,8 @@ internal static class RecordFormat
     /// <summary>The most elements in one fragment. A record is applied as a whole, and this many take a few milliseconds.</summary>
     public const int FragmentElementsMax = 4096;
 
-    /// <summary>What a record costs beside its bytes and elements, in the units of <see cref="EntryBudget"/>.</summary>
-    public const int WorkOfRecord = 256;
+    /// <summary>The fixed cost of a record, in addition to its bytes and elements, in the units of <see cref="EntryBudget"/>.</summary>
+    public const int RecordCost = 256;
 
     public static void WriteVarint(this IBufferWriter<byte> output, long value) =>
         output.Advance(Varint.Write(output.GetSpan(Varint.BytesMax), (ulong)value));

@@ -77,7 +77,7 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     {
         var record = MemoryMarshal.AsMemory(_record.WrittenMemory).Span;
         BinaryPrimitives.WriteUInt32LittleEndian(record, (uint)(record.Length - RecordFormat.LengthBytes));
-        emit(record, RecordFormat.WorkOfRecord + record.Length + ((long)elements * Limits.ElementWriteBytes));
+        emit(record, RecordFormat.RecordCost + record.Length + ((long)elements * Limits.ElementWriteBytes));
         _record.ResetWrittenCount();
     }
 }

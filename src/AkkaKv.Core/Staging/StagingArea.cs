@@ -67,7 +67,7 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
 
     private string? Apply(ref Execution x, scoped ReadOnlySpan<byte> record)
     {
-        x.ChargeBytes(RecordFormat.WorkOfRecord + record.Length);
+        x.ChargeBytes(RecordFormat.RecordCost + record.Length);
         var kind = (RecordKind)record[0];
         var body = record[1..];
         if (kind == RecordKind.Elements != _items.Open is not null) return "a collection has too many or too few elements";

@@ -114,7 +114,7 @@ public sealed class BitTests
     [InlineData(2)]
     public void Random_bits_are_where_a_plain_row_has_them(int seed)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var rows = new Dictionary<string, char[]> { ["a"] = [], ["b"] = [], ["c"] = [] };
         for (var step = 0; step < 5_000; step++)
         {

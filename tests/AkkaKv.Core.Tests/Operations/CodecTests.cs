@@ -102,7 +102,7 @@ public sealed class CodecTests
     [InlineData(2)]
     public void Changed_bytes_are_refused_or_can_be_applied(int seed)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var commands = OneOfEach.Operations.Select(Encode).ToList();
         var log = new TestLog();
         var applied = 0;

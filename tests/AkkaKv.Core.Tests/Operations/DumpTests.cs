@@ -196,7 +196,7 @@ public sealed class DumpTests
     [InlineData(2)]
     public void Changed_bytes_are_refused_or_restored(int seed)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         string[] contents =
         [
             "01020161c005", "02020161c005", "040201610131016201c005",

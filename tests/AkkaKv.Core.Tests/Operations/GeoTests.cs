@@ -115,7 +115,7 @@ public sealed class GeoTests
     [InlineData(3)]
     public void An_area_has_whom_a_look_at_every_member_finds(int seed)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var members = new List<(string Name, Coordinates Place)>();
         for (var i = 0; i < 600; i++)
         {

@@ -126,7 +126,7 @@ public sealed class HashTests
     [InlineData(2, 3_000)]
     public void Random_commands_do_what_a_plain_dictionary_does(int seed, int fields)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var model = new SortedDictionary<string, string>(StringComparer.Ordinal);
         for (var step = 0; step < 10_000; step++)
         {

@@ -96,7 +96,7 @@ public sealed class HyperLogLogTests
     [InlineData(1)]
     public void Damaged_registers_are_refused_or_read_and_never_surprise(int seed)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         _log.Do(["PFADD", "k", .. Enumerable.Range(0, 200).Select(number => $"{number}")]);
         var good = Bytes(_log.Get("k")!);
         for (var i = 0; i < 2_000; i++)

@@ -51,7 +51,7 @@ public sealed class LcsTests
     [InlineData(2)]
     public void Random_texts_have_in_common_what_the_plain_table_says(int seed)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         for (var round = 0; round < 300; round++)
         {
             var letters = 2 + random.Below(4);

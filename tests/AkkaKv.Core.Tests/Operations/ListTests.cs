@@ -202,7 +202,7 @@ public sealed class ListTests
     [InlineData(3, 20_000)]
     public void Random_commands_do_what_a_plain_list_does(int seed, int length)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var model = new List<string>();
         for (var step = 0; step < 3_000; step++)
         {

@@ -117,7 +117,7 @@ public sealed class SetTests
     [InlineData(2, 3_000)]
     public void Random_commands_do_what_plain_sets_do(int seed, int members)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         SortedSet<string>[] model = [new(StringComparer.Ordinal), new(StringComparer.Ordinal), new(StringComparer.Ordinal)];
         for (var step = 0; step < 6_000; step++)
         {

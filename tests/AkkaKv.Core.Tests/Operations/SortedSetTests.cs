@@ -42,7 +42,7 @@ public sealed class SortedSetTests
     [InlineData("LT CH")]
     public void Many_members_in_one_command_do_what_as_many_commands_do(string options)
     {
-        var random = new Prng(7);
+        var random = new TestRandom(7);
         for (var step = 0; step < 200; step++)
         {
             var pairs = Enumerable.Range(0, 1 + random.Below(40)).Select(_ => ($"{random.Below(9)}", $"m{random.Below(500)}")).ToList();

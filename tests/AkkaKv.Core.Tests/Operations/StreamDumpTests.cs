@@ -85,7 +85,7 @@ public sealed class StreamDumpTests
     [Fact]
     public void Changed_bytes_are_refused_or_restored()
     {
-        var random = new Prng(7);
+        var random = new TestRandom(7);
         var restored = 0;
         for (var i = 0; i < 20_000; i++)
         {

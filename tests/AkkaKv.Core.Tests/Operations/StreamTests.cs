@@ -321,7 +321,7 @@ public sealed class StreamTests
     [InlineData(3, 1_000, 40)]
     public void Random_commands_do_what_plain_lists_do(int seed, int length, int consumers)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var model = new StreamModel();
         var next = 1;
         _log.Do("XGROUP", "CREATE", "s", "g", "0", "MKSTREAM");

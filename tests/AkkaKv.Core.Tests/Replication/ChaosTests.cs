@@ -22,7 +22,7 @@ public sealed class ChaosTests
     [MemberData(nameof(Seeds))]
     public void Every_increment_counts_once_through_losses_crashes_and_rival_leaders(int seed, bool countReceived)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var cluster = TestCluster.Running(3, settings => settings with { CountReceived = countReceived });
         cluster.Chaos = random;
         var replies = new List<TestReply>();
@@ -69,7 +69,7 @@ public sealed class ChaosTests
         return seen;
     }
 
-    private static void Disturb(TestCluster cluster, Prng random)
+    private static void Disturb(TestCluster cluster, TestRandom random)
     {
         var server = cluster.Servers[random.Below(3)];
         switch (random.Below(13))

@@ -16,7 +16,7 @@ public sealed class ReplicaLogTests
     [InlineData(4, int.MaxValue)]
     public void It_gives_back_what_was_appended_until_it_lets_go(ulong seed, int bytesMax)
     {
-        var random = new Prng(seed);
+        var random = new TestRandom(seed);
         var start = new LogPosition(new Epoch(1, 0, 5), new LogIndex(1_000));
         var log = new ReplicaLog(start, []);
         var model = new List<Entry>();
@@ -52,7 +52,7 @@ public sealed class ReplicaLogTests
         }
     }
 
-    private static Entry NextEntry(Prng random, LogPosition last, long stamp)
+    private static Entry NextEntry(TestRandom random, LogPosition last, long stamp)
     {
         var payload = new byte[random.Pick<int>(Lengths) + random.Below(3)];
         Array.Fill(payload, (byte)random.Below(256));
@@ -60,7 +60,7 @@ public sealed class ReplicaLogTests
         return new Entry(new LogPosition(epoch, last.Index.Next), stamp, EntryKind.Requests, payload);
     }
 
-    private static void Check(ReplicaLog log, List<Entry> model, Prng random)
+    private static void Check(ReplicaLog log, List<Entry> model, TestRandom random)
     {
         Assert.Equal(model.Count, log.Last.Index - log.Base.Index);
         if (model.Count == 0) return;

@@ -40,7 +40,7 @@ internal sealed class TestCluster
     public TimeSpan Latency { get; set; }
 
     /// <summary>When set: repeats and reorders messages.</summary>
-    public Prng? Chaos { get; set; }
+    public TestRandom? Chaos { get; set; }
 
     public static TestCluster Running(int servers = 3, Func<ReplicationSettings, ReplicationSettings>? configure = null)
     {

@@ -104,7 +104,7 @@ public sealed class ConcurrentReadTests
         log.Run(writer => Count(writer, 0));
         var readers = Enumerable.Range(0, 2).Select(_ => Task.Run(() => Read(log.State, started, stop.Token))).ToArray();
         Assert.True(started.Wait(TimeSpan.FromSeconds(30)));
-        var random = new Prng(5);
+        var random = new TestRandom(5);
         for (var i = 1; i <= Steps; i++)
         {
             var number = i;

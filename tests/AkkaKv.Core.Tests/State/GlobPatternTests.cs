@@ -57,7 +57,7 @@ public sealed class GlobPatternTests
     [InlineData(2)]
     public void Matcher_agrees_with_a_recursive_reference_implementation(int seed)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         for (var i = 0; i < 20_000; i++)
         {
             var pattern = RandomString(random, "ab*?", 8);
@@ -66,7 +66,7 @@ public sealed class GlobPatternTests
         }
     }
 
-    private static string RandomString(Prng random, string alphabet, int lengthMax) =>
+    private static string RandomString(TestRandom random, string alphabet, int lengthMax) =>
         string.Concat(Enumerable.Range(0, random.Below(lengthMax + 1)).Select(_ => alphabet[random.Below(alphabet.Length)]));
 
     private static bool Recursive(string pattern, string key)

@@ -16,7 +16,7 @@ public sealed class ModelTests
     [InlineData(4)]
     public void Random_commands_do_what_a_plain_dictionary_does(int seed)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         for (var step = 0; step < 10_000; step++)
         {
             _log.Timestamp += random.Below(4);
@@ -32,7 +32,7 @@ public sealed class ModelTests
         CheckAll();
     }
 
-    private (string[] Arguments, Func<long, string> Expect) Draw(Prng random)
+    private (string[] Arguments, Func<long, string> Expect) Draw(TestRandom random)
     {
         var (a, b) = ($"k{random.Below(30)}", $"k{random.Below(30)}");
         var value = random.OneIn(2) ? $"{random.Below(5)}" : $"v{random.Below(5)}";
@@ -59,7 +59,7 @@ public sealed class ModelTests
         }
     }
 
-    private (string[] Arguments, Func<long, string> Expect) DrawMore(Prng random, string a, string b, string value, int ttl)
+    private (string[] Arguments, Func<long, string> Expect) DrawMore(TestRandom random, string a, string b, string value, int ttl)
     {
         switch (7 + random.Below(8))
         {

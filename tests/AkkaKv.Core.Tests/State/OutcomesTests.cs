@@ -48,14 +48,14 @@ public sealed class OutcomesTests
     public void Single_entry_may_exceed_the_retention_limit()
     {
         var outcomes = new Outcomes();
-        for (var i = 0; i < 2 * Outcomes.RunsMax; i++)
+        for (var i = 0; i < 2 * Outcomes.RangesMax; i++)
         {
             outcomes.Enter();
             if (i % 2 == 0) outcomes.RecordChange();
         }
 
         outcomes.End(new LogPosition(new Epoch(1, 0, 7), new LogIndex(1)));
-        Assert.Equal(Outcomes.RunsMax, Assert.Single(outcomes.ToImage().NoOps).Runs.Length);
+        Assert.Equal(Outcomes.RangesMax, Assert.Single(outcomes.ToImage().NoOps).Ranges.Length);
     }
 
     /// <summary>A flood of no-op commands shortens the history of the change stream, but cannot exhaust memory.</summary>
@@ -63,7 +63,7 @@ public sealed class OutcomesTests
     public void Oldest_no_ops_are_discarded_beyond_the_retention_limit()
     {
         var outcomes = new Outcomes();
-        for (var i = 1; i <= Outcomes.RunsMax; i++)
+        for (var i = 1; i <= Outcomes.RangesMax; i++)
         {
             outcomes.Enter();
             outcomes.End(new LogPosition(new Epoch(1, 0, 7), new LogIndex(i)));
@@ -72,7 +72,7 @@ public sealed class OutcomesTests
         var image = outcomes.ToImage();
         Assert.True(image.First.Value > 1);
         Assert.Equal(image.First, image.NoOps[0].Index);
-        Assert.InRange(image.NoOps.Count, Outcomes.RunsMax / 8, Outcomes.RunsMax / 2);
+        Assert.InRange(image.NoOps.Count, Outcomes.RangesMax / 8, Outcomes.RangesMax / 2);
         Assert.False(outcomes.TryFind(new LogPosition(new Epoch(1, 0, 7), image.First.Previous), out _));
         Assert.False(outcomes.TryFind(new LogPosition(new Epoch(1, 0, 6), image.First), out _));
         Assert.True(outcomes.TryFind(new LogPosition(new Epoch(1, 0, 7), image.First), out _));
@@ -94,7 +94,7 @@ public sealed class OutcomesTests
     private static string Describe(KeyValueState state)
     {
         var (first, last, epochs, noOps) = state.Outcomes.ToImage();
-        var entries = noOps.Select(entry => $"{entry.Index}: {string.Join(' ', entry.Runs)}");
+        var entries = noOps.Select(entry => $"{entry.Index}: {string.Join(' ', entry.Ranges)}");
         return $"{first} {last} {string.Join(' ', epochs)} {string.Join('\n', entries)}";
     }
 

@@ -14,7 +14,7 @@ public sealed class PointInTimeViewTests
     [InlineData(3, true)]
     public async Task View_keeps_the_state_at_its_index_during_concurrent_writes(int seed, bool onOtherThreads)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var log = new TestLog();
         var open = new List<(PointInTimeView View, List<string> Items, string[] Expected)>();
         var reading = new List<Task>();
@@ -52,16 +52,16 @@ public sealed class PointInTimeViewTests
     public void Disposed_view_returns_no_more_items()
     {
         var log = new TestLog();
-        for (var i = 0; i < 100; i++) Change(log, new Prng((ulong)i));
+        for (var i = 0; i < 100; i++) Change(log, new TestRandom((ulong)i));
         var view = log.State.OpenView();
         Assert.True(view.TryNext(out _));
         view.Dispose();
         view.Dispose();
         Assert.False(view.TryNext(out _));
-        Change(log, new Prng(1));
+        Change(log, new TestRandom(1));
     }
 
-    private static void Change(TestLog log, Prng random)
+    private static void Change(TestLog log, TestRandom random)
     {
         var (key, value) = (Bytes($"k{random.Below(3_000)}"), Bytes($"{random.Next()}"));
         if (random.OneIn(4_000)) log.Run(writer => writer.FlushAll());

@@ -71,7 +71,7 @@ public sealed class PrefetcherTests
             Fill();
         });
 
-        var (prefetcher, random) = (new Prefetcher(), new Prng(1));
+        var (prefetcher, random) = (new Prefetcher(), new TestRandom(1));
         for (var round = 0; round < 50 || !writing.IsCompleted; round++)
         {
             foreach (var operation in OperationTable.All)

@@ -10,7 +10,7 @@ public sealed class ScanTests
     [InlineData(2)]
     public void Scan_returns_every_stable_key_while_the_table_grows_and_shrinks(int seed)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var log = new TestLog();
         for (var i = 0; i < 2_000; i++) Set(log, $"stays{i}");
         for (var i = 0; i < 20_000; i++) Set(log, $"goes{i}");

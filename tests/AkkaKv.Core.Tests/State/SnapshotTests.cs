@@ -106,7 +106,7 @@ public sealed class SnapshotTests
     [Fact]
     public void Corruption_with_valid_checksums_throws_only_SnapshotDamagedException()
     {
-        var random = new Prng(9);
+        var random = new TestRandom(9);
         var bytes = Write(Small().State);
         for (var i = 0; i < 4_000; i++)
         {
@@ -181,7 +181,7 @@ public sealed class SnapshotTests
         var order = (collection.Index as SortedOrder)?.Members ?? default;
         foreach (var tree in new[] { collection.Elements, collection.Index?.AuxiliaryElements ?? default, order })
         {
-            for (var place = tree.First; place.IsFound; place.MoveNext()) text.Append($" {Text(place.Key)}:{Text(place.Value)}");
+            for (var cursor = tree.First; cursor.IsFound; cursor.MoveNext()) text.Append($" {Text(cursor.Key)}:{Text(cursor.Value)}");
             text.Append(" |");
         }
 

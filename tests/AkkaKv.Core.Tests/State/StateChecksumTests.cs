@@ -62,7 +62,7 @@ public sealed class StateChecksumTests
     [InlineData(2)]
     public void No_command_depends_on_snapshots_captures_or_memory_layout(int seed)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var (plain, busy) = (TestLog.AtLevel(FeatureLevel.V3), TestLog.AtLevel(FeatureLevel.V3).State);
         var commands = OneOfEach.Operations.Select(static line => line.Split(' '))
             .Where(static arguments => !TestCommands.FindFor(arguments).IsInternal).ToArray();
@@ -92,7 +92,7 @@ public sealed class StateChecksumTests
     }
 
     /// <summary>Writes the command, and then a script whose reply shows whatever could differ between replicas.</summary>
-    private static void Write(OperationWriter writer, string[] arguments, Prng random)
+    private static void Write(OperationWriter writer, string[] arguments, TestRandom random)
     {
         writer.Add(arguments);
         if (!random.OneIn(2)) return;
@@ -101,7 +101,7 @@ public sealed class StateChecksumTests
         ScriptOnAnyKeys.Write(writer, script.Written);
     }
 
-    private static string[] NextWrite(Prng random)
+    private static string[] NextWrite(TestRandom random)
     {
         var key = random.Pick("key", "other");
         string Text() => $"{random.Below(500)}".PadLeft(random.Pick(1, 1, 40, 600), '0');

@@ -20,7 +20,7 @@ public sealed class UsageTests
     [Fact]
     public void Level_is_the_logarithm_of_the_access_count_and_decays()
     {
-        var random = new Prng(7);
+        var random = new TestRandom(7);
         var usage = Usage.New(100);
         for (var i = 0; i < 10_000; i++) usage = usage.AfterAccess(100, random.Next());
         Assert.InRange(usage.LevelAt(100), 10U, 16U);

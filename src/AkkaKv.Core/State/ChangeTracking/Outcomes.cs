@@ -7,13 +7,13 @@ namespace AkkaKv.Core.State;
 /// </summary>
 /// <remarks>
 /// Commands are numbered from 0 within their entry. The commands of a transaction are numbered individually after the transaction itself.
-/// Only no-ops are stored, as ranges. Beyond <see cref="RunsMax"/> the oldest entries are discarded and <see cref="First"/> advances. The
+/// Only no-ops are stored, as ranges. Beyond <see cref="RangesMax"/> the oldest entries are discarded and <see cref="First"/> advances. The
 /// replica's thread is the only writer; readers may be on any thread.
 /// </remarks>
 internal sealed class Outcomes
 {
     /// <summary>The limit on the retained size, where a range counts as one and an entry as two. It amounts to about 4 MiB.</summary>
-    internal const int RunsMax = 128 * 1024;
+    internal const int RangesMax = 128 * 1024;
 
     private readonly Lock _lock = new();
     private readonly List<CommandRange> _current = [];
@@ -74,10 +74,10 @@ internal sealed class Outcomes
     {
         var next = _next;
         var open = savepoint.Next - 1; // The command that was running at the savepoint is reopened.
-        while (_current is [.., var run] && run.End > open)
+        while (_current is [.., var range] && range.End > open)
         {
             _current.RemoveAt(_current.Count - 1);
-            if (run.Begin < open) _current.Add(run with { End = open });
+            if (range.Begin < open) _current.Add(range with { End = open });
         }
 
         (_next, _lastChange, _hasChanged, _isOpen) = (savepoint.Next, savepoint.LastChange, savepoint.HasChanged, true);
@@ -130,7 +130,7 @@ internal sealed class Outcomes
         {
             if (position.Index < _first || EpochOf(position.Index) != position.Epoch) return false;
             var at = _noOps.BinarySearch(new NoOpCommands(position.Index, []));
-            if (at >= 0) noOps = _noOps[at].Runs;
+            if (at >= 0) noOps = _noOps[at].Ranges;
             return true;
         }
     }
@@ -158,7 +158,7 @@ internal sealed class Outcomes
 
     private void AddNoOps(int begin, int end)
     {
-        if (_current is [.., var run] && run.End == begin) _current[^1] = run with { End = end };
+        if (_current is [.., var range] && range.End == begin) _current[^1] = range with { End = end };
         else _current.Add(new CommandRange(begin, end));
     }
 
@@ -166,11 +166,11 @@ internal sealed class Outcomes
     {
         _noOps.Add(entry);
         _retainedSize += entry.Size;
-        if (_retainedSize <= RunsMax || _noOps.Count == 1) return;
+        if (_retainedSize <= RangesMax || _noOps.Count == 1) return;
 
         // Discard a quarter at a time, to amortize the cost of shifting the list.
         var count = 0;
-        for (; _retainedSize > RunsMax * 3 / 4 && count < _noOps.Count - 1; count++) _retainedSize -= _noOps[count].Size;
+        for (; _retainedSize > RangesMax * 3 / 4 && count < _noOps.Count - 1; count++) _retainedSize -= _noOps[count].Size;
         _first = _noOps[count - 1].Index.Next;
         _noOps.RemoveRange(0, count);
         var epochs = _epochs.FindLastIndex(position => position.Index <= _first);
@@ -198,9 +198,9 @@ internal readonly record struct CommandPosition(LogIndex Index, int Number);
 internal readonly record struct CommandRange(int Begin, int End);
 
 /// <summary>The commands of an entry that changed nothing.</summary>
-internal readonly record struct NoOpCommands(LogIndex Index, CommandRange[] Runs) : IComparable<NoOpCommands>
+internal readonly record struct NoOpCommands(LogIndex Index, CommandRange[] Ranges) : IComparable<NoOpCommands>
 {
-    public int Size => 2 + Runs.Length;
+    public int Size => 2 + Ranges.Length;
 
     public int CompareTo(NoOpCommands other) => Index.Value.CompareTo(other.Index.Value);
 }

@@ -13,7 +13,7 @@ internal sealed record OutcomesImage(
 {
     private const int HeaderBytes = 8 + 8 + 4 + 4;
     private const int EpochBytes = 8 + 8 + 1 + 8;
-    private const int RunBytes = 4 + 4;
+    private const int RangeBytes = 4 + 4;
 
     public void WriteTo(IBufferWriter<byte> output)
     {
@@ -33,18 +33,18 @@ internal sealed record OutcomesImage(
             output.Advance(EpochBytes);
         }
 
-        foreach (var (index, runs) in NoOps)
+        foreach (var (index, ranges) in NoOps)
         {
             var buffer = output.GetSpan(8 + 4);
             BinaryPrimitives.WriteInt64LittleEndian(buffer, index.Value);
-            BinaryPrimitives.WriteInt32LittleEndian(buffer[8..], runs.Length);
+            BinaryPrimitives.WriteInt32LittleEndian(buffer[8..], ranges.Length);
             output.Advance(8 + 4);
-            foreach (var (begin, end) in runs)
+            foreach (var (begin, end) in ranges)
             {
-                buffer = output.GetSpan(RunBytes);
+                buffer = output.GetSpan(RangeBytes);
                 BinaryPrimitives.WriteInt32LittleEndian(buffer, begin);
                 BinaryPrimitives.WriteInt32LittleEndian(buffer[4..], end);
-                output.Advance(RunBytes);
+                output.Advance(RangeBytes);
             }
         }
     }
@@ -73,14 +73,14 @@ internal sealed record OutcomesImage(
         while (bytes.Length >= 8 + 4)
         {
             var index = new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes));
-            var runs = BinaryPrimitives.ReadInt32LittleEndian(bytes[8..]);
+            var ranges = BinaryPrimitives.ReadInt32LittleEndian(bytes[8..]);
             bytes = bytes[(8 + 4)..];
-            if (runs <= 0 || runs > bytes.Length / RunBytes || (noOps.Count > 0 && index <= noOps[^1].Index)) return false;
-            noOps.Add(new NoOpCommands(index, new CommandRange[runs]));
-            for (var i = 0; i < runs; i++, bytes = bytes[RunBytes..])
+            if (ranges <= 0 || ranges > bytes.Length / RangeBytes || (noOps.Count > 0 && index <= noOps[^1].Index)) return false;
+            noOps.Add(new NoOpCommands(index, new CommandRange[ranges]));
+            for (var i = 0; i < ranges; i++, bytes = bytes[RangeBytes..])
             {
                 var end = BinaryPrimitives.ReadInt32LittleEndian(bytes[4..]);
-                noOps[^1].Runs[i] = new CommandRange(BinaryPrimitives.ReadInt32LittleEndian(bytes), end);
+                noOps[^1].Ranges[i] = new CommandRange(BinaryPrimitives.ReadInt32LittleEndian(bytes), end);
             }
         }
 

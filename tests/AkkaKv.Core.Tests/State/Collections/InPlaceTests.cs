@@ -10,7 +10,7 @@ public sealed class InPlaceTests
     private static readonly byte[] Key = TestLog.Bytes("k");
 
     private readonly TestLog _log = new();
-    private readonly Prng _random = new(1);
+    private readonly TestRandom _random = new(1);
 
     /// <summary>For each type, a collection with a single page and one with two levels of inner nodes.</summary>
     public static TheoryData<ItemType, int> Collections => new()
@@ -225,7 +225,7 @@ public sealed class InPlaceTests
     [InlineData(4, 1_000, 400, 300)]
     public void In_place_writes_match_path_copying(int seed, int keys, int valueBytesMax, int stepsPerGeneration)
     {
-        var (random, writer) = (new Prng((ulong)seed), new TreeWriter());
+        var (random, writer) = (new TestRandom((ulong)seed), new TreeWriter());
         var (own, copied) = (default(Tree), default(Tree));
         writer.Acquire();
         var versions = new List<(Tree Own, Tree Copied)>();

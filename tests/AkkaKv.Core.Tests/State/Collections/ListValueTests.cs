@@ -36,7 +36,7 @@ public sealed class ListValueTests
     [InlineData(6, 1_000, 200)]
     public void List_matches_a_reference_list(int seed, int length, int bytesMax)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var model = new List<byte[]>();
         var list = default(ListValue);
         for (var step = 0; step < 1_000; step++)

@@ -15,7 +15,7 @@ public sealed class PageLayoutTests
 
     public PageLayoutTests()
     {
-        var (log, random) = (new TestLog(), new Prng(1));
+        var (log, random) = (new TestLog(), new TestRandom(1));
         for (var i = 0; i < 3_000; i++)
         {
             var element = $"{i}".PadRight(random.Below(i % 100 == 0 ? 5_000 : 90));
@@ -50,7 +50,7 @@ public sealed class PageLayoutTests
     [Fact]
     public void Small_collections_of_mixed_element_sizes_match_a_reference()
     {
-        var (log, random) = (new TestLog(), new Prng(1));
+        var (log, random) = (new TestLog(), new TestRandom(1));
         for (var round = 0; round < 400; round++)
         {
             var (hash, list) = (new Dictionary<string, string>(), new List<string> { "first" });
@@ -86,7 +86,7 @@ public sealed class PageLayoutTests
     public void Elements_of_all_lengths_are_read_as_they_were_written()
     {
         var log = new TestLog();
-        string[] elements = [.. Enumerable.Range(0, 900).Select(static i => $"{i}".PadLeft(3, '0') + Letters(i * 37 % 300))];
+        string[] elements = [.. Enumerable.Range(0, 900).Select(static i => $"{i}".PadLeft(3, '0') + Alphabet(i * 37 % 300))];
         elements = ["", "a", "bc", .. elements];
         for (var i = 0; i < elements.Length; i++)
         {
@@ -101,7 +101,7 @@ public sealed class PageLayoutTests
             Assert.Equal(expected, Read(log.State, $"ZRANGE zset {start} {start + 49}", int.MaxValue));
         }
 
-        static string Letters(int count) => new([.. Enumerable.Range(0, count).Select(static i => (char)('a' + (i % 23)))]);
+        static string Alphabet(int count) => new([.. Enumerable.Range(0, count).Select(static i => (char)('a' + (i % 23)))]);
     }
 
     /// <summary>

@@ -10,7 +10,7 @@ public sealed class PagePoolTests
     [InlineData(5_000)]
     public void Page_is_never_rented_twice(int lengths)
     {
-        var (pool, random) = (new PagePool(), new Prng(1));
+        var (pool, random) = (new PagePool(), new TestRandom(1));
         var (inUse, seen, reused) = (new List<byte[]>(), new HashSet<byte[]>(), 0);
         for (var i = 0; i < 20_000; i++)
         {

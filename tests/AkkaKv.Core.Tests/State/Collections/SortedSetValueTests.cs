@@ -11,7 +11,7 @@ public sealed class SortedSetValueTests
     [InlineData(3, 3_000, 1_000_000)]
     public void Sorted_set_matches_a_reference_model(int seed, int members, int scores)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var (set, model) = (default(SortedSetValue), new SortedSetModel());
         for (var step = 0; step < 12_000; step++)
         {
@@ -40,7 +40,7 @@ public sealed class SortedSetValueTests
     {
         const int Members = 400;
 
-        var random = new Prng(1);
+        var random = new TestRandom(1);
         var (set, model) = (default(SortedSetValue), new SortedSetModel());
         for (var step = 0; step < 20_000; step++)
         {
@@ -65,7 +65,7 @@ public sealed class SortedSetValueTests
     }
 
     /// <summary>Checks slicing and removing a random rank range, and sometimes continues with the remainder.</summary>
-    private static (SortedSetValue Set, SortedSetModel SortedSetModel) Cut(Prng random, SortedSetValue set, SortedSetModel model)
+    private static (SortedSetValue Set, SortedSetModel SortedSetModel) Cut(TestRandom random, SortedSetValue set, SortedSetModel model)
     {
         var members = model.Order.ToList();
         var start = random.Below(members.Count + 1);

@@ -16,7 +16,7 @@ public sealed class TreeTests
     [InlineData(6, 10, 20_000)]
     public void Tree_ordered_by_key_matches_a_reference_list(int seed, int keys, int valueBytesMax)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var model = new SortedList<string, string>(StringComparer.Ordinal);
         var tree = default(Tree);
         for (var step = 0; step < 30_000; step++)
@@ -61,7 +61,7 @@ public sealed class TreeTests
     [InlineData(3, 100_000)]
     public void Tree_ordered_by_position_matches_a_reference_list(int seed, int length)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var model = new List<(string Key, string Value)>();
         var tree = default(Tree);
         for (var step = 0; step < 30_000; step++)
@@ -104,7 +104,7 @@ public sealed class TreeTests
     [InlineData(6, 20, 20_000)]
     public void Batch_edit_matches_a_reference_list(int seed, int keys, int valueBytesMax)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var model = new SortedList<string, string>(StringComparer.Ordinal);
         var tree = default(Tree);
         for (var step = 0; step < 200; step++)
@@ -164,7 +164,7 @@ public sealed class TreeTests
     [InlineData(4, 1_000, 2_000)]
     public void Any_range_of_elements_can_be_removed(int seed, int count, int valueBytesMax)
     {
-        var random = new Prng((ulong)seed);
+        var random = new TestRandom((ulong)seed);
         var model = new SortedList<string, string>(StringComparer.Ordinal);
         var tree = default(Tree);
         for (var step = 0; step < 40; step++)

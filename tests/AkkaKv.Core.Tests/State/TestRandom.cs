@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Tests.State;
 
 /// <summary>SplitMix64: the same numbers from the same seed, in every version of .NET.</summary>
-internal sealed class Prng(ulong seed)
+internal sealed class TestRandom(ulong seed)
 {
     private ulong _state = seed;
 
