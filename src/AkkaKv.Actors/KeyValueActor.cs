@@ -67,7 +67,7 @@ public sealed class KeyValueActor : ReplicationShell
         catch (SocketException taken)
         {
             var place = Options.Streams[SelfId.Slot];
-            Fail(new IOException($"The port for streams, {place.Host}:{place.Port}, cannot be used: {taken.Message}", taken));
+            Fail(new IOException($"The stream port {place.Host}:{place.Port} cannot be used: {taken.Message}", taken));
             return;
         }
 
@@ -148,13 +148,13 @@ public sealed class KeyValueActor : ReplicationShell
                 _writer!.Checkpoint(taken.Position);
                 return true;
             case SnapshotMissed missed:
-                Log.Warning("No snapshot was written: {0}", missed.Reason);
+                Log.Warning("Could not write a snapshot: {0}", missed.Reason);
                 _schedule.OnMissed();
                 return true;
             case SnapshotRefused refused:
                 // The sender retries the transfer, so log each transfer only once.
                 if (_refused != refused.Transfer)
-                    NoticeLog.WriteRefusal(Log, Options.Servers, refused.Transfer.Peer, refused.Reason);
+                    NoticeLog.WriteRefusal(Log, Options.ServerIds, refused.Transfer.Peer, refused.Reason);
                 _refused = refused.Transfer;
                 replica.OnSnapshotFailed(refused.Transfer);
                 return true;
@@ -210,10 +210,10 @@ public sealed class KeyValueActor : ReplicationShell
 
         var (store, read) = (recovered.Store, recovered.Replica);
         if (store.DiscardedInto is { } folder)
-            Log.Warning("Damaged data was set aside into {0}; this server will be filled by the others", folder);
+            Log.Warning("Moved damaged data to {0}; this server will be refilled from the other servers", folder);
         Log.Info(
-            "Recovered {0}: {1} keys at {2}, {3} entries after it, in {4:F0} ms",
-            read.StoreId, read.State.Count, read.Snapshot, read.Entries.Count, recovered.Took.TotalMilliseconds);
+            "Recovered {0} keys from the snapshot at entry {1}, and {2} later log entries, in {3:F0} ms",
+            read.State.Count, read.Snapshot.Index, read.Entries.Count, recovered.Took.TotalMilliseconds);
         _store = store;
         _writer = recovered.BeginWriting(new WriterMail(Self));
         _schedule.OnRecovered(store.SnapshotLength, read.Entries);
@@ -244,7 +244,7 @@ public sealed class KeyValueActor : ReplicationShell
             Send(ready.Send);
             foreach (var effect in ready.Effects)
                 Start(effect);
-            NoticeLog.Write(Log, Options.Servers, ready.Notices);
+            NoticeLog.Write(Log, Options.ServerIds, ready.Notices);
             _schedule.Count(ready.Persist, replica.State.WorkDone);
             ready.Clear();
         }
@@ -320,7 +320,7 @@ public sealed class KeyValueActor : ReplicationShell
                     failure: failure => new Failed(failure)));
                 break;
             default:
-                throw new InvalidOperationException($"{effect} cannot be carried out.");
+                throw new InvalidOperationException($"Unknown effect {effect}.");
         }
     }
 

@@ -15,6 +15,9 @@ public sealed record ReplicaOptions
     /// <summary>The Akka.NET addresses of all servers, in slot order.</summary>
     public required ImmutableArray<Address> Servers { get; init; }
 
+    /// <summary>The configured ids of all servers, in slot order, for log lines.</summary>
+    public required ImmutableArray<int> ServerIds { get; init; }
+
     /// <summary>The stream endpoints of all servers, in slot order.</summary>
     public required ImmutableArray<DnsEndPoint> Streams { get; init; }
 

@@ -84,7 +84,7 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
 
         if (Thread.CurrentThread != _thread && !_thread.Join(_endLimit))
         {
-            Log.Warning("A timer has been at work for more than {0}; the others are forgotten", _endLimit);
+            Log.Warning("A timer action is still running after {0}; the remaining timers are discarded", _endLimit);
             return;
         }
 
@@ -195,7 +195,7 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
         }
         catch (Exception failure)
         {
-            Log.Error(failure, "What a timer was to do has failed");
+            Log.Error(failure, "A timer action failed");
             return false;
         }
     }

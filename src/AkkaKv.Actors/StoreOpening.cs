@@ -34,7 +34,7 @@ public sealed class StoreOpening : IAsyncDisposable
     /// </summary>
     /// <exception cref="InvalidOperationException">Another replica has taken the store.</exception>
     internal Task<Recovered> Take() =>
-        Interlocked.Exchange(ref _recovered, null) ?? throw new InvalidOperationException("A store is for one replica.");
+        Interlocked.Exchange(ref _recovered, null) ?? throw new InvalidOperationException("Another replica has already taken this store.");
 
     /// <summary>Waits for recovery to end and closes the store, which must no longer be in use.</summary>
     public async ValueTask DisposeAsync()

@@ -20,8 +20,8 @@ internal sealed class ClusterPortGuard(KeyValueStoreOptions options)
         "Give the servers certificates (akkakv.tls), or set insecure-cluster = on if only the servers can reach these ports";
 
     private string Problem =>
-        $"whoever reaches {options.Self.FormatAddress(options.Self.ClusterPort)} or {options.Self.FormatAddress(options.Self.StreamPort)} "
-        + "can read and change all data";
+        $"anyone who can reach {options.Self.FormatAddress(options.Self.ClusterPort)} "
+        + $"or {options.Self.FormatAddress(options.Self.StreamPort)} can read and change all data";
 
     private bool IsConfigured => options.InsecureCluster || options.AreServersSecure;
 

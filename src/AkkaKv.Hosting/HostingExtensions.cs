@@ -74,7 +74,7 @@ public static class HostingExtensions
     private static KeyValueStore StoreOf(IServiceProvider provider) =>
         provider.GetRequiredService<ActorSystem>().Settings.Setup.Get<StoreSetup>() is { HasValue: true } setup
             ? setup.Value.Store
-            : throw new InvalidOperationException("The actor system has no key-value store: WithKeyValueStore is missing.");
+            : throw new InvalidOperationException("The actor system has no key-value store. Call WithKeyValueStore in AddAkka.");
 
     /// <summary>The key of the leader singleton in the actor registry.</summary>
     private sealed class Leader;

@@ -204,7 +204,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     {
         Failure ??= reason;
         _onFatal?.Invoke(reason);
-        system.Log.Error(reason, "This server of the key-value store cannot go on, and its actor system ends");
+        system.Log.Error(reason, "Fatal error in the key-value store; terminating the actor system");
         _ = system.Terminate();
     }
 

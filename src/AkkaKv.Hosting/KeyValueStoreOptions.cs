@@ -141,7 +141,7 @@ public sealed record KeyValueStoreOptions
     public ServerEndpoint Server(int id) =>
         Servers.FirstOrDefault(server => server.Id == id)
         ?? throw new ConfigurationProblemException(
-            $"--server {id}: akkakv.servers has no such id, only {string.Join(", ", Servers.Select(server => server.Id))}");
+            $"--server {id}: unknown server id; akkakv.servers lists {string.Join(", ", Servers.Select(server => server.Id))}");
 
     /// <summary>Returns a copy of these options for one server.</summary>
     /// <param name="id">The server's id.</param>

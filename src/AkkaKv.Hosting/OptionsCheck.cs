@@ -22,7 +22,7 @@ internal static class OptionsCheck
     {
         CheckServers(options);
         if (options.DataDirectory.Length == 0)
-            throw ConfigurationProblemException.ForKey($"{Section}.data-directory", "this must not be empty");
+            throw ConfigurationProblemException.ForKey($"{Section}.data-directory", "must not be empty");
         Duration(options.Lease, TimeSpan.FromMilliseconds(60), TimeSpan.FromMinutes(1), "lease");
         Duration(options.HeartbeatInterval, TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10), "heartbeat-interval");
         Duration(options.RequestTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "request-timeout");
@@ -49,7 +49,7 @@ internal static class OptionsCheck
     public static void InRange(long value, long min, long max, string key)
     {
         if (value < min || value > max)
-            throw ConfigurationProblemException.ForKey(key, $"{value} is not between {min} and {max}");
+            throw ConfigurationProblemException.ForKey(key, $"must be between {min} and {max}, but is {value}");
     }
 
     private static void CheckServers(KeyValueStoreOptions options)
@@ -57,7 +57,7 @@ internal static class OptionsCheck
         const string key = $"{Section}.servers";
         var servers = options.Servers;
         if (!ServerCounts.Contains(servers.Length))
-            throw ConfigurationProblemException.ForKey(key, $"there must be 1, 3, 5 or 7 servers, not {servers.Length}");
+            throw ConfigurationProblemException.ForKey(key, $"must list 1, 3, 5 or 7 servers, not {servers.Length}");
 
         var taken = new HashSet<(string, int)>();
         for (var i = 0; i < servers.Length; i++)
@@ -66,7 +66,7 @@ internal static class OptionsCheck
             if (i > 0 && server.Id == servers[i - 1].Id)
                 throw ConfigurationProblemException.ForKey(key, $"two servers have the id {server.Id}");
             if (server.Ports.Cast<int?>().FirstOrDefault(port => !taken.Add((server.Host, port!.Value))) is { } shared)
-                throw ConfigurationProblemException.ForKey(key, $"{server.Host}:{shared} is used twice");
+                throw ConfigurationProblemException.ForKey(key, $"{server.Host}:{shared} is used twice; choose another port");
         }
     }
 
@@ -75,18 +75,18 @@ internal static class OptionsCheck
         if (options.Lease < options.HeartbeatInterval * 6)
         {
             throw ConfigurationProblemException.ForKey(
-                $"{Section}.lease", $"{options.Lease.TotalMilliseconds} ms is less than six times heartbeat-interval");
+                $"{Section}.lease", $"must be at least 6 times heartbeat-interval, but is {options.Lease.TotalMilliseconds} ms");
         }
 
         if (options.LogSegmentSize % SegmentUnit != 0)
-            throw ConfigurationProblemException.ForKey($"{Section}.log-segment-size", $"this must be a multiple of {SegmentUnit} bytes");
+            throw ConfigurationProblemException.ForKey($"{Section}.log-segment-size", $"must be a multiple of {SegmentUnit} bytes");
 
         if (options.LogSegmentSize < options.MaxValueSize + SegmentOverhead)
         {
             throw ConfigurationProblemException.ForKey(
                 $"{Section}.log-segment-size",
-                $"{options.LogSegmentSize} bytes are too few for a value of max-value-size; at least "
-                + $"{options.MaxValueSize + SegmentOverhead} are needed");
+                $"must be at least {options.MaxValueSize + SegmentOverhead} bytes (max-value-size plus 4 MiB), "
+                + $"but is {options.LogSegmentSize}");
         }
     }
 
@@ -95,7 +95,8 @@ internal static class OptionsCheck
         if (value < min || value > max)
         {
             throw ConfigurationProblemException.ForKey(
-                $"{Section}.{key}", $"{value.TotalMilliseconds} ms is not between {min.TotalMilliseconds} and {max.TotalMilliseconds} ms");
+                $"{Section}.{key}",
+                $"must be between {min.TotalMilliseconds} and {max.TotalMilliseconds} ms, but is {value.TotalMilliseconds} ms");
         }
     }
 }

@@ -22,6 +22,7 @@ internal static class ServerActors
         {
             Replication = options.Replication with { Times = store.WriteTimes },
             Servers = EngineConfig.AddressesOf(options, system.Name),
+            ServerIds = [.. options.Servers.Select(server => server.Id)],
             Streams = [.. options.Servers.Select(server => new DnsEndPoint(server.Host, server.StreamPort))],
             Certificate = store.PeerCertificate,
             Store = store.OpenFor(system),
@@ -39,7 +40,7 @@ internal static class ServerActors
         if (store.PortGuard.Warning is { } warning)
             LogOf(system).Warning("{0}", warning);
         store.Certificate?.OnReloadFailed =
-            problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones stay in force: {0}", problem);
+            problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones remain in use: {0}", problem);
         var keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
         var gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), view, keyValue), "gateway");
         registry.Register<KeyValueActor>(keyValue);
@@ -112,7 +113,7 @@ internal static class ServerActors
     /// <summary>Hands over leadership. The singleton runs on the oldest member, and this server rejoins as the youngest.</summary>
     private static void LeaveAndReturn(ActorSystem system)
     {
-        LogOf(system).Warning("This server's store is blank, its disk is full or its data has diverged; it lets another one lead");
+        LogOf(system).Warning("Handing over leadership: this server's store is uninitialized, its disk is full or its data has diverged");
         _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
     }
 

@@ -61,11 +61,11 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
         {
             return Dns.GetHostAddresses(host) is [var first, ..]
                 ? new IPEndPoint(first, port)
-                : throw ConfigurationProblemException.ForKey("akkakv.servers", $"the host {host} has no address");
+                : throw ConfigurationProblemException.ForKey("akkakv.servers", $"host '{host}' has no IP address");
         }
         catch (SocketException e)
         {
-            throw new ConfigurationProblemException($"akkakv.servers: the host {host} is not known: {e.Message}", e);
+            throw new ConfigurationProblemException($"akkakv.servers: cannot resolve host '{host}': {e.Message}", e);
         }
     }
 
@@ -82,9 +82,9 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     {
         OptionsCheck.InRange(Id, 1, byte.MaxValue, $"{key}.id");
         if (Host.Length == 0)
-            throw ConfigurationProblemException.ForKey($"{key}.host", "this must not be empty");
+            throw ConfigurationProblemException.ForKey($"{key}.host", "must not be empty");
         if (HttpHost.Length == 0)
-            throw ConfigurationProblemException.ForKey($"{key}.http-host", "this must not be empty");
+            throw ConfigurationProblemException.ForKey($"{key}.http-host", "must not be empty");
         OptionsCheck.InRange(ClusterPort, 1, PortMax, $"{key}.cluster-port");
         OptionsCheck.InRange(StreamPort, 1, PortMax, $"{key}.stream-port");
         OptionsCheck.InRange(ClientPort, 1, PortMax, $"{key}.client-port");

@@ -38,11 +38,11 @@ public sealed record TlsOptions
         if (CertificateFile.Length == 0)
         {
             return this == new TlsOptions() ? null
-                : throw ConfigurationProblemException.ForKey($"{Section}.certificate-file", "without one, nothing else of TLS can be set");
+                : throw ConfigurationProblemException.ForKey($"{Section}.certificate-file", "required when any other tls setting is used");
         }
 
         if (KeyFile.Length == 0)
-            throw ConfigurationProblemException.ForKey($"{Section}.key-file", "the certificate needs its private key");
+            throw ConfigurationProblemException.ForKey($"{Section}.key-file", "required when tls.certificate-file is set");
         if (ClientCertificates && (!Clients || CaFile.Length == 0))
             throw ConfigurationProblemException.ForKey($"{Section}.client-certificates", "requires tls.clients = on and tls.ca-file");
         try

@@ -20,6 +20,6 @@ public sealed record TracesOptions
         OptionsCheck.InRange(OneIn, 1, int.MaxValue, $"{Section}.one-in");
         var isAddress = Uri.TryCreate(Endpoint, UriKind.Absolute, out var address) && address.Scheme is "http" or "https";
         if (Endpoint.Length > 0 && !isAddress)
-            throw ConfigurationProblemException.ForKey($"{Section}.endpoint", $"'{Endpoint}' is no address like http://collector:4318");
+            throw ConfigurationProblemException.ForKey($"{Section}.endpoint", $"invalid URL '{Endpoint}' (example: http://collector:4318)");
     }
 }

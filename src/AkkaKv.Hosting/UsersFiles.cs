@@ -12,7 +12,7 @@ internal static class UsersFiles
         if (options.UsersFile.Length == 0)
             return options.Requirepass.Length == 0 ? UserList.Open : UserList.WithPassword(options.Requirepass);
         if (options.Requirepass.Length > 0)
-            throw ConfigurationProblemException.ForKey("akkakv.requirepass", "with a users-file, the password stands there");
+            throw ConfigurationProblemException.ForKey("akkakv.requirepass", "cannot be combined with users-file; set the password there");
         try
         {
             return UserList.Read(File.ReadAllText(options.UsersFile, Encoding.Latin1), out var users) is { } problem

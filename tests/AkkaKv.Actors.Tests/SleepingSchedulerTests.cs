@@ -120,7 +120,7 @@ public sealed class SleepingSchedulerTests : IDisposable
         }
     }
 
-    private string Next() => _done.TryTake(out var next, Patience) ? next : throw new TimeoutException("Nothing was done in time.");
+    private string Next() => _done.TryTake(out var next, Patience) ? next : throw new TimeoutException("No timer fired in time.");
 
     private sealed class Listener(string guardian, BlockingCollection<string> heard) : MinimalActorRef
     {

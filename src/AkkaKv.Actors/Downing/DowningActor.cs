@@ -146,7 +146,7 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         if (probed.IsGone)
         {
             _gone.Add(probed.Address);
-            TryDown(probed.Address, "its process is gone");
+            TryDown(probed.Address, "its process has exited");
         }
         else if (_unreachable.Contains(probed.Address))
         {
@@ -179,7 +179,7 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
     private void TryDownTheGone()
     {
         foreach (var address in _gone)
-            TryDown(address, "its process is gone");
+            TryDown(address, "its process has exited");
     }
 
     private void TryDown(Address address, string why)
@@ -193,11 +193,11 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         if (!_settings.MayDown(notSeen))
         {
             if (_spared.Add(address))
-                _log.Log(level, $"{address} is not taken out although {why}: no majority of the configured servers is seen");
+                _log.Log(level, $"{_settings.Describe(address)} stays in the cluster although {why}: no majority is reachable");
             return;
         }
 
-        _log.Log(level, $"{address} is taken out of the cluster: {why}");
+        _log.Log(level, $"{_settings.Describe(address)} is removed from the cluster: {why}");
         _cluster.Down(address);
 
         // A downed member is removed only once it is also unreachable. The failure detector would need more than a second for that;

@@ -11,6 +11,17 @@ public sealed record DowningSettings(ImmutableArray<Address> Servers, TimeSpan D
     /// <summary>The size of a majority of the configured servers.</summary>
     public int Majority => (Servers.Length / 2) + 1;
 
+    /// <summary>The configured ids in the order of <see cref="Servers"/>, for log lines; empty if they are unknown.</summary>
+    public ImmutableArray<int> ServerIds { get; init; } = [];
+
+    /// <summary>Returns a member's name for the start of a log line, such as "Server 2 (10.0.0.2:4051)".</summary>
+    public string Describe(Address member)
+    {
+        var slot = Servers.IndexOf(member);
+        var name = slot >= 0 && slot < ServerIds.Length ? $"Server {ServerIds[slot]}" : "A member";
+        return $"{name} ({member.Host}:{member.Port})";
+    }
+
     /// <summary>
     /// Returns whether a server that sees all configured servers except the given ones may down others. A minority must not, because the
     /// other side of the partition may still be serving.

@@ -24,7 +24,10 @@ public sealed class MajorityDowningProvider : IDowningProvider
         DownRemovalMargin = config.GetTimeSpan("akka.cluster.down-removal-margin");
         _settings = new DowningSettings(
             [.. config.GetStringList("akkakv.servers").Select(server => Address.Parse(server).WithSystem(system.Name))],
-            config.HasPath("akkakv.down-after") ? config.GetTimeSpan("akkakv.down-after") : TimeSpan.FromSeconds(2));
+            config.HasPath("akkakv.down-after") ? config.GetTimeSpan("akkakv.down-after") : TimeSpan.FromSeconds(2))
+        {
+            ServerIds = config.HasPath("akkakv.server-ids") ? [.. config.GetIntList("akkakv.server-ids")] : [],
+        };
     }
 
     /// <inheritdoc/>

@@ -179,7 +179,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         if (!_gathering.IsMissedForLong(by, _clock.Now))
             return;
 
-        _log.Warning("The other servers are a cluster without this one; it leaves its own and joins them");
+        _log.Warning("The other servers have formed a cluster without this server; rejoining it");
         GoAndReturn();
     }
 

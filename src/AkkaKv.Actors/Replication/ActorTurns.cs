@@ -73,7 +73,7 @@ internal sealed class ActorTurns(EventLoop loop, ILoggingAdapter log) : LoopMemb
     /// <inheritdoc/>
     public override void OnFailure(Exception failure)
     {
-        log.Error(failure, "A turn of replication failed");
+        log.Error(failure, "A mailbox run on the replication thread failed");
         _isExpected = false;
         Expect();
     }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
@@ -13,40 +12,38 @@ namespace AkkaKv.Actors;
 /// </summary>
 internal static class NoticeLog
 {
-    public static void Write(ILoggingAdapter log, ImmutableArray<Address> servers, List<Notice> notices)
+    public static void Write(ILoggingAdapter log, ImmutableArray<int> serverIds, List<Notice> notices)
     {
         foreach (var notice in notices)
-            Write(log, servers, notice);
+            Write(log, serverIds, notice);
     }
 
-    public static void WriteRefusal(ILoggingAdapter log, ImmutableArray<Address> servers, ReplicaId peer, string reason) =>
-        log.Warning("The snapshot that {0} sends could not be taken: {1}", NameOf(servers, peer), reason);
+    public static void WriteRefusal(ILoggingAdapter log, ImmutableArray<int> serverIds, ReplicaId peer, string reason) =>
+        log.Warning("The snapshot from server {0} could not be installed: {1}", serverIds[peer.Slot], reason);
 
     public static void WriteRoom(ILoggingAdapter log, DiskSpace before, DiskSpace now)
     {
         var (wasShort, isShort) = (before <= DiskSpace.Short, now <= DiskSpace.Short);
         if (isShort && !wasShort)
-            log.Warning("The disk has too little room: nothing that needs more is written to it. Reads and deletions go on");
+            log.Warning("The disk is full and accepts no more data until space is freed. Reads and deletions still work");
         else if (wasShort && !isShort)
-            log.Warning("The disk has room again");
+            log.Warning("The disk has free space again");
     }
 
-    private static void Write(ILoggingAdapter log, ImmutableArray<Address> servers, Notice notice)
+    private static void Write(ILoggingAdapter log, ImmutableArray<int> serverIds, Notice notice)
     {
-        string Name(ReplicaId replica) => NameOf(servers, replica);
-
         switch (notice)
         {
             case Notice.ConfigurationRefused n when n.TheirConfiguration == n.OurConfiguration:
                 log.Error(
-                    "{0} belongs to another cluster and is ignored: its data is of {1}, here it is of {2}",
-                    Name(n.Other), n.TheirCluster, n.OurCluster);
+                    "Server {0} is ignored because its data belongs to cluster {1}, not to cluster {2}. Check its data directory",
+                    serverIds[n.Other.Slot], n.TheirCluster, n.OurCluster);
                 break;
             case Notice.ConfigurationRefused n:
                 log.Error(
-                    "{0} has another configuration and is ignored: cluster {1}, configuration {2:x16}; "
-                    + "here cluster {3}, configuration {4:x16}",
-                    Name(n.Other), n.TheirCluster, n.TheirConfiguration, n.OurCluster, n.OurConfiguration);
+                    "Server {0} is ignored because its configuration differs. Use the same servers, lease and count-received "
+                    + "settings on all servers",
+                    serverIds[n.Other.Slot]);
                 break;
             case Notice.StateDiverged { Mismatch: var mismatch }:
                 log.Error(
@@ -58,68 +55,71 @@ internal static class NoticeLog
                 log.Warning("This server's data was repaired and matches the majority's. It serves clients again");
                 break;
             case Notice.PeerDiverged n:
-                log.Warning("The data of {0} differs from the majority's. It serves no clients until it is repaired", Name(n.Replica));
+                log.Warning(
+                    "The data of server {0} differs from the majority's. It serves no clients until it is repaired",
+                    serverIds[n.Replica.Slot]);
                 break;
             case Notice.ChecksumsDisputed:
                 log.Error("The servers' data differs and no majority agrees. Nothing is repaired. Start any server that is down");
                 break;
             case Notice.ClusterBootstrapped n:
-                log.Info("A new cluster comes to life: {0}. All servers were empty.", n.Cluster);
+                log.Info("Bootstrapped a new cluster because all servers were empty (cluster id {0})", n.Cluster);
                 break;
-            case Notice.OwnStoreUninitialized n:
-                log.Warning("This server cannot lead: its store {0} is blank and the cluster is not new", n.Store);
+            case Notice.OwnStoreUninitialized:
+                log.Warning("This server cannot lead because its store is uninitialized and the cluster already has data");
                 break;
             case Notice.StoreRejected n:
-                log.Warning("{0} answers from store {1}, the cluster knows {2}: it is not counted", Name(n.Replica), n.Store, n.Known);
+                log.Warning(
+                    "Server {0} does not count towards the majority: its data directory holds store {1}, but the cluster expects {2}",
+                    serverIds[n.Replica.Slot], n.Store, n.Known);
                 break;
             case Notice.LeaderLostQuorum n:
-                log.Warning("The leader of {0} has lost touch with a majority or with its own replica and stops leading", n.Epoch);
+                log.Warning("Stepping down as leader (epoch {0}): lost contact with the majority or the local replica", n.Epoch.Round);
                 break;
             case Notice.BadRequests n:
-                log.Warning("{0} sent {1} bytes that no server of this version would send; they were ignored", Name(n.From), n.Length);
+                log.Warning("Server {0} sent {1} bytes of malformed requests, which were ignored", serverIds[n.From.Slot], n.Length);
                 break;
             case Notice.HolderSuspended n:
-                log.Warning("{0} keeps writes waiting and gets no read lease for {1} s", Name(n.Replica), n.ReadmitAfter.TotalSeconds);
+                log.Warning(
+                    "Server {0} is delaying writes and loses its read lease for {1} s",
+                    serverIds[n.Replica.Slot], n.ReadmitAfter.TotalSeconds);
                 break;
             case Notice.ClockSkewed n:
                 log.Warning(
-                    "The clock of this machine is {0} {1} the cluster's time, which those of most servers decide. No key expires by "
-                    + "it, but set it right",
-                    LengthOf(n.Ahead.Duration()), n.Ahead > TimeSpan.Zero ? "ahead of" : "behind");
+                    "This machine's clock is {0} {1} the cluster time. Key expiry follows the majority's clocks and is not "
+                    + "affected, but correct this clock",
+                    FormatDuration(n.Ahead.Duration()), n.Ahead > TimeSpan.Zero ? "ahead of" : "behind");
                 break;
             default:
-                log.Info("{0}", Describe(servers, notice));
+                log.Info("{0}", Describe(serverIds, notice));
                 break;
         }
     }
 
-    private static string Describe(ImmutableArray<Address> servers, Notice notice) => notice switch
+    private static string Describe(ImmutableArray<int> serverIds, Notice notice) => notice switch
     {
-        Notice.StoreSeeded n => $"The blank store was filled up to {n.Position} and votes again",
-        Notice.EpochPromised n => $"Follows {n.Epoch}",
+        Notice.StoreSeeded n => $"This server's store is filled up to entry {n.Position.Index} and can vote again",
+        Notice.EpochPromised n => $"Server {serverIds[n.Epoch.Leader.Slot]} is the leader (epoch {n.Epoch.Round})",
         Notice.LogTruncated n => $"Dropped uncommitted entries {n.From} to {n.Last}",
-        Notice.SnapshotInstalled n => $"A snapshot at {n.Position} from another server replaced the state",
-        Notice.TakeoverStarted n => $"Asks all replicas to promise {n.Epoch}",
-        Notice.Leading n => $"Leads {n.Epoch} from {n.Adopted}",
-        Notice.BarrierCommitted n => $"Everything before {n.Epoch} is committed, at {n.Barrier}",
-        Notice.Deposed n => $"{n.Epoch} ended, {n.By} is later",
-        Notice.RejoinStarted n => $"A new epoch begins so that the blank store of {NameOf(servers, n.Replica)} can be filled",
-        Notice.HolderReadmitted n => $"{NameOf(servers, n.Replica)} may have a read lease again",
-        Notice.SnapshotOrdered n => $"{NameOf(servers, n.Replica)} needs a snapshot; {NameOf(servers, n.Source)} sends it",
-        Notice.LevelRaised n => $"All servers know feature level {n.Level}: it holds from now on",
+        Notice.SnapshotInstalled n => $"Installed another server's snapshot at entry {n.Position.Index}",
+        Notice.TakeoverStarted n => $"Requesting promises from all replicas to become the leader (epoch {n.Epoch.Round})",
+        Notice.Leading n => $"This server now leads (epoch {n.Epoch.Round}), continuing the log after entry {n.Adopted.Index}",
+        Notice.BarrierCommitted n => $"Committed entry {n.Barrier}, the first of epoch {n.Epoch.Round}, and all earlier entries",
+        Notice.Deposed n => $"No longer the leader: epoch {n.By.Round} has superseded epoch {n.Epoch.Round}",
+        Notice.RejoinStarted n => $"Starting a new epoch to fill the uninitialized store of server {serverIds[n.Replica.Slot]}",
+        Notice.HolderReadmitted n => $"Server {serverIds[n.Replica.Slot]} may hold a read lease again",
+        Notice.SnapshotOrdered n => $"Server {serverIds[n.Replica.Slot]} needs a snapshot; server {serverIds[n.Source.Slot]} sends it",
+        Notice.LevelRaised n => $"Feature level {n.Level} is now active: all servers support it",
         Notice.ChecksumsAgree => "A majority of the servers agrees on the data again",
-        Notice.ClockRecovered => "The clock of this machine is right again",
+        Notice.ClockRecovered => "This machine's clock agrees with the cluster time again",
         _ => notice.ToString(),
     };
 
-    private static string LengthOf(TimeSpan time)
+    private static string FormatDuration(TimeSpan time)
     {
         var (value, unit) = time.TotalHours >= 2 ? (time.TotalHours, "hours")
             : time.TotalMinutes >= 2 ? (time.TotalMinutes, "minutes")
             : (time.TotalSeconds, "seconds");
         return string.Create(CultureInfo.InvariantCulture, $"{value:F1} {unit}");
     }
-
-    private static string NameOf(ImmutableArray<Address> servers, ReplicaId replica) =>
-        $"{servers[replica.Slot].Host}:{servers[replica.Slot].Port}";
 }

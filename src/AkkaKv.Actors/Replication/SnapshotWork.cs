@@ -91,7 +91,7 @@ internal sealed class SnapshotWork(DurableStore store)
     public (KeyValueState State, long Length) Install(SnapshotTransfer transfer, LogPosition position)
     {
         if (!_incoming.TryRemove(transfer, out var file))
-            throw new InvalidOperationException("The snapshot is not there.");
+            throw new InvalidOperationException("The snapshot transfer to install is not open.");
         using (file)
             file.Complete();
         using var reader = store.Snapshots.Open(position);

@@ -28,7 +28,7 @@ internal sealed class Inbox
 
         var frame = StreamFormat.ReadHeader(input);
         if (frame.Length > StreamFormat.PieceBytesMax || frame.To is not (Part.Replica or Part.Leader or Part.Gateway))
-            throw new SerializationException("This is no frame.");
+            throw new SerializationException("Invalid frame header.");
         if (input.Length < StreamFormat.HeaderBytes + frame.Length)
             return false;
 
@@ -64,11 +64,11 @@ internal sealed class Inbox
         public byte[]? Gather(StreamFormat.Frame frame, ReadOnlySpan<byte> piece)
         {
             if (frame.Before != _bytes > 0)
-                throw new SerializationException("A piece of a message is missing.");
+                throw new SerializationException("A chunk of a message is missing.");
             if (_bytes + piece.Length > StreamFormat.MessageBytesMax)
-                throw new SerializationException("A message is too long.");
+                throw new SerializationException("A message exceeds the maximum size.");
             if (frame.Follows && piece.Length < StreamFormat.PieceBytesMin)
-                throw new SerializationException("A piece of a message is too short.");
+                throw new SerializationException("A chunk of a message is too short.");
 
             while (!piece.IsEmpty)
             {

@@ -86,7 +86,7 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     public override void OnFailure(Exception failure)
     {
         if (failure is SerializationException && Peer is { } peer)
-            _streams.Complain(peer, $"sent what cannot be read ({failure.Message})");
+            _streams.Complain(peer, $"sent a malformed message ({failure.Message})");
         else
             _streams.Log.Error(failure, "A stream from another server failed");
         Dispose();

@@ -92,7 +92,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         if (now < _quietUntil[server.Slot])
             return;
         _quietUntil[server.Slot] = now + ComplaintMilliseconds;
-        Log.Warning("{0}:{1} {2}; it is not heard", _places[server.Slot].Host, _places[server.Slot].Port, complaint);
+        Log.Warning("{0}:{1} {2}; closing its stream", _places[server.Slot].Host, _places[server.Slot].Port, complaint);
     }
 
     /// <summary>Logs a connection that failed TLS authentication. Rate-limited.</summary>
@@ -102,7 +102,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         if (now < _quietOfStrangersUntil)
             return;
         _quietOfStrangersUntil = now + ComplaintMilliseconds;
-        Log.Warning("Somebody who came to the stream port is no server of this cluster, and is not heard: {0}", problem);
+        Log.Warning("Rejected a connection to the stream port that did not authenticate as a server of this cluster: {0}", problem);
     }
 
     public void Deliver(ReplicaId from, Part to, byte[] message) => _deliver(from, to, message);
@@ -114,7 +114,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         var slot = greeting.From.Slot;
         if (connection is TlsConnection secure && slot < _peers.Length && !PeerCertificate.IsOf(secure.PeerCertificate, _places[slot].Host))
         {
-            Complain(greeting.From, "greets with a certificate for another host");
+            Complain(greeting.From, "presented a certificate for another host");
             return false;
         }
 
@@ -127,7 +127,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
             return false;
         if (greeting.Version != StreamFormat.Version)
         {
-            Complain(greeting.From, $"speaks version {greeting.Version} between servers, and this server version {StreamFormat.Version}");
+            Complain(greeting.From, $"uses stream version {greeting.Version}, but this server uses {StreamFormat.Version}");
             return false;
         }
 

@@ -150,7 +150,7 @@ internal sealed class OutgoingStream(
         if (EventLoop.Clock < _until)
             return;
         if (_phase == Phase.Greeting)
-            Complain("says nothing: it is frozen, or no server of AkkaKv");
+            Complain("does not respond (it is frozen, or not an AkkaKv server)");
         else if (_phase == Phase.Connecting)
             Retry();
     }
@@ -221,16 +221,16 @@ internal sealed class OutgoingStream(
         var received = _connection!.Receive(bytes);
         if (received <= 0)
         {
-            GiveUp(_connection is TlsConnection ? "it hangs up" : null);
+            GiveUp(_connection is TlsConnection ? "it closed the connection" : null);
             return;
         }
 
         if (StreamFormat.ReadGreeting(bytes[..received]) is not { Version: > 0 } greeting)
-            Complain("is no server of AkkaKv");
+            Complain("is not an AkkaKv server");
         else if (greeting.Version != StreamFormat.Version)
-            Complain($"speaks version {greeting.Version} between servers, and this server version {StreamFormat.Version}");
+            Complain($"uses stream version {greeting.Version}, but this server uses {StreamFormat.Version}");
         else if (greeting.From != peer || greeting.To != self)
-            Complain("is another server than akkakv.servers says here");
+            Complain("is not the server that akkakv.servers lists for this address");
         else
             Open();
     }
@@ -304,7 +304,7 @@ internal sealed class OutgoingStream(
     private void Complain(string complaint)
     {
         if (_complaint != complaint)
-            log.Warning("What listens at {0}:{1} {2}; it gets no mail", place.Host, place.Port, complaint);
+            log.Warning("The process at {0}:{1} {2}; messages to it are dropped", place.Host, place.Port, complaint);
         _complaint = complaint;
         Retry();
     }

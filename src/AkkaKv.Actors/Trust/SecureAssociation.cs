@@ -38,7 +38,7 @@ internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Add
     public override bool Write(ByteString payload) => _waiting.Writer.TryWrite(payload);
 
     /// <inheritdoc/>
-    [Obsolete("The engine calls it.")]
+    [Obsolete("Overrides an obsolete member that Akka.Remote still calls.")]
     public override void Disassociate() => _ = EndAsync();
 
     /// <summary>Sends the queued messages, within a time limit, and closes the connection.</summary>

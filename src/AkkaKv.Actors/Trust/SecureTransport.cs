@@ -132,7 +132,7 @@ public sealed class SecureTransport : Transport
             using var limit = new CancellationTokenSource(GreetingLimit);
             await stream.AuthenticateAsServerAsync(_certificate.AcceptOptions(), limit.Token).ConfigureAwait(false);
             if (!_certificate.IsOfServer(stream.RemoteCertificate))
-                throw new AuthenticationException("its certificate is for none of the servers");
+                throw new AuthenticationException("its certificate does not match any configured host");
             bool isWelcome;
             lock (_lock)
                 isWelcome = _strangers.Remove(socket);
@@ -187,7 +187,7 @@ public sealed class SecureTransport : Transport
         }
 
         var problem = failure.GetBaseException().Message;
-        _log.Warning("Somebody who came to the cluster port is no server of this cluster, and is not heard: {0}", problem);
+        _log.Warning("Rejected a connection to the cluster port that did not authenticate as a server of this cluster: {0}", problem);
     }
 
     private static bool IsOfConnection(Exception failure) =>

@@ -37,7 +37,7 @@ public abstract class GuardedSerializer : SerializerWithStringManifest
     public override object FromBinary(byte[] bytes, string manifest)
     {
         if (_depth == DepthMax)
-            throw new SerializationException("There are more messages in this message than any server sends.");
+            throw new SerializationException("The message is nested too deeply.");
 
         _depth++;
         try

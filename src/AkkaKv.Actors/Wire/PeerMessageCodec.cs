@@ -65,7 +65,7 @@ public static class PeerMessageCodec
         Message.MemoryMeasured => MessageKind.MemoryMeasured,
         Message.DeclineLease => MessageKind.DeclineLease,
         Message.RequestSnapshot => MessageKind.RequestSnapshot,
-        _ => throw new UnreachableException($"{message.GetType()} has no number."),
+        _ => throw new UnreachableException($"{message.GetType()} has no wire code."),
     };
 
     public static WireBytes Encode(PeerMessage peer)
@@ -103,7 +103,7 @@ public static class PeerMessageCodec
         var kind = (MessageKind)reader.Byte();
         var part = (Part)reader.Byte();
         if (part is not (Part.Replica or Part.Leader))
-            throw new SerializationException($"There is no part {(byte)part} of a server.");
+            throw new SerializationException($"Unknown sender part {(byte)part}.");
 
         var epoch = reader.Epoch();
         var message = ReadTakeover(ref reader, epoch, kind)
@@ -210,7 +210,7 @@ public static class PeerMessageCodec
         Message.Forward m => writer.Block(m.Requests).Bool(m.SkipDeduplication),
         Message.ReadIndex m => writer.Int64(m.Id),
         Message.RequestCommit or Message.DeclineLease => writer,
-        _ => throw new UnreachableException($"{message.GetType()} has no binary form."),
+        _ => throw new UnreachableException($"{message.GetType()} has no encoding."),
     };
 
     private static Message? ReadReplication(ref WireReader reader, Epoch epoch, MessageKind kind) => kind switch
@@ -313,11 +313,11 @@ public static class PeerMessageCodec
     {
         StoreMode.Blank => StoreMode.Blank,
         StoreMode.Voter => StoreMode.Voter,
-        var other => throw new SerializationException($"There is no store mode {(byte)other}."),
+        var other => throw new SerializationException($"Unknown store mode {(byte)other}."),
     };
 
     private static StoreRegistry ReadStores(ref WireReader reader) =>
         StoreRegistry.TryDecode(reader.Block().Span, out var stores)
             ? stores
-            : throw new SerializationException("A registry of stores is damaged.");
+            : throw new SerializationException("The store registry is malformed.");
 }

@@ -35,7 +35,7 @@ public sealed class RefusingSerializer : SerializerWithStringManifest
 
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest) =>
-        throw new SerializationException("No server sends this, and nothing is made of it.");
+        throw new SerializationException("This serializer is disabled between AkkaKv servers.");
 
-    private static SerializationException Refusal(object message) => new($"{message.GetType()} has no place between servers.");
+    private static SerializationException Refusal(object message) => new($"{message.GetType()} may not be sent between servers.");
 }

@@ -23,7 +23,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
     {
         0 => false,
         1 => true,
-        var other => throw new SerializationException($"{other} is no truth value."),
+        var other => throw new SerializationException($"Invalid boolean {other}."),
     };
 
     public int Int32() => BinaryPrimitives.ReadInt32LittleEndian(Take(sizeof(int)).Span);
@@ -39,7 +39,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
     public LogIndex Index()
     {
         var value = Int64();
-        return value >= 0 ? new LogIndex(value) : throw new SerializationException($"{value} is no log index.");
+        return value >= 0 ? new LogIndex(value) : throw new SerializationException($"Invalid log index {value}.");
     }
 
     public LogPosition Position() => new(Epoch(), Index());
@@ -47,13 +47,13 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
     public ReplicaId Replica()
     {
         var slot = Byte();
-        return slot < Limits.ReplicasMax ? new ReplicaId(slot) : throw new SerializationException($"There is no slot {slot}.");
+        return slot < Limits.ReplicasMax ? new ReplicaId(slot) : throw new SerializationException($"Invalid slot {slot}.");
     }
 
     public ReadOnlyMemory<byte> Block()
     {
         var length = Int32();
-        return length >= 0 ? Take(length) : throw new SerializationException($"{length} is no length.");
+        return length >= 0 ? Take(length) : throw new SerializationException($"Invalid length {length}.");
     }
 
     public ImmutableArray<Entry> Entries()
@@ -63,7 +63,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
         for (var i = 0; i < count; i++)
         {
             if (EntryCodec.TryRead(_rest, Limits.EntryBytesMax, out var entry, out var consumed) != OperationStatus.Done)
-                throw new SerializationException("An entry is cut or damaged.");
+                throw new SerializationException("An entry is truncated or malformed.");
             entries.Add(entry!);
             _rest = _rest[consumed..];
         }
@@ -83,7 +83,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
     private ReadOnlyMemory<byte> Take(int count)
     {
         if (_rest.Length < count)
-            throw new SerializationException($"{count} bytes were to follow, {_rest.Length} did.");
+            throw new SerializationException($"Expected {count} more bytes, but only {_rest.Length} remain.");
         var taken = _rest[..count];
         _rest = _rest[count..];
         return taken;

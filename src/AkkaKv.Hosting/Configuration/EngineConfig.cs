@@ -40,6 +40,7 @@ internal static class EngineConfig
             akka.cluster.min-nr-of-members = 1
             akkakv {
               servers = [{{servers}}]
+              server-ids = [{{string.Join(", ", options.Servers.Select(server => server.Id))}}]
               down-after = {{options.DownAfter.TotalMilliseconds}}ms
             }
             """));

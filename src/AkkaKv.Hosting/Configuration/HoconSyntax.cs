@@ -44,7 +44,7 @@ internal static class HoconSyntax
                 case '"':
                     var end = EndOfString(text, i);
                     if (end < 0)
-                        throw new FormatException($"line {line}: the text that begins here with a quote has no end");
+                        throw new FormatException($"line {line}: unterminated string");
                     line += text.AsSpan(i, end - i).Count('\n');
                     i = end - 1;
                     break;
@@ -53,21 +53,21 @@ internal static class HoconSyntax
                     break;
                 case '}' or ']':
                     if (!open.TryPop(out var begin))
-                        throw new FormatException($"line {line}: this '{c}' closes nothing");
+                        throw new FormatException($"line {line}: unmatched '{c}'");
                     if (begin.Bracket != (c == '}' ? '{' : '['))
-                        throw new FormatException($"line {line}: '{c}' cannot close the '{begin.Bracket}' of line {begin.Line}");
+                        throw new FormatException($"line {line}: '{c}' does not match the '{begin.Bracket}' on line {begin.Line}");
                     break;
                 case '=' or ':' when open.TryPeek(out var inside) && inside.Bracket == '[':
-                    throw new FormatException($"line {line}: '{c}' cannot stand in a list, only in braces");
+                    throw new FormatException($"line {line}: unexpected '{c}' in a list; put the setting in braces");
                 default:
                     if (OnlyInQuotes.Contains(c))
-                        throw new FormatException($"line {line}: '{c}' can only stand in quotes");
+                        throw new FormatException($"line {line}: '{c}' is allowed only in a quoted string");
                     break;
             }
         }
 
         if (open.TryPop(out var last))
-            throw new FormatException($"line {last.Line}: this '{last.Bracket}' is never closed");
+            throw new FormatException($"line {last.Line}: unclosed '{last.Bracket}'");
     }
 
     private static int EndOfLine(string text, int from) => text.IndexOf('\n', from) is >= 0 and var end ? end : text.Length;

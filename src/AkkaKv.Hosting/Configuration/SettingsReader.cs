@@ -103,14 +103,14 @@ public static class SettingsReader
         foreach (var (key, _) in user.AsEnumerable())
         {
             if (key is not (Section or "akka"))
-                throw ConfigurationProblemException.ForKey(key, "there is no such section; akkakv and akka are known");
+                throw ConfigurationProblemException.ForKey(key, "unknown section (expected akkakv or akka)");
         }
 
         var section = user.GetValue(Section);
         if (section is null)
             return;
         if (!section.IsObject())
-            throw ConfigurationProblemException.ForKey(Section, "this must be a section in braces");
+            throw ConfigurationProblemException.ForKey(Section, "must be a section in braces");
 
         RefuseUnknownKeys(section.GetObject(), defaults.GetValue(Section).GetObject(), Section);
     }
@@ -122,11 +122,11 @@ public static class SettingsReader
             if (RenamedSettings.IsFormerPath($"{parent}.{key}"))
                 continue;
             if (!defaults.Items.TryGetValue(key, out var known))
-                throw ConfigurationProblemException.ForKey($"{parent}.{key}", "there is no such setting");
+                throw ConfigurationProblemException.ForKey($"{parent}.{key}", "unknown setting");
             if (!known.IsObject())
                 continue;
             if (!value.IsObject())
-                throw ConfigurationProblemException.ForKey($"{parent}.{key}", "this must be a section in braces");
+                throw ConfigurationProblemException.ForKey($"{parent}.{key}", "must be a section in braces");
             RefuseUnknownKeys(value.GetObject(), known.GetObject(), $"{parent}.{key}");
         }
     }
@@ -136,7 +136,7 @@ public static class SettingsReader
         const string key = $"{Section}.servers";
         var value = section.GetValue("servers");
         if (value is null || !value.Values.Exists(part => part.IsArray()))
-            throw ConfigurationProblemException.ForKey(key, "this must be a list of servers");
+            throw ConfigurationProblemException.ForKey(key, "must be a list of servers");
 
         return [.. value.GetArray().Select((item, i) => ReadServer(item, $"{key}[{i}]").Check($"{key}[{i}]"))];
     }
@@ -144,12 +144,12 @@ public static class SettingsReader
     private static ServerEndpoint ReadServer(HoconValue item, string key)
     {
         if (!item.IsObject())
-            throw ConfigurationProblemException.ForKey(key, "this must be { id, host, cluster-port, client-port, http-port }");
+            throw ConfigurationProblemException.ForKey(key, "must be { id, host, cluster-port, client-port, http-port }");
 
         foreach (var name in item.GetObject().Items.Keys)
         {
             if (!ServerKeys.Contains(name))
-                throw ConfigurationProblemException.ForKey($"{key}.{name}", "a server has no such setting");
+                throw ConfigurationProblemException.ForKey($"{key}.{name}", "unknown server setting");
         }
 
         var server = item.ToConfig();
@@ -180,7 +180,7 @@ public static class SettingsReader
     {
         "lease" => ReadMode.Lease,
         "read-index" => ReadMode.ReadIndex,
-        var other => throw ConfigurationProblemException.ForKey($"{Section}.reads", $"'{other}' is neither lease nor read-index"),
+        var other => throw ConfigurationProblemException.ForKey($"{Section}.reads", $"invalid value '{other}' (use lease or read-index)"),
     };
 
     private static EvictionPolicy ReadPolicy(Config section)
@@ -190,45 +190,45 @@ public static class SettingsReader
         return policy >= 0
             ? (EvictionPolicy)policy
             : throw ConfigurationProblemException.ForKey(
-                $"{Section}.max-memory-policy", $"'{name}' is none of {string.Join(", ", EvictionPolicies.Names)}");
+                $"{Section}.max-memory-policy", $"invalid policy '{name}' (use one of {string.Join(", ", EvictionPolicies.Names)})");
     }
 
     private static NotifiedEvents ReadNotifiedEvents(Config section) =>
         NotifiedEvents.Read(TextOrNone(section, "notify-keyspace-events"))
         ?? throw ConfigurationProblemException.ForKey(
-            $"{Section}.notify-keyspace-events", "letters that Redis knows are A, K, E, g, $, l, s, h, z, t, x, e, m, n, d, o and c");
+            $"{Section}.notify-keyspace-events", "invalid flag; use A, K, E, g, $, l, s, h, z, t, x, e, m, n, d, o or c");
 
     private static bool Switch(Config config, string key, string parent = Section) =>
-        Value(config, key, parent, "neither on nor off", static value => value.GetBoolean());
+        Value(config, key, parent, "boolean", "on", static value => value.GetBoolean());
 
     private static string TextOrNone(Config config, string key, string parent = Section) =>
-        Value(config, key, parent, "no text", static value => value.GetString());
+        Value(config, key, parent, "string", "\"text\"", static value => value.GetString());
 
     private static string Text(Config config, string key, string parent = Section) =>
         TextOrNone(config, key, parent) is { Length: > 0 } text
             ? text
-            : throw ConfigurationProblemException.ForKey($"{parent}.{key}", "this must not be empty");
+            : throw ConfigurationProblemException.ForKey($"{parent}.{key}", "must not be empty");
 
     private static int Number(Config config, string key, string parent = Section)
     {
-        var number = Value(config, key, parent, "no whole number", value => value.GetLong());
+        var number = Value(config, key, parent, "integer", "10", value => value.GetLong());
         OptionsCheck.InRange(number, int.MinValue, int.MaxValue, $"{parent}.{key}");
         return (int)number;
     }
 
     private static long Size(Config config, string key, long max = long.MaxValue)
     {
-        var size = Value(config, key, Section, "no size, such as 64KiB", value => value.GetByteSize() ?? 0);
+        var size = Value(config, key, Section, "size", "64KiB", value => value.GetByteSize() ?? 0);
         OptionsCheck.InRange(size, 0, max, $"{Section}.{key}");
         return size;
     }
 
     private static TimeSpan Duration(Config config, string key) =>
-        Value(config, key, Section, "no duration, such as 400ms", value => value.GetTimeSpan(allowInfinite: false));
+        Value(config, key, Section, "duration", "400ms", value => value.GetTimeSpan(allowInfinite: false));
 
-    private static T Value<T>(Config config, string key, string parent, string isNot, Func<HoconValue, T> read)
+    private static T Value<T>(Config config, string key, string parent, string type, string example, Func<HoconValue, T> read)
     {
-        var value = config.GetValue(key) ?? throw ConfigurationProblemException.ForKey($"{parent}.{key}", "this is missing");
+        var value = config.GetValue(key) ?? throw ConfigurationProblemException.ForKey($"{parent}.{key}", "required setting is missing");
         try
         {
             return read(value);
@@ -236,7 +236,8 @@ public static class SettingsReader
         catch (Exception e)
         {
             // Akka.NET throws many different exception types here, none with a useful message.
-            throw new ConfigurationProblemException($"{parent}.{key}: {value.GetString() ?? "this"} is {isNot}", e);
+            var quoted = value.GetString() is { } text ? $" '{text}'" : "";
+            throw new ConfigurationProblemException($"{parent}.{key}: invalid {type}{quoted} (example: {example})", e);
         }
     }
 }

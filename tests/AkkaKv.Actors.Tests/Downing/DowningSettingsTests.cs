@@ -29,5 +29,14 @@ public sealed class DowningSettingsTests
         Assert.True(settings.MayDown(new HashSet<Address> { Server(3), Server(8), Server(9) }));
     }
 
+    [Fact]
+    public void Member_is_described_by_its_configured_id()
+    {
+        var settings = new DowningSettings([Server(1), Server(2)], TimeSpan.FromSeconds(2)) { ServerIds = [10, 20] };
+
+        Assert.Equal("Server 20 (127.0.0.1:4052)", settings.Describe(Server(2)));
+        Assert.Equal("A member (127.0.0.1:4059)", settings.Describe(Server(9)));
+    }
+
     private static Address Server(int number) => new("akka.tcp", "AkkaKv", "127.0.0.1", 4050 + number);
 }

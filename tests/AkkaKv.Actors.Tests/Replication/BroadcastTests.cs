@@ -24,11 +24,11 @@ public sealed class BroadcastTests
                 SayAll(servers, 0);
                 return heard.All(bytes => bytes.Distinct().Count() == 2);
             },
-            "all hear somebody");
+            "each gateway receives from both others");
         for (byte number = 1; number < 80; number++)
             SayAll(servers, number);
 
-        await Servers.Eventually(() => heard.All(bytes => bytes.Count(octet => octet % 80 == 79) == 2), "the last one is heard");
+        await Servers.Eventually(() => heard.All(bytes => bytes.Count(octet => octet % 80 == 79) == 2), "the last broadcast arrives");
         for (var slot = 0; slot < 3; slot++)
         {
             var numbers = heard[slot].Where(octet => octet % 80 > 0).ToLookup(octet => octet / 80, octet => octet % 80);

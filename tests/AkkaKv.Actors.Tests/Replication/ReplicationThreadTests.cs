@@ -32,7 +32,7 @@ public sealed class ReplicationThreadTests
                     reference.Tell(Mail.Small(options.Replication.Self, life), ActorRefs.NoSender);
                     return heard.TryTake(out first);
                 },
-                "the other server hears it");
+                "the other server receives the message");
 
             Assert.Equal((life, "replication"), first);
             await Task.WhenAll(here.Terminate(), there.Terminate()).WaitAsync(Servers.Patience);

@@ -71,7 +71,7 @@ internal sealed class Servers : IAsyncDisposable
         var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
         while (!condition())
         {
-            Assert.True(Environment.TickCount64 < deadline, $"It did not come about in time that {what}.");
+            Assert.True(Environment.TickCount64 < deadline, $"Timed out waiting until {what}.");
             await Task.Delay(20);
         }
     }
@@ -187,13 +187,14 @@ internal sealed class Servers : IAsyncDisposable
                 RequestTimeout = TimeSpan.FromSeconds(30),
             },
             Servers = servers._addresses,
+            ServerIds = [.. Enumerable.Range(1, servers._addresses.Length)],
             Streams = servers._streams,
             Store = Open(owner, wrap),
             SnapshotAfter = 64 * 1024,
             Clock = new BootClock(),
             View = View,
             OnFatal = failure => Fatal = failure,
-            OnLeaderMisplaced = () => Fatal = new InvalidOperationException("The leader is misplaced."),
+            OnLeaderMisplaced = () => Fatal = new InvalidOperationException("The leader unexpectedly asked to step down."),
         };
 
         private StoreOpening Open(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap)

@@ -16,7 +16,7 @@ public sealed class StateRepairTests
         var leader = await servers.LeaderAsync();
         var victim = servers.All.First(server => server.Id != leader.Id);
         await leader.PutAsync("counter", "10");
-        await Servers.Eventually(() => victim.View.State is { Checksum: not null, Count: 1 }, "checksums are kept");
+        await Servers.Eventually(() => victim.View.State is { Checksum: not null, Count: 1 }, "checksums are enabled");
         var corrupted = victim.View.State;
 
         Unsafe.AsRef(in corrupted.Find("counter"u8)!.Value[0]) = (byte)'7';

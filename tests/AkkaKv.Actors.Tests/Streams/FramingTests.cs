@@ -128,10 +128,10 @@ public sealed class FramingTests
     }
 
     [Theory]
-    [InlineData("a piece that follows nothing", 100, false, true)]
+    [InlineData("a continuation without a first chunk", 100, false, true)]
     [InlineData("a frame that is too long", StreamFormat.PieceBytesMax + 1, false, false)]
-    [InlineData("nothing", 0, false, false)]
-    [InlineData("a crumb", 1, true, false)]
+    [InlineData("an empty message", 0, false, false)]
+    [InlineData("a chunk that is too short", 1, true, false)]
     public void A_frame_that_no_server_sends_is_refused(string what, int length, bool follows, bool before)
     {
         var frame = Frame(length, follows, before);

@@ -13,7 +13,7 @@ public sealed class IncomingStreamsTests
     [InlineData("GET / HTTP/1.1\r\n\r\n", 0)]
     [InlineData("AkkaKv\u0001\u0002\u0000", 0)]
     [InlineData("AkkaKv\u0002\u0002\u0001", 1)]
-    [InlineData("AkkaKv\u0001\u0002\u0001 and something that is no mail", 1)]
+    [InlineData("AkkaKv\u0001\u0002\u0001 and bytes that are not a frame", 1)]
     public async Task Strangers_are_sent_away_and_servers_are_heard_all_the_while(string says, int linesOfLog)
     {
         var places = StreamServer.Places(3);

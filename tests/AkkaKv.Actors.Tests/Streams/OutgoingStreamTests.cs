@@ -62,15 +62,15 @@ public sealed class OutgoingStreamTests
         gate.Set();
 
         speaker.Reach(listener);
-        Assert.Contains("says nothing: it is frozen", Assert.Single(speaker.Log.Lines), StringComparison.Ordinal);
+        Assert.Contains("does not respond (it is frozen", Assert.Single(speaker.Log.Lines), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n", "is no server of AkkaKv")]
-    [InlineData("", "says nothing: it is frozen, or no server of AkkaKv")]
-    [InlineData("AkkaKv\u0002\u0001\u0000", "speaks version 2 between servers, and this server version 1")]
-    [InlineData("AkkaKv\u0001\u0002\u0000", "is another server than akkakv.servers says here")]
-    [InlineData("AkkaKv\u0001\u0001\u0002", "is another server than akkakv.servers says here")]
+    [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n", "is not an AkkaKv server")]
+    [InlineData("", "does not respond (it is frozen, or not an AkkaKv server)")]
+    [InlineData("AkkaKv\u0002\u0001\u0000", "uses stream version 2, but this server uses 1")]
+    [InlineData("AkkaKv\u0001\u0002\u0000", "is not the server that akkakv.servers lists for this address")]
+    [InlineData("AkkaKv\u0001\u0001\u0002", "is not the server that akkakv.servers lists for this address")]
     public void What_is_no_server_of_this_cluster_is_complained_of_once_and_gets_no_mail(string says, string complaint)
     {
         var places = StreamServer.Places(2);
@@ -94,6 +94,6 @@ public sealed class OutgoingStreamTests
         speaker.CallUntil(1, () => received.Count >= 3);
 
         Assert.All(received, total => Assert.Equal(StreamFormat.GreetingBytes, total));
-        Assert.EndsWith($"{complaint}; it gets no mail", Assert.Single(speaker.Log.Lines), StringComparison.Ordinal);
+        Assert.EndsWith($"{complaint}; messages to it are dropped", Assert.Single(speaker.Log.Lines), StringComparison.Ordinal);
     }
 }

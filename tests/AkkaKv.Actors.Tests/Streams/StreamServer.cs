@@ -63,7 +63,7 @@ internal sealed class StreamServer : IDisposable
     /// <summary>Returns the number of the next received message, excluding pings.</summary>
     public int Hear()
     {
-        Assert.True(_heard.TryTake(out var number, Patience), "Nothing was heard.");
+        Assert.True(_heard.TryTake(out var number, Patience), "No message arrived in time.");
         return number;
     }
 
@@ -80,7 +80,7 @@ internal sealed class StreamServer : IDisposable
         var end = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
         while (!condition())
         {
-            Assert.True(Environment.TickCount64 < end, "It did not come about.");
+            Assert.True(Environment.TickCount64 < end, "Timed out waiting for the condition.");
             Say(to, Mail.Small(Id, -_calls));
             Thread.Sleep(1);
         }
@@ -110,7 +110,7 @@ internal sealed class StreamServer : IDisposable
                 done.SetException(failure);
             }
         });
-        Assert.True(done.Task.Wait(Patience), "The server is busy.");
+        Assert.True(done.Task.Wait(Patience), "The server did not run the action in time.");
     }
 
     /// <summary>Queues an action on the server's thread. The server is frozen while the action runs.</summary>

@@ -37,9 +37,9 @@ public sealed class SecureStreamTests : IDisposable
 
     [Theory]
     [InlineData("expired", "NotTimeValid")]
-    [InlineData("of another authority", "errors in the certificate chain")]
+    [InlineData("from another CA", "errors in the certificate chain")]
     [InlineData("for another host", "a certificate for another host")]
-    [InlineData("none", "is no server of this cluster")]
+    [InlineData("none", "did not authenticate as a server of this cluster")]
     public void Who_cannot_prove_to_be_the_server_that_he_says_is_complained_of_once_and_not_heard(string certificate, string complaint)
     {
         var places = StreamServer.Places(3);
@@ -47,7 +47,7 @@ public sealed class SecureStreamTests : IDisposable
         using var speaker = new StreamServer(0, places, certificate switch
         {
             "expired" => CertificateOf(_certificates, isExpired: true),
-            "of another authority" => new PeerCertificate(
+            "from another CA" => new PeerCertificate(
                 new ServerCertificate(_others.Write("b").Certificate, _others.At("b.key"), _certificates.AuthorityFile), ["127.0.0.1"]),
             "for another host" => CertificateOf(_certificates, IPAddress.Parse("127.0.0.9")),
             _ => null,

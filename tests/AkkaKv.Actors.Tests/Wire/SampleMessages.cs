@@ -53,7 +53,7 @@ internal sealed class SampleMessages
                 new PeerStatus(new ReplicaId(2), new LogIndex(n + 1), false, true)),
             _ when type == typeof(StoreRegistry) => StoreRegistry.Empty
                 .With(new ReplicaId(0), new StoreId(Id(n))).With(new ReplicaId(2), new StoreId(Id(n + 1))),
-            _ => throw new InvalidOperationException($"Messages have a field of type {type} now: say what a sample of it is."),
+            _ => throw new InvalidOperationException($"Add a sample value for the message field type {type}."),
         };
     }
 

@@ -82,7 +82,7 @@ public sealed class StrangerTests : IAsyncLifetime
 
         Recipient(server).Tell(new Letter(serializer, manifest, content));
 
-        Assert.Contains("more messages in this message", await NextAsync(refusals), StringComparison.Ordinal);
+        Assert.Contains("nested too deeply", await NextAsync(refusals), StringComparison.Ordinal);
     }
 
     /// <summary>Fails if a new Akka.NET version adds a serializer, which must then be reviewed.</summary>

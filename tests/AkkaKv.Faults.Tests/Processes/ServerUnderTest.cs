@@ -245,8 +245,8 @@ internal sealed class ServerUnderTest : IDisposable
     {
         if (line is null)
             return;
-        if (line.EndsWith("is taken out of the cluster: it has been unreachable for too long", StringComparison.Ordinal))
-            RemovedAt[line[(line.IndexOf('@') + 1)..line.IndexOf(" is taken", StringComparison.Ordinal)]] = Stopwatch.GetTimestamp();
+        if (line.EndsWith("is removed from the cluster: it has been unreachable for too long", StringComparison.Ordinal))
+            RemovedAt[line[(line.LastIndexOf('(') + 1)..line.LastIndexOf(')')]] = Stopwatch.GetTimestamp();
         else if (line.EndsWith("removed from the cluster and is rejoining", StringComparison.Ordinal))
             Volatile.Write(ref _joined, Stopwatch.GetTimestamp());
         lock (_lock)

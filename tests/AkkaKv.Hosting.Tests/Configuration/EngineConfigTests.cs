@@ -20,6 +20,7 @@ public sealed class EngineConfigTests
         Assert.Equal(
             ["akka.tcp://any@127.0.0.1:4051", "akka.tcp://any@127.0.0.1:4052", "akka.tcp://any@127.0.0.1:4053"],
             config.GetStringList("akkakv.servers"));
+        Assert.Equal([1, 2, 3], config.GetIntList("akkakv.server-ids"));
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed partial class ReferenceFileTests
             else if (line[0] == '#')
                 explained = true;
             else if (line.Contains('=', StringComparison.Ordinal))
-                Assert.True(explained, $"Nothing explains: {line}");
+                Assert.True(explained, $"No comment documents: {line}");
         }
     }
 

@@ -191,6 +191,13 @@ public sealed class SettingsReaderTests
         Assert.Contains("1, 2, 3", problem.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("lease = soon", "akkakv.lease: invalid duration 'soon' (example: 400ms)")]
+    [InlineData("max-memory = lots", "akkakv.max-memory: invalid size 'lots' (example: 64KiB)")]
+    [InlineData("client-threads = 65", "akkakv.client-threads: must be between 0 and 64, but is 65")]
+    public void Error_names_the_key_the_value_and_what_is_valid(string setting, string error) =>
+        Assert.Equal($"test: {error}", Refused(Sample.With(setting)));
+
     private static string Refused(string text) =>
         Assert.Throws<ConfigurationProblemException>(() => SettingsReader.Parse(text, "test")).Message;
 }

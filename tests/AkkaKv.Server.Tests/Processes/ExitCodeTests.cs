@@ -76,7 +76,7 @@ public sealed class ExitCodeTests : IDisposable
         await using var program = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1"));
 
         Assert.Equal(ExitCode.BadConfiguration, await program.ExitCodeAsync());
-        Assert.Contains($"akkakv.insecure-cluster: whoever reaches 0.0.0.0:{ports[0]}", program.Output, StringComparison.Ordinal);
+        Assert.Contains($"akkakv.insecure-cluster: anyone who can reach 0.0.0.0:{ports[0]}", program.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("   at ", program.Output, StringComparison.Ordinal);
     }
 
