@@ -20,16 +20,16 @@ public sealed class KeyValueActor : ReplicationShell
 {
     private readonly Reachability _reachability;
     private readonly SnapshotSchedule _schedule;
-    private readonly HeapCare _heap;
+    private readonly HeapCompactor _heap;
     private readonly List<Effect.OpenSnapshot> _waitingForSnapshot = [];
 
     // Null until the store is recovered.
     private Replica? _replica;
     private DurableStore? _store;
     private LogWriter? _writer;
-    private SnapshotWork? _snapshots;
-    private SnapshotTransfer? _refused;
-    private IActorRef? _stopAsker;
+    private SnapshotFiles? _snapshots;
+    private SnapshotTransfer? _lastRejectedTransfer;
+    private IActorRef? _stopRequester;
     private bool _stopped;
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
@@ -38,7 +38,7 @@ public sealed class KeyValueActor : ReplicationShell
     {
         _reachability = new Reachability(options.Servers, options.Servers[SelfId.Slot], options.View);
         _schedule = new SnapshotSchedule(options.SnapshotAfter, SelfId, options.Servers.Length, options.Clock);
-        _heap = new HeapCare(new ManagedHeap(), options.Clock);
+        _heap = new HeapCompactor(new ManagedHeap(), options.Clock);
     }
 
     /// <summary>
@@ -66,8 +66,8 @@ public sealed class KeyValueActor : ReplicationShell
         }
         catch (SocketException taken)
         {
-            var place = Options.Streams[SelfId.Slot];
-            Fail(new IOException($"The stream port {place.Host}:{place.Port} cannot be used: {taken.Message}", taken));
+            var endpoint = Options.Streams[SelfId.Slot];
+            Fail(new IOException($"The stream port {endpoint.Host}:{endpoint.Port} cannot be used: {taken.Message}", taken));
             return;
         }
 
@@ -107,28 +107,28 @@ public sealed class KeyValueActor : ReplicationShell
                 break;
             case Flush:
                 replica.Flush();
-                CarryOut(replica);
+                ExecuteReady(replica);
                 return;
             case Persisted persisted:
                 replica.OnPersisted(persisted.Ticket);
                 break;
             case Tick:
                 replica.Tick();
-                CarryOut(replica);
+                ExecuteReady(replica);
                 return;
             case Stop:
                 OnStop(replica);
                 return;
             default:
-                if (!HandleRarely(replica, message))
+                if (!TryHandleInfrequent(replica, message))
                     Unhandled(message);
                 break;
         }
 
-        AskForFlush();
+        RequestFlush();
     }
 
-    private bool HandleRarely(Replica replica, object message)
+    private bool TryHandleInfrequent(Replica replica, object message)
     {
         switch (message)
         {
@@ -138,31 +138,31 @@ public sealed class KeyValueActor : ReplicationShell
             case LogRead read:
                 replica.OnLogRead(read.Ticket, read.Previous, read.Entries);
                 return true;
-            case Room room:
-                NoticeLog.WriteRoom(Log, before: replica.DiskSpace, room.Value);
-                replica.OnDiskSpace(room.Value);
-                _schedule.OnRoom(room.Value);
+            case DiskSpaceChanged change:
+                NoticeLog.WriteDiskSpace(Log, before: replica.DiskSpace, change.Value);
+                replica.OnDiskSpace(change.Value);
+                _schedule.OnDiskSpaceChanged(change.Value);
                 return true;
             case SnapshotTaken taken:
                 _schedule.OnTaken(taken.Length);
                 _writer!.Checkpoint(taken.Position);
                 return true;
-            case SnapshotMissed missed:
+            case SnapshotFailed missed:
                 Log.Warning("Could not write a snapshot: {0}", missed.Reason);
-                _schedule.OnMissed();
+                _schedule.OnFailed();
                 return true;
-            case SnapshotRefused refused:
+            case SnapshotRejected refused:
                 // The sender retries the transfer, so log each transfer only once.
-                if (_refused != refused.Transfer)
-                    NoticeLog.WriteRefusal(Log, Options.ServerIds, refused.Transfer.Peer, refused.Reason);
-                _refused = refused.Transfer;
+                if (_lastRejectedTransfer != refused.Transfer)
+                    NoticeLog.WriteSnapshotRejection(Log, Options.ServerIds, refused.Transfer.Peer, refused.Reason);
+                _lastRejectedTransfer = refused.Transfer;
                 replica.OnSnapshotFailed(refused.Transfer);
                 return true;
             case Checkpointed checkpointed:
                 replica.OnSnapshotTaken(checkpointed.Position);
-                OpenWanted();
+                OpenRequestedSnapshots();
                 return true;
-            case ForReplica step:
+            case ReplicaCallback step:
                 step.Apply(replica);
                 return true;
             case Failed failed:
@@ -180,7 +180,7 @@ public sealed class KeyValueActor : ReplicationShell
     {
         switch (message)
         {
-            case Recovered recovered:
+            case RecoveryResult recovered:
                 OnRecovered(recovered);
                 break;
             case Failed failed:
@@ -203,7 +203,7 @@ public sealed class KeyValueActor : ReplicationShell
         }
     }
 
-    private void OnRecovered(Recovered recovered)
+    private void OnRecovered(RecoveryResult recovered)
     {
         if (_stopped)
             return;
@@ -213,28 +213,28 @@ public sealed class KeyValueActor : ReplicationShell
             Log.Warning("Moved damaged data to {0}; this server will be refilled from the other servers", folder);
         Log.Info(
             "Recovered {0} keys from the snapshot at entry {1}, and {2} later log entries, in {3:F0} ms",
-            read.State.Count, read.Snapshot.Index, read.Entries.Count, recovered.Took.TotalMilliseconds);
+            read.State.Count, read.Snapshot.Index, read.Entries.Count, recovered.Duration.TotalMilliseconds);
         _store = store;
-        _writer = recovered.BeginWriting(new WriterMail(Self));
+        _writer = recovered.StartWriter(new LogWriterRelay(Self));
         _schedule.OnRecovered(store.SnapshotLength, read.Entries);
-        _snapshots = new SnapshotWork(_store);
+        _snapshots = new SnapshotFiles(_store);
         _replica = new(Options.Replication, read, RandomNonce(), Options.Clock) { Changes = Options.View.Changes, Log = store.Log };
         _replica.OnReachable(_reachability.Count);
         Options.View.Set(_replica, _writer);
         _replica.Flush();
-        CarryOut(_replica);
+        ExecuteReady(_replica);
     }
 
     private void OnStop(Replica replica)
     {
-        _stopAsker = Sender;
+        _stopRequester = Sender;
         Options.View.Clear();
         replica.Stop();
-        CarryOut(replica);
+        ExecuteReady(replica);
     }
 
     /// <summary>Executes the work that the replica has queued. All I/O starts here.</summary>
-    private void CarryOut(Replica replica)
+    private void ExecuteReady(Replica replica)
     {
         var ready = replica.Ready;
         if (!ready.IsEmpty)
@@ -249,12 +249,12 @@ public sealed class KeyValueActor : ReplicationShell
             ready.Clear();
         }
 
-        if (_stopAsker is not null)
+        if (_stopRequester is not null)
         {
             if (replica.HasStopped)
             {
                 _stopped = true;
-                _stopAsker.Tell(new Stop.Done());
+                _stopRequester.Tell(new Stop.Done());
             }
         }
         else if (!replica.State.IsMetadataOnly && _schedule.IsDue)
@@ -264,23 +264,23 @@ public sealed class KeyValueActor : ReplicationShell
 
         _heap.Step(replica.State);
         if (replica.MustFlushAgain)
-            AskForFlush();
+            RequestFlush();
         TickAt(replica.NextWake);
     }
 
     private void TakeSnapshot(Replica replica)
     {
         _schedule.OnStarted();
-        var capture = replica.State.OpenView();
+        var view = replica.State.OpenView();
         var (work, cluster) = (_snapshots!, replica.Status.ClusterId);
 
         // Use a dedicated thread. A snapshot takes long, and remoting and clients need the thread pool's few threads.
         Task.Factory.StartNew(
-            () => work.Take(capture, cluster), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(
+            () => work.Take(view, cluster), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(
             Self,
             success: taken => new SnapshotTaken(taken.Position, taken.Length),
             failure: failure => failure is StorageFailureException { IsDiskFull: true }
-                ? new SnapshotMissed(failure.Message)
+                ? new SnapshotFailed(failure.Message)
                 : new Failed(failure));
     }
 
@@ -296,18 +296,18 @@ public sealed class KeyValueActor : ReplicationShell
                 OpenSnapshot(e);
                 break;
             case Effect.ReadSnapshot e:
-                RunOutgoing(() => work.Read(e.Transfer, e.Offset, e.Length), bytes => new ForReplica(
+                RunOutgoing(() => work.Read(e.Transfer, e.Offset, e.Length), bytes => new ReplicaCallback(
                     replica => replica.OnSnapshotRead(e.Transfer, e.Offset, bytes)));
                 break;
             case Effect.CloseSnapshot e:
                 work.Outgoing.Add(() => work.Close(e.Transfer), static closed => closed);
                 break;
             case Effect.WriteSnapshot e:
-                RunIncoming(e.Transfer, () => work.Write(e), written => new ForReplica(
+                RunIncoming(e.Transfer, () => work.Write(e), written => new ReplicaCallback(
                     replica => replica.OnSnapshotWritten(e.Transfer, written)));
                 break;
             case Effect.InstallSnapshot e:
-                RunIncoming(e.Transfer, () => work.Install(e.Transfer, e.Position), loaded => new ForReplica(
+                RunIncoming(e.Transfer, () => work.Install(e.Transfer, e.Position), loaded => new ReplicaCallback(
                     replica => OnInstalled(replica, e, loaded.State, loaded.Length)));
                 break;
             case Effect.CheckpointSnapshot e:
@@ -316,7 +316,7 @@ public sealed class KeyValueActor : ReplicationShell
             case Effect.LoadSnapshot e:
                 work.Incoming.Add(() => work.Load(e.Position), done => done.PipeTo(
                     Self,
-                    success: state => new ForReplica(replica => replica.OnSnapshotLoaded(state)),
+                    success: state => new ReplicaCallback(replica => replica.OnSnapshotLoaded(state)),
                     failure: failure => new Failed(failure)));
                 break;
             default:
@@ -338,15 +338,15 @@ public sealed class KeyValueActor : ReplicationShell
         if (position == LogPosition.Start || position.Index < effect.AtLeast)
         {
             _waitingForSnapshot.Add(effect);
-            _schedule.OnWanted();
+            _schedule.OnRequested();
             return;
         }
 
-        RunOutgoing(() => work.Open(effect.Transfer), opened => new ForReplica(
+        RunOutgoing(() => work.Open(effect.Transfer), opened => new ReplicaCallback(
             replica => replica.OnSnapshotOpened(effect.Transfer, opened.Position, opened.Length)));
     }
 
-    private void OpenWanted()
+    private void OpenRequestedSnapshots()
     {
         var waiting = _waitingForSnapshot.ToArray();
         _waitingForSnapshot.Clear();
@@ -365,7 +365,7 @@ public sealed class KeyValueActor : ReplicationShell
         _snapshots!.Incoming.Add(work, done => done.PipeTo(
             Self, success: success,
             failure: failure => failure is SnapshotDamagedException or DamagedDataException or StorageFailureException { IsDiskFull: true }
-                ? new SnapshotRefused(transfer, failure.Message)
+                ? new SnapshotRejected(transfer, failure.Message)
                 : new Failed(failure)));
 
     private protected override void Fail(Exception failure)
@@ -386,15 +386,15 @@ public sealed class KeyValueActor : ReplicationShell
 
     internal sealed record Persisted(long Ticket);
 
-    internal sealed record Room(DiskSpace Value);
+    internal sealed record DiskSpaceChanged(DiskSpace Value);
 
     internal sealed record Checkpointed(LogPosition Position);
 
     private sealed record SnapshotTaken(LogPosition Position, long Length);
 
-    private sealed record SnapshotMissed(string Reason);
+    private sealed record SnapshotFailed(string Reason);
 
-    private sealed record SnapshotRefused(SnapshotTransfer Transfer, string Reason);
+    private sealed record SnapshotRejected(SnapshotTransfer Transfer, string Reason);
 
-    private sealed record ForReplica(Action<Replica> Apply);
+    private sealed record ReplicaCallback(Action<Replica> Apply);
 }

@@ -17,7 +17,7 @@ namespace AkkaKv.Actors;
 public sealed class LeaderActor : ReplicationShell
 {
     private readonly LeaderInstance _leader;
-    private bool _isMoving;
+    private bool _isSteppingDown;
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public LeaderActor(ReplicaOptions options)
@@ -41,7 +41,7 @@ public sealed class LeaderActor : ReplicationShell
     {
         Peers.SetLocal(Part.Leader, Self);
         _leader.Tick();
-        CarryOut();
+        ExecuteReady();
     }
 
     /// <inheritdoc/>
@@ -57,19 +57,19 @@ public sealed class LeaderActor : ReplicationShell
         {
             case PeerMessage peer:
                 _leader.Step(peer.From, peer.Message);
-                AskForFlush();
+                RequestFlush();
                 break;
             case Flush:
                 _leader.Flush();
-                CarryOut();
+                ExecuteReady();
                 break;
             case Tick:
                 _leader.Tick();
-                CarryOut();
+                ExecuteReady();
                 break;
             case StandDown:
                 _leader.StandDown();
-                CarryOut();
+                ExecuteReady();
                 Context.Stop(Self);
                 break;
             default:
@@ -78,16 +78,16 @@ public sealed class LeaderActor : ReplicationShell
         }
     }
 
-    private void CarryOut()
+    private void ExecuteReady()
     {
         Send(_leader.Ready.Send);
         NoticeLog.Write(Log, Options.ServerIds, _leader.Ready.Notices);
         _leader.Ready.Clear();
         TickAt(_leader.NextWake);
-        if (_isMoving || !_leader.ShouldStepDown)
+        if (_isSteppingDown || !_leader.ShouldStepDown)
             return;
 
-        _isMoving = true;
-        Options.OnLeaderMisplaced();
+        _isSteppingDown = true;
+        Options.OnLeaderShouldStepDown();
     }
 }

@@ -25,7 +25,7 @@ public sealed record ReplicaOptions
     public PeerCertificate? Certificate { get; init; }
 
     /// <summary>This server's durable store. The caller owns it, and disposes it after the actors have stopped.</summary>
-    public required StoreOpening Store { get; init; }
+    public required StoreLoader Store { get; init; }
 
     /// <summary>The bytes of entries after which a snapshot is due, unless the last snapshot was larger.</summary>
     public required long SnapshotAfter { get; init; }
@@ -45,5 +45,5 @@ public sealed record ReplicaOptions
     /// Called when the leader singleton should move, because this server's store is uninitialized or has diverged, or its disk is full
     /// while the others can continue. The server hands the singleton over by leaving the cluster and rejoining as its youngest member.
     /// </summary>
-    public required Action OnLeaderMisplaced { get; init; }
+    public required Action OnLeaderShouldStepDown { get; init; }
 }

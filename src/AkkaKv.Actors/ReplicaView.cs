@@ -13,10 +13,10 @@ namespace AkkaKv.Actors;
 /// <param name="self">This server's slot.</param>
 public sealed class ReplicaView(ReplicaId self) : IReplicaView
 {
-    private readonly Absent _absent = new(self);
+    private readonly NoReplica _noReplica = new(self);
     private volatile IReplicaView? _replica;
     private volatile LogWriter? _writer;
-    private volatile bool _sendsClientsAway;
+    private volatile bool _isDraining;
     private volatile bool _isMember;
 
     /// <inheritdoc/>
@@ -28,7 +28,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
         get
         {
             var status = Current.Status;
-            return status.Ready && (_sendsClientsAway || !_isMember) ? status with { Ready = false } : status;
+            return status.Ready && (_isDraining || !_isMember) ? status with { Ready = false } : status;
         }
     }
 
@@ -44,7 +44,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// <inheritdoc/>
     public ChangeFeed Changes { get; } = new();
 
-    private IReplicaView Current => _replica ?? _absent;
+    private IReplicaView Current => _replica ?? _noReplica;
 
     /// <summary>The log writer's counters; null while there is no replica.</summary>
     public LogWriterCounters? DiskCounters => _writer?.Counters;
@@ -53,7 +53,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// Marks the server as not ready because it is draining its clients. The replica continues to serve its peers. The mark is cleared when
     /// the next replica starts.
     /// </summary>
-    public void SendClientsAway() => _sendsClientsAway = true;
+    public void SendClientsAway() => _isDraining = true;
 
     /// <summary>
     /// Whether this server's member status is Up. All members then know it, so its membership survives the loss of any other server.
@@ -65,7 +65,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
 
     internal void Set(Replica replica, LogWriter writer)
     {
-        _sendsClientsAway = false;
+        _isDraining = false;
         _writer = writer;
         _replica = replica;
     }
@@ -76,7 +76,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
         _writer = null;
     }
 
-    private sealed class Absent(ReplicaId self) : IReplicaView, ILocalReads
+    private sealed class NoReplica(ReplicaId self) : IReplicaView, ILocalReads
     {
         public ILocalReads Reads => this;
 

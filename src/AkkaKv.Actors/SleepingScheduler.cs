@@ -11,7 +11,7 @@ namespace AkkaKv.Actors;
 /// three threads each time.
 /// <para>
 /// Failover speed depends on the repeating timers of Akka.NET's system actors, but those timers achieve nothing while membership is stable.
-/// After <c>rest-after</c> without a call to <see cref="Stir"/>, they are therefore throttled to <c>rest-interval</c>.
+/// After <c>rest-after</c> without a call to <see cref="ResumeNormalRate"/>, they are therefore throttled to <c>rest-interval</c>.
 /// </para>
 /// </summary>
 /// <remarks>Selected by <c>akka.scheduler.implementation</c>. Other actors' timers and one-shot timers are never throttled.</remarks>
@@ -21,10 +21,10 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     private readonly PriorityQueue<Job, TimeSpan> _jobs = new();
     private readonly Thread _thread;
     private readonly TimeSpan _tick;
-    private readonly TimeSpan _restAfter;
-    private readonly TimeSpan _restInterval;
-    private readonly TimeSpan _endLimit;
-    private TimeSpan _restsFrom;
+    private readonly TimeSpan _throttleAfter;
+    private readonly TimeSpan _throttledInterval;
+    private readonly TimeSpan _shutdownTimeout;
+    private TimeSpan _throttleFrom;
     private bool _hasStopped;
 
     /// <param name="config">The actor system's configuration.</param>
@@ -33,10 +33,10 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
         : base(config, log)
     {
         _tick = config.GetTimeSpan("akka.scheduler.tick-duration");
-        _restAfter = config.GetTimeSpan("akka.scheduler.rest-after");
-        _restInterval = config.GetTimeSpan("akka.scheduler.rest-interval");
-        _endLimit = config.GetTimeSpan("akka.scheduler.shutdown-timeout");
-        _restsFrom = Now + _restAfter;
+        _throttleAfter = config.GetTimeSpan("akka.scheduler.rest-after");
+        _throttledInterval = config.GetTimeSpan("akka.scheduler.rest-interval");
+        _shutdownTimeout = config.GetTimeSpan("akka.scheduler.shutdown-timeout");
+        _throttleFrom = Now + _throttleAfter;
         _thread = new Thread(Run) { Name = "timers", IsBackground = true };
         _thread.Start();
     }
@@ -55,20 +55,20 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     /// <summary>
     /// Restores the normal rate of throttled timers for <c>rest-after</c>. Called on every membership or reachability change.
     /// </summary>
-    public void Stir()
+    public void ResumeNormalRate()
     {
         lock (_gate)
         {
             var now = Now;
-            var rested = now >= _restsFrom;
-            _restsFrom = now + _restAfter;
-            if (!rested)
+            var wasThrottled = now >= _throttleFrom;
+            _throttleFrom = now + _throttleAfter;
+            if (!wasThrottled)
                 return;
 
             var jobs = _jobs.UnorderedItems.Select(item => item.Element).ToList();
             _jobs.Clear();
             foreach (var job in jobs)
-                _jobs.Enqueue(job, job.WantedAt);
+                _jobs.Enqueue(job, job.DueAt);
             Monitor.Pulse(_gate);
         }
     }
@@ -82,9 +82,9 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
             Monitor.Pulse(_gate);
         }
 
-        if (Thread.CurrentThread != _thread && !_thread.Join(_endLimit))
+        if (Thread.CurrentThread != _thread && !_thread.Join(_shutdownTimeout))
         {
-            Log.Warning("A timer action is still running after {0}; the remaining timers are discarded", _endLimit);
+            Log.Warning("A timer action is still running after {0}; the remaining timers are discarded", _shutdownTimeout);
             return;
         }
 
@@ -95,16 +95,16 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     /// <inheritdoc/>
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
-        Add(new Job(new Telling(receiver, message, sender), cancelable), delay);
+        Add(new Job(new TellAction(receiver, message, sender), cancelable), delay);
 
     /// <inheritdoc/>
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
         Add(
-            new Job(new Telling(receiver, message, sender), cancelable)
+            new Job(new TellAction(receiver, message, sender), cancelable)
             {
                 Interval = interval,
-                MayRest = receiver is IActorRef { Path.Elements: ["system", ..] },
+                CanThrottle = receiver is IActorRef { Path.Elements: ["system", ..] },
             },
             initialDelay);
 
@@ -128,12 +128,12 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
 
     private void Add(Job job, TimeSpan delay)
     {
-        job.WantedAt = Now + delay;
+        job.DueAt = Now + delay;
         lock (_gate)
         {
             if (_hasStopped)
                 throw new SchedulerException("The scheduler has stopped.");
-            _jobs.Enqueue(job, job.WantedAt);
+            _jobs.Enqueue(job, job.DueAt);
             if (_jobs.Peek() == job)
                 Monitor.Pulse(_gate);
         }
@@ -172,13 +172,13 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
         lock (_gate)
         {
             var now = Now;
-            job.WantedAt += job.Interval;
-            if (job.WantedAt < now)
-                job.WantedAt = now;
+            job.DueAt += job.Interval;
+            if (job.DueAt < now)
+                job.DueAt = now;
 
             // Align to a tick, so that timers share a wake-up.
-            var tick = job.MayRest && now >= _restsFrom ? _restInterval : _tick;
-            _jobs.Enqueue(job, tick * Math.Ceiling(job.WantedAt / tick));
+            var tick = job.CanThrottle && now >= _throttleFrom ? _throttledInterval : _tick;
+            _jobs.Enqueue(job, tick * Math.Ceiling(job.DueAt / tick));
         }
     }
 
@@ -210,13 +210,13 @@ public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
         public TimeSpan Interval { get; init; }
 
         /// <summary>Whether the job is throttled while the cluster is idle.</summary>
-        public bool MayRest { get; init; }
+        public bool CanThrottle { get; init; }
 
         /// <summary>The time of the next run, before alignment and throttling.</summary>
-        public TimeSpan WantedAt { get; set; }
+        public TimeSpan DueAt { get; set; }
     }
 
-    private sealed class Telling(ICanTell receiver, object message, IActorRef sender) : IRunnable
+    private sealed class TellAction(ICanTell receiver, object message, IActorRef sender) : IRunnable
     {
         public void Run() => receiver.Tell(message, sender);
 

@@ -23,7 +23,7 @@ internal sealed class ClusterPortGuard(KeyValueStoreOptions options)
         $"anyone who can reach {options.Self.FormatAddress(options.Self.ClusterPort)} "
         + $"or {options.Self.FormatAddress(options.Self.StreamPort)} can read and change all data";
 
-    private bool IsConfigured => options.InsecureCluster || options.AreServersSecure;
+    private bool IsConfigured => options.InsecureCluster || options.UsesPeerTls;
 
     private bool IsExposed => !IsConfigured && !IPAddress.IsLoopback(options.Self.ResolveEndpoint(options.Self.ClusterPort).Address);
 

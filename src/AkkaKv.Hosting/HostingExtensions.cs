@@ -44,8 +44,8 @@ public static class HostingExtensions
         akka.AddSetup(new StoreSetup(store));
         if (store.PeerCertificate is { } certificate)
             akka.AddSetup(certificate);
-        akka.AddHocon(EngineConfig.Fixed(store.Options), HoconAddMode.Prepend);
-        akka.AddHocon(EngineConfig.Defaults(store.Options), HoconAddMode.Append);
+        akka.AddHocon(AkkaConfigFactory.Fixed(store.Options), HoconAddMode.Prepend);
+        akka.AddHocon(AkkaConfigFactory.Defaults(store.Options), HoconAddMode.Append);
         akka.WithActors((system, registry) =>
         {
             replica = ServerActors.OptionsFor(store, system);
@@ -67,7 +67,7 @@ public static class HostingExtensions
     {
         services.AddSingleton(StoreOf);
         services.AddSingleton<IKeyValueStore>(provider => provider.GetRequiredService<KeyValueStore>());
-        services.AddHealthChecks().AddCheck<HealthOfStore>(HealthCheck, tags: ["ready"]);
+        services.AddHealthChecks().AddCheck<StoreHealthCheck>(HealthCheck, tags: ["ready"]);
         return services;
     }
 

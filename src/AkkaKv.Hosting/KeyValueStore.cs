@@ -35,14 +35,14 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public const string ClientActivitySourceName = CommandActivities.SourceName;
 
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Action<Exception>? _onFatal;
-    private readonly UserList _firstUsers;
+    private readonly UserList _initialUsers;
     private readonly LocalClient _client;
     private readonly KeyWatches _watches = new();
     private readonly StoreMeter _meter;
-    private StoreOpening? _opening;
+    private StoreLoader? _opening;
 
     /// <summary>Creates a server without starting it.</summary>
     /// <param name="options">The cluster's settings and this server's id.</param>
@@ -54,17 +54,17 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     /// <exception cref="ConfigurationProblemException">The options are invalid.</exception>
     public KeyValueStore(KeyValueStoreOptions options, Action<Exception>? onFatal = null)
     {
-        Options = options.Check();
+        Options = options.Validate();
         PortGuard = new ClusterPortGuard(options);
         Certificate = options.Tls.Open();
-        if (options.AreServersSecure)
+        if (options.UsesPeerTls)
             PeerCertificate = new PeerCertificate(Certificate!, [.. options.Servers.Select(static server => server.Host)]);
         View = new ReplicaView(options.Self.Slot);
         View.Changes.Add(_watches);
         _client = new LocalClient(options, View);
         _meter = new StoreMeter(this);
         _onFatal = onFatal;
-        _firstUsers = UsersFiles.Read(options);
+        _initialUsers = InitialUsers.Read(options);
     }
 
     public KeyValueStoreOptions Options { get; }
@@ -81,7 +81,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     internal PeerCertificate? PeerCertificate { get; }
 
     /// <summary>The ACL users: the replicated ones, or the configured ones until a command has changed a user.</summary>
-    public UserList Users => View.State.Users ?? _firstUsers;
+    public UserList Users => View.State.Users ?? _initialUsers;
 
     /// <summary>The gateway's client statistics.</summary>
     public GatewayFigures Gateway { get; } = new();
@@ -101,7 +101,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public void Open()
     {
         PortGuard.InspectData();
-        _opening ??= StoreOpening.Begin(
+        _opening ??= StoreLoader.Begin(
             LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable),
             new StoreOptions
             {
@@ -133,17 +133,17 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     /// <inheritdoc/>
     public async Task<byte[]?> GetAsync(string key, CancellationToken cancellation = default)
     {
-        var value = await _client.AskAsync("get", [Utf8.GetBytes(key)], cancellation).ConfigureAwait(false);
+        var value = await _client.ExecuteAsync("get", [Utf8.GetBytes(key)], cancellation).ConfigureAwait(false);
         return value.IsNull ? null : value.Bytes.ToArray();
     }
 
     /// <inheritdoc/>
     public Task PutAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? expiresAfter = null, CancellationToken cancellation = default) =>
-        _client.AskAsync("set", [Utf8.GetBytes(key), value, .. Expiry(expiresAfter)], cancellation);
+        _client.ExecuteAsync("set", [Utf8.GetBytes(key), value, .. Expiry(expiresAfter)], cancellation);
 
     /// <inheritdoc/>
     public async Task<bool> DeleteAsync(string key, CancellationToken cancellation = default) =>
-        (await _client.AskAsync("del", [Utf8.GetBytes(key)], cancellation).ConfigureAwait(false)).Integer == 1;
+        (await _client.ExecuteAsync("del", [Utf8.GetBytes(key)], cancellation).ConfigureAwait(false)).Integer == 1;
 
     /// <inheritdoc/>
     public async Task<bool> CompareAndSetAsync(
@@ -153,25 +153,26 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         if (value is null && expected is null)
             return await GetAsync(key, cancellation).ConfigureAwait(false) is null;
         if (value is null)
-            return (await _client.AskAsync("delifeq", [name, expected], cancellation).ConfigureAwait(false)).Integer == 1;
+            return (await _client.ExecuteAsync("delifeq", [name, expected], cancellation).ConfigureAwait(false)).Integer == 1;
 
         ReadOnlyMemory<byte>[] condition = expected is null ? ["NX"u8.ToArray()] : ["IFEQ"u8.ToArray(), expected];
-        var reply = await _client.AskAsync("set", [name, value, .. condition, .. Expiry(expiresAfter)], cancellation).ConfigureAwait(false);
+        var reply =
+            await _client.ExecuteAsync("set", [name, value, .. condition, .. Expiry(expiresAfter)], cancellation).ConfigureAwait(false);
         return !reply.IsNull;
     }
 
     /// <inheritdoc/>
     public async Task<bool> ExpireAsync(string key, TimeSpan after, CancellationToken cancellation = default) =>
-        (await _client.AskAsync("pexpire", [Utf8.GetBytes(key), Milliseconds(after)], cancellation).ConfigureAwait(false)).Integer == 1;
+        (await _client.ExecuteAsync("pexpire", [Utf8.GetBytes(key), Milliseconds(after)], cancellation).ConfigureAwait(false)).Integer == 1;
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<byte[]?> WatchAsync(string key, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        using var watch = _watches.Begin(Utf8.GetBytes(key));
+        using var watch = _watches.Add(Utf8.GetBytes(key));
         byte[]? last = null;
         for (var isFirst = true; ; isFirst = false)
         {
-            var value = await GetPatientlyAsync(key, cancellation).ConfigureAwait(false);
+            var value = await GetWithRetryAsync(key, cancellation).ConfigureAwait(false);
             if (isFirst || (value is null) != (last is null) || !value.AsSpan().SequenceEqual(last))
                 yield return value;
             last = value;
@@ -180,7 +181,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     }
 
     /// <summary>Opens the store for the actors of one system, and closes it when that system terminates.</summary>
-    internal StoreOpening OpenFor(ActorSystem system)
+    internal StoreLoader OpenFor(ActorSystem system)
     {
         Open();
         var opening = _opening!;
@@ -195,7 +196,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         }
     }
 
-    internal void Serve(IActorRef replica) => _client.Replica = replica;
+    internal void AttachReplica(IActorRef replica) => _client.Replica = replica;
 
     /// <summary>
     /// Terminates the actor system without a graceful leave, because the in-memory state can no longer be trusted (rule R13).
@@ -208,7 +209,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         _ = system.Terminate();
     }
 
-    private async Task<byte[]?> GetPatientlyAsync(string key, CancellationToken cancellation)
+    private async Task<byte[]?> GetWithRetryAsync(string key, CancellationToken cancellation)
     {
         while (true)
         {
@@ -218,7 +219,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
             }
             catch (KeyValueStoreException e) when (e.IsTransient)
             {
-                await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+                await Task.Delay(RetryDelay, cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -156,7 +156,7 @@ public sealed record KeyValueStoreOptions
     };
 
     /// <summary>Whether servers use mutual TLS with each other.</summary>
-    internal bool AreServersSecure => Tls.CertificateFile.Length > 0 && !InsecureCluster;
+    internal bool UsesPeerTls => Tls.CertificateFile.Length > 0 && !InsecureCluster;
 
     public override string ToString() => $"server {ServerId} of {Servers.Length} in {DataDirectory}";
 

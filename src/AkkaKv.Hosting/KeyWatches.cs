@@ -13,7 +13,7 @@ internal sealed class KeyWatches : IChangeListener
 
     public bool IsListening => !_watches.IsEmpty;
 
-    public Watch Begin(byte[] key)
+    public Watch Add(byte[] key)
     {
         var watch = new Watch(this, key);
         lock (_lock)
@@ -31,23 +31,23 @@ internal sealed class KeyWatches : IChangeListener
             if (change.Key is null)
                 OnReplaced();
             else if (change.Database == 0)
-                Tell(_watches.GetValueOrDefault(change.Key, []));
+                Signal(_watches.GetValueOrDefault(change.Key, []));
         }
     }
 
     public void OnReplaced()
     {
         foreach (var (_, watches) in _watches)
-            Tell(watches);
+            Signal(watches);
     }
 
-    private static void Tell(Watch[] watches)
+    private static void Signal(Watch[] watches)
     {
         foreach (var watch in watches)
-            watch.Tell();
+            watch.Signal();
     }
 
-    private void End(Watch ended)
+    private void Remove(Watch ended)
     {
         lock (_lock)
         {
@@ -70,8 +70,8 @@ internal sealed class KeyWatches : IChangeListener
         /// <summary>Completes once the key has changed since the previous completion, or since the watch began.</summary>
         public ValueTask<bool> ChangedAsync(CancellationToken cancellation) => _changes.Reader.ReadAsync(cancellation);
 
-        public void Tell() => _changes.Writer.TryWrite(true);
+        public void Signal() => _changes.Writer.TryWrite(true);
 
-        public void Dispose() => all.End(this);
+        public void Dispose() => all.Remove(this);
     }
 }

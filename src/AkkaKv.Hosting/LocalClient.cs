@@ -21,7 +21,7 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
     /// <summary>
     /// A running replica always replies within the request timeout. This longer timeout covers a replica that has stopped.
     /// </summary>
-    private readonly TimeSpan _patience = options.RequestTimeout * 2;
+    private readonly TimeSpan _replyTimeout = options.RequestTimeout * 2;
 
     private volatile IActorRef? _replica;
 
@@ -33,14 +33,14 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
     }
 
     /// <exception cref="KeyValueStoreException">The command failed, or its outcome is unknown.</exception>
-    public async Task<RespValue> AskAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
+    public async Task<RespValue> ExecuteAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         // A child of the application's current activity; null without listeners.
         using var activity = Activities.StartActivity(command.ToUpperInvariant(), ActivityKind.Client);
         activity?.SetTag("db.system.name", "akkakv").SetTag("db.operation.name", activity.OperationName);
         try
         {
-            return await CarryOutAsync(command, arguments, cancellation).ConfigureAwait(false);
+            return await ExecuteCoreAsync(command, arguments, cancellation).ConfigureAwait(false);
         }
         catch (KeyValueStoreException problem)
         {
@@ -49,11 +49,11 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         }
     }
 
-    private async Task<RespValue> CarryOutAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
+    private async Task<RespValue> ExecuteCoreAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         var request = new Request(OperationTable.Named(command), arguments, options.MaxValueSize);
-        if (request.Operation.Validate(request.Arguments, options.MaxKeySize, options.MaxValueSize, view.State.Level) is { } objection)
-            throw new KeyValueStoreException(objection);
+        if (request.Operation.Validate(request.Arguments, options.MaxKeySize, options.MaxValueSize, view.State.Level) is { } error)
+            throw new KeyValueStoreException(error);
 
         var reply = request.Operation.Is(CommandFlags.ReadOnly)
             ? await ReadAsync(request, cancellation).ConfigureAwait(false)
@@ -68,7 +68,8 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         ReadOnlyMemory<byte> reply = default;
         return view.Reads.TryGet(request.Arguments[1], item => reply = request.Read(item, view))
             ? reply
-            : await AskReplicaAsync(call => new ClientRead(ReadScope.Key, request.Key, call), request, cancellation).ConfigureAwait(false);
+            : await SendToReplicaAsync(call => new ClientRead(ReadScope.Key, request.Key, call), request, cancellation).ConfigureAwait(
+                false);
     }
 
     private async Task<ReadOnlyMemory<byte>> WriteAsync(Request request, CancellationToken cancellation)
@@ -78,25 +79,26 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         var command = writer.Take();
         while (true)
         {
-            var reply = await AskReplicaAsync(call => new ClientRequest(command, 1, call), request, cancellation).ConfigureAwait(false);
+            var reply = await SendToReplicaAsync(call => new ClientRequest(command, 1, call), request, cancellation).ConfigureAwait(false);
             if (!reply.IsEmpty)
                 return reply; // An empty reply means that the entry's budget was exhausted and the command was deferred.
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>> AskReplicaAsync(Func<Call, object> message, Request request, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> SendToReplicaAsync(
+        Func<PendingCall, object> message, Request request, CancellationToken cancellation)
     {
-        var call = new Call(request, view);
+        var call = new PendingCall(request, view);
         if (_replica is not { } replica)
             throw new KeyValueStoreException(ReplyStatus.Loading);
 
         replica.Tell(message(call), ActorRefs.NoSender);
         try
         {
-            var answer = await call.Answer.WaitAsync(_patience, cancellation).ConfigureAwait(false);
+            var reply = await call.Reply.WaitAsync(_replyTimeout, cancellation).ConfigureAwait(false);
             if (call.Trace is { } trace)
-                CommandActivities.AddStages(Activities, trace.Times, trace.Answered);
-            return answer;
+                CommandActivities.AddStages(Activities, trace.Times, trace.RepliedAt);
+            return reply;
         }
         catch (TimeoutException)
         {
@@ -106,13 +108,13 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
 
     private sealed class Request(Operation operation, ReadOnlyMemory<byte>[] arguments, int valueBytesMax)
     {
-        private readonly OwnedRequest _words = new(operation.Name, arguments);
+        private readonly OwnedRequest _request = new(operation.Name, arguments);
 
         public Operation Operation => operation;
 
-        public RequestArguments Arguments => _words.Arguments;
+        public RequestArguments Arguments => _request.Arguments;
 
-        public ReadOnlyMemory<byte> Key => _words[1];
+        public ReadOnlyMemory<byte> Key => _request[1];
 
         /// <summary>Executes a read-only command and returns its RESP3 reply.</summary>
         public byte[] Read(Item? item, ReplicaView view)
@@ -124,27 +126,27 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
     }
 
     /// <summary>One request in flight, which receives exactly one reply.</summary>
-    private sealed class Call(Request request, ReplicaView view) : IClientReplySink, IClientReadSink
+    private sealed class PendingCall(Request request, ReplicaView view) : IClientReplySink, IClientReadSink
     {
-        private readonly TaskCompletionSource<ReadOnlyMemory<byte>> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<ReadOnlyMemory<byte>> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task<ReadOnlyMemory<byte>> Answer => _answer.Task;
+        public Task<ReadOnlyMemory<byte>> Reply => _reply.Task;
 
         /// <summary>The stage timings of a write and the time of its reply; null unless calls are traced.</summary>
-        public (EntryTimes Times, DateTime Answered)? Trace { get; private set; }
+        public (EntryTimes Times, DateTime RepliedAt)? Trace { get; private set; }
 
         public void OnReply(ClientReply reply)
         {
             if (reply.Times is { } times)
                 Trace = (times, DateTime.UtcNow);
             if (reply.Status == ReplyStatus.Committed)
-                _answer.TrySetResult(reply.Results);
+                _reply.TrySetResult(reply.Results);
             else
                 OnRefused(reply.Status);
         }
 
-        public void OnReadable(KeyValueState state) => _answer.TrySetResult(request.Read(state.Find(request.Arguments[1]), view));
+        public void OnReadable(KeyValueState state) => _reply.TrySetResult(request.Read(state.Find(request.Arguments[1]), view));
 
-        public void OnRefused(ReplyStatus status) => _answer.TrySetException(new KeyValueStoreException(status));
+        public void OnRefused(ReplyStatus status) => _reply.TrySetException(new KeyValueStoreException(status));
     }
 }

@@ -12,8 +12,8 @@ namespace AkkaKv.Hosting;
 /// <summary>Creates and configures the actors of one server, and defines their shutdown order.</summary>
 internal static class ServerActors
 {
-    private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan StepLimit = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(4);
 
     public static ReplicaOptions OptionsFor(KeyValueStore store, ActorSystem system)
     {
@@ -21,7 +21,7 @@ internal static class ServerActors
         return new ReplicaOptions
         {
             Replication = options.Replication with { Times = store.WriteTimes },
-            Servers = EngineConfig.AddressesOf(options, system.Name),
+            Servers = AkkaConfigFactory.AddressesOf(options, system.Name),
             ServerIds = [.. options.Servers.Select(server => server.Id)],
             Streams = [.. options.Servers.Select(server => new DnsEndPoint(server.Host, server.StreamPort))],
             Certificate = store.PeerCertificate,
@@ -30,7 +30,7 @@ internal static class ServerActors
             Clock = BootClock.FromEnvironment(),
             View = store.View,
             OnFatal = reason => store.Fail(system, reason),
-            OnLeaderMisplaced = () => LeaveAndReturn(system),
+            OnLeaderShouldStepDown = () => LeaveAndRejoin(system),
         };
     }
 
@@ -45,8 +45,8 @@ internal static class ServerActors
         var gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), view, keyValue), "gateway");
         registry.Register<KeyValueActor>(keyValue);
         registry.Register<TcpGatewayActor>(gateway);
-        store.Serve(keyValue);
-        StopInOrder(system, view, keyValue, gateway);
+        store.AttachReplica(keyValue);
+        RegisterShutdownSteps(system, view, keyValue, gateway);
         system.ActorOf(MembershipActor.Props(replica.Servers, options.Self.Slot, replica.Clock), MembershipActor.Name);
     }
 
@@ -84,7 +84,7 @@ internal static class ServerActors
     /// still a full member. Then Akka.NET leaves the cluster, which hands over the leader singleton. The replica gives up its lease last,
     /// when it can notify the next leader. A downed server skips the drain, because its pending requests cannot complete before it rejoins.
     /// </summary>
-    private static void StopInOrder(ActorSystem system, ReplicaView view, IActorRef keyValue, IActorRef gateway)
+    private static void RegisterShutdownSteps(ActorSystem system, ReplicaView view, IActorRef keyValue, IActorRef gateway)
     {
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "not-ready", () =>
@@ -100,18 +100,18 @@ internal static class ServerActors
                 return Akka.Done.Instance;
             }
 
-            await gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(DrainLimit), StepLimit).ConfigureAwait(false);
+            await gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(DrainTimeout), StepTimeout).ConfigureAwait(false);
             return Akka.Done.Instance;
         });
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "stop-replica", async () =>
         {
-            await keyValue.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, StepLimit).ConfigureAwait(false);
+            await keyValue.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, StepTimeout).ConfigureAwait(false);
             return Akka.Done.Instance;
         });
     }
 
     /// <summary>Hands over leadership. The singleton runs on the oldest member, and this server rejoins as the youngest.</summary>
-    private static void LeaveAndReturn(ActorSystem system)
+    private static void LeaveAndRejoin(ActorSystem system)
     {
         LogOf(system).Warning("Handing over leadership: this server's store is uninitialized, its disk is full or its data has diverged");
         _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
@@ -140,8 +140,8 @@ internal static class ServerActors
     public static async Task RequireGatewayAsync(KeyValueStore store, ActorSystem system, IActorRegistry registry)
     {
         var gateway = registry.Get<TcpGatewayActor>();
-        var answer = await gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), StepLimit).ConfigureAwait(false);
-        if (answer is GatewayMessage.NotBound notBound)
+        var reply = await gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), StepTimeout).ConfigureAwait(false);
+        if (reply is GatewayMessage.NotBound notBound)
             store.Fail(system, new IOException(notBound.Reason));
     }
 }

@@ -78,17 +78,17 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
 
     /// <param name="key">The entry's configuration path, for error messages.</param>
     /// <exception cref="ConfigurationProblemException">The entry is invalid.</exception>
-    internal ServerEndpoint Check(string key)
+    internal ServerEndpoint Validate(string key)
     {
-        OptionsCheck.InRange(Id, 1, byte.MaxValue, $"{key}.id");
+        OptionsValidator.RequireInRange(Id, 1, byte.MaxValue, $"{key}.id");
         if (Host.Length == 0)
             throw ConfigurationProblemException.ForKey($"{key}.host", "must not be empty");
         if (HttpHost.Length == 0)
             throw ConfigurationProblemException.ForKey($"{key}.http-host", "must not be empty");
-        OptionsCheck.InRange(ClusterPort, 1, PortMax, $"{key}.cluster-port");
-        OptionsCheck.InRange(StreamPort, 1, PortMax, $"{key}.stream-port");
-        OptionsCheck.InRange(ClientPort, 1, PortMax, $"{key}.client-port");
-        OptionsCheck.InRange(HttpPort, 0, PortMax, $"{key}.http-port");
+        OptionsValidator.RequireInRange(ClusterPort, 1, PortMax, $"{key}.cluster-port");
+        OptionsValidator.RequireInRange(StreamPort, 1, PortMax, $"{key}.stream-port");
+        OptionsValidator.RequireInRange(ClientPort, 1, PortMax, $"{key}.client-port");
+        OptionsValidator.RequireInRange(HttpPort, 0, PortMax, $"{key}.http-port");
         return this;
     }
 }

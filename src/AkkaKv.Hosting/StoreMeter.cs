@@ -9,37 +9,37 @@ namespace AkkaKv.Hosting;
 internal sealed class StoreMeter : IDisposable
 {
     /// <summary>How long statistics are cached, so that one read serves all instruments of a collection.</summary>
-    private const int MillisecondsOfLook = 200;
+    private const int CacheMilliseconds = 200;
 
     private readonly Lock _lock = new();
     private readonly Meter _meter;
     private readonly KeyValueStore _store;
-    private Moment? _moment;
-    private long _looked;
+    private Moment? _statistics;
+    private long _readAt;
 
     public StoreMeter(KeyValueStore store)
     {
         _store = store;
         _meter = new Meter(KeyValueStore.MeterName, null, [new("server", store.Options.ServerId)]);
-        foreach (var figure in Figure.All)
+        foreach (var metric in Figure.All)
         {
-            if (figure.IsCounter)
-                _meter.CreateObservableCounter(figure.Name, () => figure.Read(Look()), figure.Unit, figure.Help);
+            if (metric.IsCounter)
+                _meter.CreateObservableCounter(metric.Name, () => metric.Read(GetStatistics()), metric.Unit, metric.Help);
             else
-                _meter.CreateObservableGauge(figure.Name, () => figure.Read(Look()), figure.Unit, figure.Help);
+                _meter.CreateObservableGauge(metric.Name, () => metric.Read(GetStatistics()), metric.Unit, metric.Help);
         }
     }
 
     public void Dispose() => _meter.Dispose();
 
-    private Moment Look()
+    private Moment GetStatistics()
     {
         lock (_lock)
         {
             var now = Environment.TickCount64;
-            if (_moment is null || now - _looked > MillisecondsOfLook)
-                (_moment, _looked) = (_store.ReadStatistics(), now);
-            return _moment;
+            if (_statistics is null || now - _readAt > CacheMilliseconds)
+                (_statistics, _readAt) = (_store.ReadStatistics(), now);
+            return _statistics;
         }
     }
 }

@@ -15,9 +15,9 @@ public sealed record TracesOptions
     public int OneIn { get; init; } = 1000;
 
     /// <exception cref="ConfigurationProblemException">The options are invalid.</exception>
-    internal void Check()
+    internal void Validate()
     {
-        OptionsCheck.InRange(OneIn, 1, int.MaxValue, $"{Section}.one-in");
+        OptionsValidator.RequireInRange(OneIn, 1, int.MaxValue, $"{Section}.one-in");
         var isAddress = Uri.TryCreate(Endpoint, UriKind.Absolute, out var address) && address.Scheme is "http" or "https";
         if (Endpoint.Length > 0 && !isAddress)
             throw ConfigurationProblemException.ForKey($"{Section}.endpoint", $"invalid URL '{Endpoint}' (example: http://collector:4318)");

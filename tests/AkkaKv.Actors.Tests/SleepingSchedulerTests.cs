@@ -8,7 +8,7 @@ namespace AkkaKv.Actors.Tests;
 
 public sealed class SleepingSchedulerTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Never = TimeSpan.FromHours(1);
 
@@ -28,7 +28,7 @@ public sealed class SleepingSchedulerTests : IDisposable
 
     private IActionScheduler Actions => _scheduler;
 
-    private ITellScheduler Mail => _scheduler;
+    private ITellScheduler Messages => _scheduler;
 
     public void Dispose()
     {
@@ -37,7 +37,7 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void What_is_due_first_is_done_first()
+    public void Timers_fire_in_order_of_their_due_time()
     {
         using var busy = new ManualResetEventSlim();
         Actions.ScheduleOnce(TimeSpan.Zero, busy.Wait);
@@ -50,7 +50,7 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void An_earlier_time_wakes_it_from_a_long_sleep()
+    public void Earlier_timer_wakes_the_scheduler_from_a_long_sleep()
     {
         Actions.ScheduleOnce(Never, () => _done.Add("late"));
         Actions.ScheduleOnce(Soon, () => _done.Add("soon"));
@@ -59,7 +59,7 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void What_is_repeated_comes_no_earlier_than_it_should_until_it_is_cancelled()
+    public void Repeating_timer_never_fires_early_and_stops_when_cancelled()
     {
         var interval = TimeSpan.FromMilliseconds(15);
         using var cancelable = new Cancelable(Actions);
@@ -81,7 +81,7 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void What_fails_does_not_take_the_others_along()
+    public void Failing_action_does_not_affect_other_timers()
     {
         Actions.ScheduleOnce(TimeSpan.Zero, () => throw new InvalidOperationException("It fails."));
         Actions.ScheduleOnce(Soon, () => _done.Add("another"));
@@ -90,7 +90,7 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void At_the_end_nobody_waits_for_ever()
+    public void Dispose_runs_pending_timers_and_rejects_new_ones()
     {
         using var cancelled = new Cancelable(Actions);
         Actions.ScheduleOnce(Never, () => _done.Add("waited for"));
@@ -104,30 +104,30 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void Akkas_own_actors_rest_until_something_happens_and_no_others()
+    public void Only_timers_of_system_actors_are_throttled_until_the_normal_rate_resumes()
     {
-        Mail.ScheduleTellRepeatedly(Soon, Soon, new Listener("system", _done), "akka", ActorRefs.NoSender);
+        Messages.ScheduleTellRepeatedly(Soon, Soon, new Listener("system", _done), "akka", ActorRefs.NoSender);
         Assert.Equal("akka", Next());
 
         using var cancelable = new Cancelable(Actions);
-        Mail.ScheduleTellRepeatedly(Soon, Soon, new Listener("user", _done), "user", ActorRefs.NoSender, cancelable);
+        Messages.ScheduleTellRepeatedly(Soon, Soon, new Listener("user", _done), "user", ActorRefs.NoSender, cancelable);
         Assert.Equal(["user", "user", "user"], [Next(), Next(), Next()]);
         cancelable.Cancel();
 
-        _scheduler.Stir();
+        _scheduler.ResumeNormalRate();
         while (Next() != "akka")
         {
         }
     }
 
-    private string Next() => _done.TryTake(out var next, Patience) ? next : throw new TimeoutException("No timer fired in time.");
+    private string Next() => _done.TryTake(out var next, Timeout) ? next : throw new TimeoutException("No timer fired in time.");
 
-    private sealed class Listener(string guardian, BlockingCollection<string> heard) : MinimalActorRef
+    private sealed class Listener(string guardian, BlockingCollection<string> received) : MinimalActorRef
     {
         public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems) / guardian / "listener";
 
         public override IActorRefProvider Provider => throw new NotSupportedException();
 
-        protected override void TellInternal(object message, IActorRef sender) => heard.Add((string)message);
+        protected override void TellInternal(object message, IActorRef sender) => received.Add((string)message);
     }
 }

@@ -12,7 +12,7 @@ public sealed class ApplicationFixture : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-hosting-").FullName;
     private IHost _host = null!;
 
-    public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(60);
+    public static TimeSpan Timeout { get; } = TimeSpan.FromSeconds(60);
 
     public IKeyValueStore Store => _host.Services.GetRequiredService<IKeyValueStore>();
 
@@ -22,9 +22,9 @@ public sealed class ApplicationFixture : IAsyncLifetime
     {
         _host = Build(OptionsFor(_folder), null);
         await _host.StartAsync();
-        using var patience = new CancellationTokenSource(Patience);
-        while ((await Health.CheckHealthAsync(patience.Token)).Status != HealthStatus.Healthy)
-            await Task.Delay(20, patience.Token);
+        using var timeout = new CancellationTokenSource(Timeout);
+        while ((await Health.CheckHealthAsync(timeout.Token)).Status != HealthStatus.Healthy)
+            await Task.Delay(20, timeout.Token);
     }
 
     public async Task DisposeAsync()

@@ -11,7 +11,7 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
     private readonly IKeyValueStore _store = application.Store;
 
     [Fact]
-    public async Task What_was_put_is_got_until_it_is_deleted()
+    public async Task Value_is_readable_until_it_is_deleted()
     {
         byte[] value = [0, 13, 10, 255];
         Assert.Null(await _store.GetAsync("color"));
@@ -25,7 +25,7 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
     }
 
     [Fact]
-    public async Task A_lock_is_taken_extended_and_released_by_its_holder_alone()
+    public async Task Lock_is_acquired_extended_and_released_only_by_its_holder()
     {
         var (mine, yours) = (Bytes("mine"), Bytes("yours"));
         var minute = TimeSpan.FromMinutes(1);
@@ -40,11 +40,11 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
     }
 
     [Fact]
-    public async Task A_key_expires_and_who_watches_it_hears_so()
+    public async Task Key_expires_and_its_watcher_is_notified()
     {
-        using var patience = new CancellationTokenSource(ApplicationFixture.Patience);
+        using var timeout = new CancellationTokenSource(ApplicationFixture.Timeout);
         await _store.PutAsync("session", Bytes("1"), TimeSpan.FromMilliseconds(50));
-        await foreach (var value in _store.WatchAsync("session", patience.Token))
+        await foreach (var value in _store.WatchAsync("session", timeout.Token))
         {
             if (value is null)
                 break;
@@ -53,15 +53,15 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
         Assert.False(await _store.ExpireAsync("session", TimeSpan.FromSeconds(1)));
         await _store.PutAsync("session", Bytes("2"));
         Assert.True(await _store.ExpireAsync("session", TimeSpan.FromMilliseconds(1)));
-        while (await _store.GetAsync("session", patience.Token) is not null)
-            await Task.Delay(5, patience.Token);
+        while (await _store.GetAsync("session", timeout.Token) is not null)
+            await Task.Delay(5, timeout.Token);
     }
 
     [Fact]
-    public async Task Who_watches_a_key_sees_its_value_now_and_the_last_one_always()
+    public async Task Watcher_receives_the_current_value_and_always_the_latest()
     {
-        using var patience = new CancellationTokenSource(ApplicationFixture.Patience);
-        await using var seen = _store.WatchAsync("count", patience.Token).GetAsyncEnumerator(patience.Token);
+        using var timeout = new CancellationTokenSource(ApplicationFixture.Timeout);
+        await using var seen = _store.WatchAsync("count", timeout.Token).GetAsyncEnumerator(timeout.Token);
         Assert.True(await seen.MoveNextAsync());
         Assert.Null(seen.Current);
 
@@ -70,12 +70,12 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
         do Assert.True(await seen.MoveNextAsync());
         while (Encoding.UTF8.GetString(seen.Current!) != "100");
 
-        await patience.CancelAsync();
+        await timeout.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await seen.MoveNextAsync());
     }
 
     [Fact]
-    public async Task What_the_store_does_not_take_is_refused_in_words()
+    public async Task Oversized_value_is_rejected_with_the_limit_in_the_message()
     {
         var refused = await Assert.ThrowsAsync<KeyValueStoreException>(() => _store.PutAsync("large", new byte[65 * 1024]));
 
@@ -84,7 +84,7 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
     }
 
     [Fact]
-    public async Task The_host_s_health_checks_know_the_store()
+    public async Task Health_check_is_registered_and_healthy()
     {
         var health = await application.Health.CheckHealthAsync();
 
@@ -92,21 +92,21 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
     }
 
     [Fact]
-    public async Task An_application_that_cannot_go_on_hears_why_and_stops()
+    public async Task Fatal_error_is_reported_and_stops_the_application()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-hosting-");
         var options = ApplicationFixture.OptionsFor(Path.Combine(folder.FullName, "data"));
         Directory.CreateDirectory(options.DataDirectory);
         await File.WriteAllTextAsync(Path.Combine(options.DataDirectory, "identity"), "of something else");
-        var told = new TaskCompletionSource<Exception>();
-        using var host = ApplicationFixture.Build(options, reason => told.TrySetResult(reason));
+        var fatal = new TaskCompletionSource<Exception>();
+        using var host = ApplicationFixture.Build(options, reason => fatal.TrySetResult(reason));
         var stopping = new TaskCompletionSource();
         host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(stopping.SetResult);
 
         await host.StartAsync();
 
-        Assert.Contains("identity", (await told.Task.WaitAsync(ApplicationFixture.Patience)).Message, StringComparison.Ordinal);
-        await stopping.Task.WaitAsync(ApplicationFixture.Patience);
+        Assert.Contains("identity", (await fatal.Task.WaitAsync(ApplicationFixture.Timeout)).Message, StringComparison.Ordinal);
+        await stopping.Task.WaitAsync(ApplicationFixture.Timeout);
         await host.StopAsync();
         folder.Delete(recursive: true);
     }

@@ -28,12 +28,12 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
     private readonly HashSet<Address> _gone = [];
 
     /// <summary>Downed members at whose address a process was listening at the last probe.</summary>
-    private readonly HashSet<Address> _waiting = [];
+    private readonly HashSet<Address> _restarted = [];
 
     private readonly HashSet<Address> _probing = [];
 
     /// <summary>Members that were not downed for lack of a majority. Ensures that this is logged only once.</summary>
-    private readonly HashSet<Address> _spared = [];
+    private readonly HashSet<Address> _withheld = [];
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public DowningActor(DowningSettings settings, IProcessProbe probe)
@@ -49,8 +49,8 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         Receive<DisassociatedEvent>(broken => Probe(broken.RemoteAddress));
         Receive<ProbeAgain>(again => OnProbeAgain(again.Address));
         Receive<Probed>(OnProbed);
-        Receive<Answered>(OnAnswered);
-        Receive<WaitedEnough>(waited => OnWaitedEnough(waited.Address));
+        Receive<RestartProbed>(OnRestartProbed);
+        Receive<DownAfterElapsed>(waited => OnDownAfterElapsed(waited.Address));
     }
 
     /// <inheritdoc/>
@@ -87,7 +87,7 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
 
         // Akka.NET publishes no unreachable event for a member that is already down, so start checking it now.
         if (member.Status == MemberStatus.Down && !Timers.IsTimerActive(member.Address))
-            LookLater(member.Address);
+            StartDownAfterTimer(member.Address);
     }
 
     private void OnUnreachable(Member member)
@@ -96,7 +96,7 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         if (!_unreachable.Add(member.Address))
             return;
 
-        LookLater(member.Address);
+        StartDownAfterTimer(member.Address);
         Probe(member.Address);
     }
 
@@ -104,7 +104,7 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
     {
         _unreachable.Remove(member.Address);
         _gone.Remove(member.Address);
-        _spared.Remove(member.Address);
+        _withheld.Remove(member.Address);
         if (!IsDown(member.Address))
             Timers.Cancel(member.Address);
     }
@@ -114,8 +114,8 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         _members.Remove(address);
         _unreachable.Remove(address);
         _gone.Remove(address);
-        _waiting.Remove(address);
-        _spared.Remove(address);
+        _restarted.Remove(address);
+        _withheld.Remove(address);
         Timers.Cancel(address);
     }
 
@@ -129,15 +129,15 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Probes whether a downed server has a new process.</summary>
-    private void AskForTheNext(Address address) => _probe.AnswersAsync(address).PipeTo(
-        Self, success: answers => new Answered(address, answers), failure: _ => new Answered(address, false));
+    private void ProbeForRestart(Address address) => _probe.IsListeningAsync(address).PipeTo(
+        Self, success: isListening => new RestartProbed(address, isListening), failure: _ => new RestartProbed(address, false));
 
-    private void OnAnswered(Answered answered)
+    private void OnRestartProbed(RestartProbed probed)
     {
-        if (!answered.Answers || !IsDown(answered.Address))
-            _waiting.Remove(answered.Address);
-        else if (_waiting.Add(answered.Address))
-            TryDownTheGone();
+        if (!probed.IsListening || !IsDown(probed.Address))
+            _restarted.Remove(probed.Address);
+        else if (_restarted.Add(probed.Address))
+            TryDownExitedMembers();
     }
 
     private void OnProbed(Probed probed)
@@ -161,28 +161,29 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
             Probe(address);
     }
 
-    private void OnWaitedEnough(Address address)
+    private void OnDownAfterElapsed(Address address)
     {
         if (IsDown(address))
-            AskForTheNext(address);
+            ProbeForRestart(address);
         else if (_unreachable.Contains(address))
             TryDown(address, "it has been unreachable for too long");
         else
             return;
 
         // Without a majority nothing was downed. Check again later, because other servers may return.
-        LookLater(address);
+        StartDownAfterTimer(address);
     }
 
-    private void LookLater(Address address) => Timers.StartSingleTimer(address, new WaitedEnough(address), _settings.DownAfter);
+    private void StartDownAfterTimer(Address address) =>
+        Timers.StartSingleTimer(address, new DownAfterElapsed(address), _settings.DownAfter);
 
-    private void TryDownTheGone()
+    private void TryDownExitedMembers()
     {
         foreach (var address in _gone)
             TryDown(address, "its process has exited");
     }
 
-    private void TryDown(Address address, string why)
+    private void TryDown(Address address, string reason)
     {
         if (!_members.TryGetValue(address, out var member) || member.Status == MemberStatus.Down)
             return;
@@ -192,12 +193,12 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
         var notSeen = new HashSet<Address>(_settings.Servers.Where(IsNotSeen));
         if (!_settings.MayDown(notSeen))
         {
-            if (_spared.Add(address))
-                _log.Log(level, $"{_settings.Describe(address)} stays in the cluster although {why}: no majority is reachable");
+            if (_withheld.Add(address))
+                _log.Log(level, $"{_settings.Describe(address)} stays in the cluster although {reason}: no majority is reachable");
             return;
         }
 
-        _log.Log(level, $"{_settings.Describe(address)} is removed from the cluster: {why}");
+        _log.Log(level, $"{_settings.Describe(address)} is removed from the cluster: {reason}");
         _cluster.Down(address);
 
         // A downed member is removed only once it is also unreachable. The failure detector would need more than a second for that;
@@ -209,16 +210,16 @@ public sealed class DowningActor : ReceiveActor, IWithTimers
     private bool IsNotSeen(Address server) =>
         !server.Equals(_cluster.SelfAddress)
         && (IsDown(server)
-            ? !_waiting.Contains(server)
+            ? !_restarted.Contains(server)
             : !_members.ContainsKey(server) || _unreachable.Contains(server) || _gone.Contains(server));
 
     private bool IsDown(Address address) => _members.TryGetValue(address, out var member) && member.Status == MemberStatus.Down;
 
     private sealed record Probed(Address Address, bool IsGone);
 
-    private sealed record Answered(Address Address, bool Answers);
+    private sealed record RestartProbed(Address Address, bool IsListening);
 
     private sealed record ProbeAgain(Address Address);
 
-    private sealed record WaitedEnough(Address Address);
+    private sealed record DownAfterElapsed(Address Address);
 }

@@ -10,7 +10,7 @@ public interface IProcessProbe
     Task<bool> IsGoneAsync(Address address);
 
     /// <summary>Returns true if a process accepts connections at the address, and false if that is not certain.</summary>
-    Task<bool> AnswersAsync(Address address);
+    Task<bool> IsListeningAsync(Address address);
 }
 
 /// <summary>
@@ -20,8 +20,8 @@ public interface IProcessProbe
 /// </summary>
 public sealed class ProcessProbe : IProcessProbe
 {
-    private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan ConnectLimit = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <inheritdoc/>
     public async Task<bool> IsGoneAsync(Address address)
@@ -29,12 +29,12 @@ public sealed class ProcessProbe : IProcessProbe
         if (await ConnectAsync(address).ConfigureAwait(false) != SocketError.ConnectionRefused)
             return false;
 
-        await Task.Delay(Between).ConfigureAwait(false);
+        await Task.Delay(ConfirmationDelay).ConfigureAwait(false);
         return await ConnectAsync(address).ConfigureAwait(false) == SocketError.ConnectionRefused;
     }
 
     /// <inheritdoc/>
-    public async Task<bool> AnswersAsync(Address address) =>
+    public async Task<bool> IsListeningAsync(Address address) =>
         await ConnectAsync(address).ConfigureAwait(false) == SocketError.Success;
 
     private static async Task<SocketError> ConnectAsync(Address address)
@@ -43,10 +43,10 @@ public sealed class ProcessProbe : IProcessProbe
             return SocketError.AddressNotAvailable;
 
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        using var limit = new CancellationTokenSource(ConnectLimit);
+        using var timeout = new CancellationTokenSource(ConnectTimeout);
         try
         {
-            await socket.ConnectAsync(host, port, limit.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(host, port, timeout.Token).ConfigureAwait(false);
             return SocketError.Success;
         }
         catch (SocketException e)

@@ -21,19 +21,19 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     public const string Name = "membership";
 
     private static readonly TimeSpan SearchInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan MissInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MissingPeerInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// The retry interval for joining. A join succeeds only after the server's previous incarnation is removed, and there is no
     /// notification of that.
     /// </summary>
-    private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan JoinRetryInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
     /// The delay before a stopping server downs itself. The singleton manager must process the membership change first, or it would not
     /// reply to the stop request.
     /// </summary>
-    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan SelfDownDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly CoordinatedShutdown _shutdown = CoordinatedShutdown.Get(Context.System);
@@ -42,28 +42,28 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     private readonly ImmutableArray<IActorRef> _peers;
     private readonly ReplicaId _self;
     private readonly IClock _clock;
-    private readonly Gathering _gathering;
-    private Instant _asked;
+    private readonly JoinPolicy _joinPolicy;
+    private Instant _lastJoinAttempt;
     private bool _hasJoined;
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public MembershipActor(ImmutableArray<Address> servers, ReplicaId self, IClock clock)
     {
         (_servers, _self, _clock) = (servers, self, clock);
-        _gathering = new Gathering(self, servers.Length);
+        _joinPolicy = new JoinPolicy(self, servers.Length);
         var provider = ((ExtendedActorSystem)Context.System).Provider;
         _peers = [.. servers.Select(server => provider.ResolveActorRef(new RootActorPath(server) / "user" / Name))];
 
         Receive<byte[]>(bytes =>
         {
-            if (!IsStopping && Presence.FromBytes(bytes, servers.Length) is { } said && said.From != self)
-                OnHeard(said);
+            if (!IsStopping && Presence.FromBytes(bytes, servers.Length) is { } presence && presence.From != self)
+                OnPresence(presence);
         });
         Receive<Tick>(_ => OnTick());
-        Receive<LookAround>(_ => GoIfNobodyStays());
+        Receive<CheckRemainingMembers>(_ => DownSelfIfNoMemberRemains());
         Receive<ClusterEvent.IMemberEvent>(changed => OnChanged(changed.Member));
         Receive<ClusterEvent.ReachabilityEvent>(changed => OnChanged(changed.Member));
-        Receive<ThisActorSystemQuarantinedEvent>(_ => GoAndReturn());
+        Receive<ThisActorSystemQuarantinedEvent>(_ => DownSelfAndRejoin());
     }
 
     /// <inheritdoc/>
@@ -105,51 +105,51 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         if (!_hasJoined)
             Join();
 
-        var missing = Missing().ToList();
+        var missing = FindMissingSlots().ToList();
         foreach (var slot in missing)
-            SpeakTo(slot);
+            SendPresence(slot);
         if (missing.Count > 0)
-            After(_hasJoined ? MissInterval : SearchInterval, Tick.Instance);
+            ScheduleOnce(_hasJoined ? MissingPeerInterval : SearchInterval, Tick.Instance);
     }
 
-    private IEnumerable<int> Missing()
+    private IEnumerable<int> FindMissingSlots()
     {
         var members = _hasJoined ? _cluster.State.Members.Select(member => member.Address).ToHashSet() : [];
         return Enumerable.Range(0, _servers.Length).Where(slot => slot != _self.Slot && !members.Contains(_servers[slot]));
     }
 
-    private void OnHeard(Presence said)
+    private void OnPresence(Presence presence)
     {
-        var isNews = _gathering.Hear(said, _clock.Now);
+        var wasSilent = _joinPolicy.Record(presence, _clock.Now);
         if (!_hasJoined)
         {
-            if (isNews)
-                SpeakTo(said.From.Slot);
+            if (wasSilent)
+                SendPresence(presence.From.Slot);
             Join();
         }
-        else if (said.Members == 0)
+        else if (presence.Members == 0)
         {
-            SpeakTo(said.From.Slot);
+            SendPresence(presence.From.Slot);
         }
-        else if (said.Members > Members || (said.Members == Members && said.From < _self))
+        else if (presence.Members > Members || (presence.Members == Members && presence.From < _self))
         {
-            OnMissed(said.From);
+            OnLargerClusterSeen(presence.From);
         }
         else
         {
             // The sender's smaller cluster lacks this server. This server may nevertheless list the sender as a member, if the member that
             // admitted it died before gossiping that. It would then never send a Presence itself, so reply.
-            SpeakTo(said.From.Slot);
+            SendPresence(presence.From.Slot);
         }
     }
 
     private void Join()
     {
         var now = _clock.Now;
-        if (_gathering.Decide(now) is not { } server || now - _asked < AskAgain)
+        if (_joinPolicy.Decide(now) is not { } server || now - _lastJoinAttempt < JoinRetryInterval)
             return;
 
-        _asked = now;
+        _lastJoinAttempt = now;
         _cluster.Join(_servers[server.Slot]);
         if (server != _self)
             return;
@@ -160,34 +160,34 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
 
     private void OnChanged(Member member)
     {
-        (Context.System.Scheduler as SleepingScheduler)?.Stir();
+        (Context.System.Scheduler as SleepingScheduler)?.ResumeNormalRate();
         _hasJoined |= member.UniqueAddress.Equals(_cluster.SelfUniqueAddress);
         if (IsStopping)
-            After(Moment, LookAround.Instance);
+            ScheduleOnce(SelfDownDelay, CheckRemainingMembers.Instance);
         else if (_hasJoined)
-            After(MissInterval, Tick.Instance);
+            ScheduleOnce(MissingPeerInterval, Tick.Instance);
     }
 
-    private void After(TimeSpan wait, object message)
+    private void ScheduleOnce(TimeSpan wait, object message)
     {
         if (!Timers.IsTimerActive(message))
             Timers.StartSingleTimer(message, message, wait);
     }
 
-    private void OnMissed(ReplicaId by)
+    private void OnLargerClusterSeen(ReplicaId by)
     {
-        if (!_gathering.IsMissedForLong(by, _clock.Now))
+        if (!_joinPolicy.ConfirmsWrongCluster(by, _clock.Now))
             return;
 
         _log.Warning("The other servers have formed a cluster without this server; rejoining it");
-        GoAndReturn();
+        DownSelfAndRejoin();
     }
 
     /// <summary>
     /// Downs this stopping server if all other members are also stopping or unreachable. No member is left to confirm the leave or take
     /// over the singleton, so both steps would otherwise wait for their timeouts.
     /// </summary>
-    private void GoIfNobodyStays()
+    private void DownSelfIfNoMemberRemains()
     {
         var state = _cluster.State;
         var others = state.Members.Where(member => !member.Address.Equals(_cluster.SelfAddress)).ToList();
@@ -202,21 +202,22 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     /// Shuts the actor system down so that the host can restart it and rejoin. A graceful leave is impossible, because the other servers
     /// ignore this incarnation.
     /// </summary>
-    private void GoAndReturn()
+    private void DownSelfAndRejoin()
     {
         _cluster.Down(_cluster.SelfAddress);
         _ = _shutdown.Run(CoordinatedShutdown.ClusterDowningReason.Instance);
     }
 
-    private void SpeakTo(int slot) => _peers[slot].Tell(new Presence(_self, Members, _gathering.Founder(_clock.Now)).ToBytes(), Self);
+    private void SendPresence(int slot) =>
+        _peers[slot].Tell(new Presence(_self, Members, _joinPolicy.VoteForFounder(_clock.Now)).ToBytes(), Self);
 
     private sealed record Tick
     {
         public static readonly Tick Instance = new();
     }
 
-    private sealed record LookAround
+    private sealed record CheckRemainingMembers
     {
-        public static readonly LookAround Instance = new();
+        public static readonly CheckRemainingMembers Instance = new();
     }
 }

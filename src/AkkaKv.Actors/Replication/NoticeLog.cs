@@ -18,10 +18,10 @@ internal static class NoticeLog
             Write(log, serverIds, notice);
     }
 
-    public static void WriteRefusal(ILoggingAdapter log, ImmutableArray<int> serverIds, ReplicaId peer, string reason) =>
+    public static void WriteSnapshotRejection(ILoggingAdapter log, ImmutableArray<int> serverIds, ReplicaId peer, string reason) =>
         log.Warning("The snapshot from server {0} could not be installed: {1}", serverIds[peer.Slot], reason);
 
-    public static void WriteRoom(ILoggingAdapter log, DiskSpace before, DiskSpace now)
+    public static void WriteDiskSpace(ILoggingAdapter log, DiskSpace before, DiskSpace now)
     {
         var (wasShort, isShort) = (before <= DiskSpace.Short, now <= DiskSpace.Short);
         if (isShort && !wasShort)

@@ -15,7 +15,7 @@ namespace AkkaKv.Actors;
 public abstract class ReplicationShell : UntypedActor
 {
     private readonly Part _part;
-    private readonly Alarm _alarm;
+    private readonly ActorTimer _timer;
     private bool _flushing;
     private Instant? _tickAt;
 
@@ -25,14 +25,14 @@ public abstract class ReplicationShell : UntypedActor
         _part = part;
         var thread = ReplicationThread.Of(Context.System);
         Peers = thread.Peers(options);
-        _alarm = thread.AlarmFor(Self, Tick.Instance);
+        _timer = thread.CreateTimer(Self, Tick.Instance);
     }
 
     private protected ReplicaOptions Options { get; }
 
     private protected ReplicaId SelfId => Options.Replication.Self;
 
-    private protected PeerRefs Peers { get; }
+    private protected PeerDirectory Peers { get; }
 
     private protected ILoggingAdapter Log { get; } = Context.GetLogger();
 
@@ -57,7 +57,7 @@ public abstract class ReplicationShell : UntypedActor
             _tickAt = null;
         try
         {
-            if (!Peers.TryCarry(message, Sender))
+            if (!Peers.TryRelayBroadcast(message, Sender))
                 Handle(message);
         }
         catch (Exception failure)
@@ -66,7 +66,7 @@ public abstract class ReplicationShell : UntypedActor
         }
     }
 
-    private protected void AskForFlush()
+    private protected void RequestFlush()
     {
         if (_flushing)
             return;
@@ -95,7 +95,7 @@ public abstract class ReplicationShell : UntypedActor
 
         var wait = wake - Options.Clock.Now;
         _tickAt = wake;
-        _alarm.Ring(wait);
+        _timer.Schedule(wait);
     }
 
     private protected sealed record Flush

@@ -15,17 +15,17 @@ internal sealed class ReplicationThread : IExtension, IDisposable
     /// <summary>The id of the dispatcher that runs actors on this thread, defined in hocon/akka.conf.</summary>
     public const string Dispatcher = "akka.actor.replication-dispatcher";
 
-    private static readonly TimeSpan EndLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ReplicationLoop _loop = new();
-    private readonly ActorTurns _turns;
+    private readonly MailboxRunQueue _runQueue;
     private readonly ActorSystem _system;
-    private PeerRefs? _peers;
+    private PeerDirectory? _peers;
 
     private ReplicationThread(ActorSystem system)
     {
         _system = system;
-        _turns = new ActorTurns(_loop, system.Log);
+        _runQueue = new MailboxRunQueue(_loop, system.Log);
         system.RegisterOnTermination(Dispose);
     }
 
@@ -33,20 +33,20 @@ internal sealed class ReplicationThread : IExtension, IDisposable
     public static ReplicationThread Of(ActorSystem system) => system.WithExtension<ReplicationThread, Provider>();
 
     /// <summary>Returns the references to all servers. The options of the first call define the servers.</summary>
-    public PeerRefs Peers(ReplicaOptions options)
+    public PeerDirectory Peers(ReplicaOptions options)
     {
         if (_peers is not null)
             return _peers;
-        _peers = new PeerRefs(_system, _loop, _turns, options);
+        _peers = new PeerDirectory(_system, _loop, _runQueue, options);
         _loop.Peers = _peers;
         return _peers;
     }
 
     /// <summary>Creates a timer for an actor that runs on this thread.</summary>
-    public Alarm AlarmFor(IActorRef actor, object message) => new(_loop, actor, message);
+    public ActorTimer CreateTimer(IActorRef actor, object message) => new(_loop, actor, message);
 
     /// <summary>Stops the thread and closes the streams, which frees their ports.</summary>
-    public void Dispose() => _loop.Stop(EndLimit);
+    public void Dispose() => _loop.Stop(StopTimeout);
 
     private sealed class Provider : ExtensionIdProvider<ReplicationThread>
     {
@@ -55,7 +55,7 @@ internal sealed class ReplicationThread : IExtension, IDisposable
 
     private sealed class ReplicationLoop() : EventLoop("replication")
     {
-        public PeerRefs? Peers { get; set; }
+        public PeerDirectory? Peers { get; set; }
 
         protected override void OnStopped() => Peers?.Dispose();
     }
@@ -64,11 +64,11 @@ internal sealed class ReplicationThread : IExtension, IDisposable
     public sealed class Executor(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
     {
         /// <inheritdoc/>
-        public override ExecutorService Produce(string id) => new Service(id, Of(Prerequisites.Settings.System)._turns);
+        public override ExecutorService Produce(string id) => new Service(id, Of(Prerequisites.Settings.System)._runQueue);
 
-        private sealed class Service(string id, ActorTurns turns) : ExecutorService(id)
+        private sealed class Service(string id, MailboxRunQueue runQueue) : ExecutorService(id)
         {
-            public override void Execute(IRunnable run) => turns.Add(run);
+            public override void Execute(IRunnable run) => runQueue.Add(run);
 
             public override void Shutdown()
             {

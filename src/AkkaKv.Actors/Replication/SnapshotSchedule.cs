@@ -24,17 +24,17 @@ namespace AkkaKv.Actors;
 /// <param name="clock">This machine's clock.</param>
 internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int servers, IClock clock)
 {
-    private const int SoonerWhenLow = 8;
+    private const int LowSpaceDivisor = 8;
     private const int DoublingsMax = 5;
 
     /// <summary>The units of apply work that count as one byte of log. With the default of 64 MiB, this bounds replay to seconds.</summary>
-    private const int WorkOfByte = 256;
+    private const int WorkPerByte = 256;
 
     /// <summary>
     /// The minimum back-off after a failed snapshot, and after any snapshot on a full disk. It doubles with each failure, and is never
     /// shorter than the attempt took.
     /// </summary>
-    private static readonly TimeSpan RestMin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan BackoffMin = TimeSpan.FromSeconds(2);
 
     // Progress towards the next scheduled snapshot. The initial value staggers the servers.
     private long _bytes = bytesMin / servers * (servers - 1 - self.Slot);
@@ -42,21 +42,21 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     private long _workDone;
     private long _lastLength;
     private bool _running;
-    private bool _wanted;
-    private bool _wasWanted;
+    private bool _isRequested;
+    private bool _wasRequested;
     private bool _isChanged;
-    private DiskSpace _room = DiskSpace.Enough;
-    private int _misses;
+    private DiskSpace _diskSpace = DiskSpace.Enough;
+    private int _failures;
     private Instant _startedAt;
-    private Instant _restsUntil = clock.Now;
+    private Instant _backoffUntil = clock.Now;
 
-    public bool IsDue => !_running && (_wanted || IsTurn || (IsShort && _isChanged)) && _restsUntil <= clock.Now;
+    public bool IsDue => !_running && (_isRequested || IsIntervalReached || (IsShort && _isChanged)) && _backoffUntil <= clock.Now;
 
-    private bool IsTurn => _bytes >= Way;
+    private bool IsIntervalReached => _bytes >= IntervalBytes;
 
-    private long Way => Math.Max(bytesMin, _lastLength) / (_room == DiskSpace.Enough ? 1 : SoonerWhenLow);
+    private long IntervalBytes => Math.Max(bytesMin, _lastLength) / (_diskSpace == DiskSpace.Enough ? 1 : LowSpaceDivisor);
 
-    private bool IsShort => _room <= DiskSpace.Short;
+    private bool IsShort => _diskSpace <= DiskSpace.Short;
 
     /// <summary>Restores the schedule from what recovery found on disk.</summary>
     /// <param name="snapshotLength">The snapshot's size; null if there is none.</param>
@@ -70,19 +70,19 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     }
 
     /// <summary>Makes a snapshot due regardless of the log's size, because another server needs one.</summary>
-    public void OnWanted() => _wanted = true;
+    public void OnRequested() => _isRequested = true;
 
     /// <summary>Records a change in free disk space.</summary>
-    public void OnRoom(DiskSpace room) => _room = room;
+    public void OnDiskSpaceChanged(DiskSpace diskSpace) => _diskSpace = diskSpace;
 
     /// <param name="records">The records that are being appended to the log.</param>
     /// <param name="workDone">See <see cref="AkkaKv.Core.State.KeyValueState.WorkDone"/>.</param>
     public void Count(List<DurableRecord> records, long workDone)
     {
         _workDone = Math.Min(_workDone, workDone); // The counter restarts when the state is replaced.
-        var bytes = (workDone - _workDone) / WorkOfByte;
+        var bytes = (workDone - _workDone) / WorkPerByte;
         _bytes += bytes;
-        _workDone += bytes * WorkOfByte;
+        _workDone += bytes * WorkPerByte;
         foreach (var record in records)
         {
             _bytes += record.Entry?.EncodedLength ?? 0;
@@ -94,27 +94,27 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     {
         _running = true;
         _startedAt = clock.Now;
-        _wasWanted = _wanted;
-        _wanted = _isChanged = false;
-        _bytesAtStart = IsTurn ? _bytes : 0;
+        _wasRequested = _isRequested;
+        _isRequested = _isChanged = false;
+        _bytesAtStart = IsIntervalReached ? _bytes : 0;
     }
 
     public void OnTaken(long length)
     {
         _lastLength = length;
-        _misses = 0;
-        Finish(rests: IsShort);
+        _failures = 0;
+        Finish(backOff: IsShort);
     }
 
     /// <summary>
     /// Records a failed snapshot. A requested one is retried. Otherwise the next is due after another interval, or after any change on a
     /// full disk.
     /// </summary>
-    public void OnMissed()
+    public void OnFailed()
     {
-        _wanted |= _wasWanted;
-        Finish(rests: true);
-        _misses = Math.Min(_misses + 1, DoublingsMax);
+        _isRequested |= _wasRequested;
+        Finish(backOff: true);
+        _failures = Math.Min(_failures + 1, DoublingsMax);
     }
 
     /// <summary>Records that a peer's snapshot has replaced this server's log.</summary>
@@ -124,17 +124,17 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     {
         _lastLength = length;
         _bytesAtStart = 0; // A snapshot of the previous state may still be in progress.
-        var behind = (self.Slot - sender.Slot + servers) % servers;
-        _bytes = behind == 0 ? 0 : Way / servers * (servers - behind);
+        var distance = (self.Slot - sender.Slot + servers) % servers;
+        _bytes = distance == 0 ? 0 : IntervalBytes / servers * (servers - distance);
     }
-    private void Finish(bool rests)
+    private void Finish(bool backOff)
     {
         _running = false;
         _bytes -= _bytesAtStart;
-        if (!rests)
+        if (!backOff)
             return;
-        var (now, least) = (clock.Now, RestMin * (1 << _misses));
+        var (now, least) = (clock.Now, BackoffMin * (1 << _failures));
         var took = now - _startedAt;
-        _restsUntil = now + (took < least ? least : took);
+        _backoffUntil = now + (took < least ? least : took);
     }
 }

@@ -27,7 +27,7 @@ internal sealed class Inbox
             return false;
 
         var frame = StreamFormat.ReadHeader(input);
-        if (frame.Length > StreamFormat.PieceBytesMax || frame.To is not (Part.Replica or Part.Leader or Part.Gateway))
+        if (frame.Length > StreamFormat.ChunkBytesMax || frame.To is not (Part.Replica or Part.Leader or Part.Gateway))
             throw new SerializationException("Invalid frame header.");
         if (input.Length < StreamFormat.HeaderBytes + frame.Length)
             return false;
@@ -35,10 +35,10 @@ internal sealed class Inbox
         used = StreamFormat.HeaderBytes + frame.Length;
         to = frame.To;
         var bytes = input[StreamFormat.HeaderBytes..used];
-        if (frame is { Before: false, Follows: false })
+        if (frame is { IsContinuation: false, HasMore: false })
             message = bytes.ToArray();
         else
-            message = (to == Part.Gateway ? _broadcasts : _data).Gather(frame, bytes);
+            message = (to == Part.Gateway ? _broadcasts : _data).Append(frame, bytes);
         return true;
     }
 
@@ -61,27 +61,27 @@ internal sealed class Inbox
         private int _bytes;
 
         /// <returns>The complete message if this was its last chunk; otherwise null.</returns>
-        public byte[]? Gather(StreamFormat.Frame frame, ReadOnlySpan<byte> piece)
+        public byte[]? Append(StreamFormat.Frame frame, ReadOnlySpan<byte> chunk)
         {
-            if (frame.Before != _bytes > 0)
+            if (frame.IsContinuation != _bytes > 0)
                 throw new SerializationException("A chunk of a message is missing.");
-            if (_bytes + piece.Length > StreamFormat.MessageBytesMax)
+            if (_bytes + chunk.Length > StreamFormat.MessageBytesMax)
                 throw new SerializationException("A message exceeds the maximum size.");
-            if (frame.Follows && piece.Length < StreamFormat.PieceBytesMin)
+            if (frame.HasMore && chunk.Length < StreamFormat.ChunkBytesMin)
                 throw new SerializationException("A chunk of a message is too short.");
 
-            while (!piece.IsEmpty)
+            while (!chunk.IsEmpty)
             {
                 if (_bytes == _blocks.Count * BlockBytes)
                     _blocks.Add(ArrayPool<byte>.Shared.Rent(BlockBytes));
-                var room = _blocks[^1].AsSpan(_bytes % BlockBytes, BlockBytes - (_bytes % BlockBytes));
-                var part = piece[..Math.Min(piece.Length, room.Length)];
-                part.CopyTo(room);
-                piece = piece[part.Length..];
+                var free = _blocks[^1].AsSpan(_bytes % BlockBytes, BlockBytes - (_bytes % BlockBytes));
+                var part = chunk[..Math.Min(chunk.Length, free.Length)];
+                part.CopyTo(free);
+                chunk = chunk[part.Length..];
                 _bytes += part.Length;
             }
 
-            if (frame.Follows)
+            if (frame.HasMore)
                 return null;
 
             var whole = GC.AllocateUninitializedArray<byte>(_bytes);

@@ -12,7 +12,7 @@ namespace AkkaKv.Actors;
 internal sealed class IncomingStream : LoopMember, IDisposable
 {
     /// <summary>The maximum number of reads per event. The replica and the other streams then get to run.</summary>
-    private const int ReceivesAtOnce = 4;
+    private const int ReceivesPerEvent = 4;
 
     private readonly ReceiveBuffer _input = new();
     private readonly IncomingStreams _streams;
@@ -49,25 +49,25 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     /// <inheritdoc/>
     public override void OnReady(int ready)
     {
-        for (var i = 0; i < ReceivesAtOnce && !_hasEnded; i++)
+        for (var i = 0; i < ReceivesPerEvent && !_hasEnded; i++)
         {
-            var room = _input.GetSpan();
-            var received = _connection.Receive(room);
+            var buffer = _input.GetSpan();
+            var received = _connection.Receive(buffer);
             if (received == NativeSocket.WouldBlock)
                 break;
             if (received <= 0)
             {
                 if (_connection is TlsConnection { HandshakeError: { } problem })
-                    _streams.ComplainOfStranger(problem);
+                    _streams.WarnUnauthenticated(problem);
                 Dispose();
                 return;
             }
 
             _input.Advance(received);
             if (_inbox is not null)
-                GiveReceipts(received);
+                SendReceipts(received);
             Read();
-            if (received < room.Length)
+            if (received < buffer.Length)
                 break;
         }
 
@@ -86,7 +86,7 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     public override void OnFailure(Exception failure)
     {
         if (failure is SerializationException && Peer is { } peer)
-            _streams.Complain(peer, $"sent a malformed message ({failure.Message})");
+            _streams.Warn(peer, $"sent a malformed message ({failure.Message})");
         else
             _streams.Log.Error(failure, "A stream from another server failed");
         Dispose();
@@ -94,7 +94,7 @@ internal sealed class IncomingStream : LoopMember, IDisposable
 
     private void Read()
     {
-        if (_inbox is null && !TryBeGreeted())
+        if (_inbox is null && !TryReadGreeting())
             return;
 
         while (_inbox!.TryRead(_input.Unread, out var used, out var to, out var message))
@@ -106,13 +106,13 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     }
 
     /// <summary>Acknowledges received bytes. The sender uses the receipts to limit the bytes in flight.</summary>
-    private void GiveReceipts(int received)
+    private void SendReceipts(int received)
     {
         for (_withoutReceipt += received; _withoutReceipt >= StreamFormat.ReceiptBytes; _withoutReceipt -= StreamFormat.ReceiptBytes)
             _ = _connection.Send([0]); // The send fails only if the peer does not read its receipts, which stalls only that peer.
     }
 
-    private bool TryBeGreeted()
+    private bool TryReadGreeting()
     {
         var greeting = StreamFormat.ReadGreeting(_input.Unread);
         if (greeting is { Version: 0 })

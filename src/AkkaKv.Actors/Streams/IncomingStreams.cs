@@ -16,29 +16,31 @@ namespace AkkaKv.Actors;
 internal sealed class IncomingStreams : LoopMember, IDisposable
 {
     /// <summary>The maximum number of connections that have not sent their greeting yet.</summary>
-    private const int StrangersMax = 128;
+    private const int PendingHandshakesMax = 128;
 
-    /// <summary>Less than <see cref="StrangersMax"/>, so that a prompt greeting is read before its connection can be evicted.</summary>
-    private const int AcceptsAtOnce = 64;
-    private const long GreetingMilliseconds = 2000;
-    private const long RestMilliseconds = 100;
+    /// <summary>
+    /// Less than <see cref="PendingHandshakesMax"/>, so that a prompt greeting is read before its connection can be evicted.
+    /// </summary>
+    private const int AcceptsPerEvent = 64;
+    private const long GreetingTimeoutMilliseconds = 2000;
+    private const long AcceptBackoffMilliseconds = 100;
 
     /// <summary>The minimum interval between warnings about one server, which reconnects immediately.</summary>
-    private const long ComplaintMilliseconds = 60_000;
+    private const long WarningIntervalMilliseconds = 60_000;
 
     private readonly ReplicaId _self;
     private readonly Action<ReplicaId, Part, byte[]> _deliver;
-    private readonly ImmutableArray<DnsEndPoint> _places;
+    private readonly ImmutableArray<DnsEndPoint> _endpoints;
     private readonly IncomingStream?[] _peers;
-    private readonly List<IncomingStream> _strangers = [];
-    private readonly long[] _quietUntil;
-    private long _quietOfStrangersUntil;
+    private readonly List<IncomingStream> _pendingHandshakes = [];
+    private readonly long[] _nextWarningAt;
+    private long _nextAuthenticationWarningAt;
     private PolledSocket? _listener;
     private Socket? _socket;
 
     /// <param name="loop">The event loop that owns the sockets.</param>
     /// <param name="self">This server's slot.</param>
-    /// <param name="places">The stream endpoints of all servers, in slot order.</param>
+    /// <param name="endpoints">The stream endpoints of all servers, in slot order.</param>
     /// <param name="deliver">
     /// Receives each message with its sender and recipient. Throwing a <see cref="SerializationException"/> closes the stream.
     /// </param>
@@ -47,7 +49,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     public IncomingStreams(
         EventLoop loop,
         ReplicaId self,
-        ImmutableArray<DnsEndPoint> places,
+        ImmutableArray<DnsEndPoint> endpoints,
         Action<ReplicaId, Part, byte[]> deliver,
         PeerCertificate? certificate,
         ILoggingAdapter log)
@@ -55,9 +57,9 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     {
         _self = self;
         _deliver = deliver;
-        _places = places;
-        _peers = new IncomingStream?[places.Length];
-        _quietUntil = new long[places.Length];
+        _endpoints = endpoints;
+        _peers = new IncomingStream?[endpoints.Length];
+        _nextWarningAt = new long[endpoints.Length];
         Certificate = certificate;
         Log = log;
     }
@@ -72,7 +74,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     {
         if (_listener is not null)
             return;
-        _socket = StreamSocket.Listen(_places[_self.Slot]);
+        _socket = StreamSocket.Listen(_endpoints[_self.Slot]);
         _listener = new PolledSocket(this, _socket, NativeSocket.In);
     }
 
@@ -81,27 +83,27 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     {
         _listener?.Dispose();
         _listener = null;
-        foreach (var stream in _peers.Concat(_strangers).ToList())
+        foreach (var stream in _peers.Concat(_pendingHandshakes).ToList())
             stream?.Dispose();
     }
 
     /// <summary>Logs why a server's stream is rejected. Rate-limited per server.</summary>
-    public void Complain(ReplicaId server, string complaint)
+    public void Warn(ReplicaId server, string problem)
     {
         var now = EventLoop.Clock;
-        if (now < _quietUntil[server.Slot])
+        if (now < _nextWarningAt[server.Slot])
             return;
-        _quietUntil[server.Slot] = now + ComplaintMilliseconds;
-        Log.Warning("{0}:{1} {2}; closing its stream", _places[server.Slot].Host, _places[server.Slot].Port, complaint);
+        _nextWarningAt[server.Slot] = now + WarningIntervalMilliseconds;
+        Log.Warning("{0}:{1} {2}; closing its stream", _endpoints[server.Slot].Host, _endpoints[server.Slot].Port, problem);
     }
 
     /// <summary>Logs a connection that failed TLS authentication. Rate-limited.</summary>
-    public void ComplainOfStranger(string problem)
+    public void WarnUnauthenticated(string problem)
     {
         var now = EventLoop.Clock;
-        if (now < _quietOfStrangersUntil)
+        if (now < _nextAuthenticationWarningAt)
             return;
-        _quietOfStrangersUntil = now + ComplaintMilliseconds;
+        _nextAuthenticationWarningAt = now + WarningIntervalMilliseconds;
         Log.Warning("Rejected a connection to the stream port that did not authenticate as a server of this cluster: {0}", problem);
     }
 
@@ -112,26 +114,27 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     public bool Accept(IncomingStream stream, StreamFormat.Greeting greeting, PolledConnection connection)
     {
         var slot = greeting.From.Slot;
-        if (connection is TlsConnection secure && slot < _peers.Length && !PeerCertificate.IsOf(secure.PeerCertificate, _places[slot].Host))
+        if (connection is TlsConnection secure && slot < _peers.Length
+            && !PeerCertificate.MatchesHost(secure.PeerCertificate, _endpoints[slot].Host))
         {
-            Complain(greeting.From, "presented a certificate for another host");
+            Warn(greeting.From, "presented a certificate for another host");
             return false;
         }
 
         // Reply even to a peer that is about to be rejected, so that it can log the reason.
-        Span<byte> answer = stackalloc byte[StreamFormat.GreetingBytes];
-        StreamFormat.WriteGreeting(answer, _self, greeting.From);
-        _ = connection.Send(answer);
+        Span<byte> reply = stackalloc byte[StreamFormat.GreetingBytes];
+        StreamFormat.WriteGreeting(reply, _self, greeting.From);
+        _ = connection.Send(reply);
 
         if (slot >= _peers.Length || greeting.From == _self || greeting.To != _self)
             return false;
         if (greeting.Version != StreamFormat.Version)
         {
-            Complain(greeting.From, $"uses stream version {greeting.Version}, but this server uses {StreamFormat.Version}");
+            Warn(greeting.From, $"uses stream version {greeting.Version}, but this server uses {StreamFormat.Version}");
             return false;
         }
 
-        _strangers.Remove(stream);
+        _pendingHandshakes.Remove(stream);
         _peers[slot]?.Dispose();
         _peers[slot] = stream;
         return true;
@@ -142,13 +145,13 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         if (stream.Peer is { } peer && _peers[peer.Slot] == stream)
             _peers[peer.Slot] = null;
         else
-            _strangers.Remove(stream);
+            _pendingHandshakes.Remove(stream);
     }
 
     /// <inheritdoc/>
     public override void OnReady(int ready)
     {
-        for (var i = 0; i < AcceptsAtOnce && TryAccept() && _socket!.Poll(0, SelectMode.SelectRead); i++)
+        for (var i = 0; i < AcceptsPerEvent && TryAccept() && _socket!.Poll(0, SelectMode.SelectRead); i++)
         {
         }
     }
@@ -171,24 +174,24 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         {
             socket?.Dispose(); // The peer has already disconnected.
             if (socket is null && e.SocketErrorCode != SocketError.WouldBlock)
-                Rest();
+                PauseAccepting();
             return socket is not null;
         }
 
-        if (_strangers.Count >= StrangersMax)
-            _strangers[0].Dispose();
+        if (_pendingHandshakes.Count >= PendingHandshakesMax)
+            _pendingHandshakes[0].Dispose();
         var stream = new IncomingStream(this, socket);
-        _strangers.Add(stream);
-        Loop.ScheduleTimer(stream, EventLoop.Clock + GreetingMilliseconds);
+        _pendingHandshakes.Add(stream);
+        Loop.ScheduleTimer(stream, EventLoop.Clock + GreetingTimeoutMilliseconds);
         return true;
     }
 
     /// <summary>
     /// Pauses accepting after an error such as running out of file descriptors, which would otherwise repeat in a busy loop.
     /// </summary>
-    private void Rest()
+    private void PauseAccepting()
     {
         _listener!.SetInterest(0);
-        Loop.ScheduleTimer(this, EventLoop.Clock + RestMilliseconds);
+        Loop.ScheduleTimer(this, EventLoop.Clock + AcceptBackoffMilliseconds);
     }
 }

@@ -21,7 +21,7 @@ internal sealed class Outbox
     /// </summary>
     public const int SmallMax = 64 * 1024;
 
-    private readonly Queue<StreamMail> _small = new();
+    private readonly Queue<QueuedMessage> _small = new();
     private readonly OutgoingLane _data = new(BytesMax);
     private readonly OutgoingLane _broadcasts = new(BytesMax);
     private bool _areBroadcastsFirst;
@@ -32,16 +32,16 @@ internal sealed class Outbox
         if (!message.IsBulk)
         {
             if (_small.Count < SmallMax)
-                _small.Enqueue(new StreamMail(to, message.Encoded));
+                _small.Enqueue(new QueuedMessage(to, message.Encoded));
         }
         else
         {
-            _data.Add(new StreamMail(to, message.Encoded));
+            _data.Add(new QueuedMessage(to, message.Encoded));
         }
     }
 
     /// <summary>Queues a gateway broadcast, or drops it if its lane is full.</summary>
-    public void AddBroadcast(ReadOnlyMemory<byte> bytes) => _broadcasts.Add(new StreamMail(Part.Gateway, new WireBytes(bytes)));
+    public void AddBroadcast(ReadOnlyMemory<byte> bytes) => _broadcasts.Add(new QueuedMessage(Part.Gateway, new WireBytes(bytes)));
 
     /// <summary>Moves as many queued bytes as fit into a packet.</summary>
     /// <param name="packet">A buffer of <see cref="StreamFormat.PacketBytes"/> bytes.</param>
@@ -51,11 +51,11 @@ internal sealed class Outbox
     public int Fill(Span<byte> packet, bool withBulk = true, bool withBroadcasts = true)
     {
         var filled = 0;
-        while (_small.TryPeek(out var mail))
+        while (_small.TryPeek(out var message))
         {
-            if (packet.Length - filled < StreamFormat.HeaderBytes + mail.Bytes.Length)
+            if (packet.Length - filled < StreamFormat.HeaderBytes + message.Bytes.Length)
                 return filled;
-            StreamFormat.WriteFrame(packet, mail, 0, mail.Bytes.Length, ref filled);
+            StreamFormat.WriteFrame(packet, message, 0, message.Bytes.Length, ref filled);
             _small.Dequeue();
         }
 
@@ -79,4 +79,4 @@ internal sealed class Outbox
 }
 
 /// <summary>An encoded message and its recipient within the receiving server.</summary>
-internal readonly record struct StreamMail(Part To, WireBytes Bytes);
+internal readonly record struct QueuedMessage(Part To, WireBytes Bytes);

@@ -13,36 +13,36 @@ namespace AkkaKv.Actors;
 /// <param name="loop">The event loop that owns the socket. All methods must be called on its thread.</param>
 /// <param name="self">This server's slot.</param>
 /// <param name="peer">The peer's slot.</param>
-/// <param name="place">The peer's stream endpoint.</param>
+/// <param name="endpoint">The peer's stream endpoint.</param>
 /// <param name="certificate">The certificate for mutual TLS; null for plain TCP.</param>
 /// <param name="log">Receives the problems that an operator must fix.</param>
 internal sealed class OutgoingStream(
-    EventLoop loop, ReplicaId self, ReplicaId peer, DnsEndPoint place, PeerCertificate? certificate, ILoggingAdapter log)
+    EventLoop loop, ReplicaId self, ReplicaId peer, DnsEndPoint endpoint, PeerCertificate? certificate, ILoggingAdapter log)
     : LoopMember(loop), IDisposable
 {
     private const int Resolved = 1;
 
     /// <summary>The timeout for connecting and receiving the peer's greeting.</summary>
-    private const long PatienceMilliseconds = 1000;
+    private const long ConnectTimeoutMilliseconds = 1000;
 
     /// <summary>The maximum back-off between connection attempts, which bounds the time to reach a restarted server.</summary>
-    private const long PauseMillisecondsMax = 100;
-    private const long PauseMillisecondsMin = 10;
+    private const long BackoffMillisecondsMax = 100;
+    private const long BackoffMillisecondsMin = 10;
 
     /// <summary>The back-off after a TLS failure. Fixing that takes an operator, and each handshake costs both sides CPU time.</summary>
-    private const long DistrustMilliseconds = 1000;
+    private const long TlsFailureBackoffMilliseconds = 1000;
 
     /// <summary>The maximum packets (1 MiB) per call, so that a fast reader cannot monopolize the thread.</summary>
-    private const int PacketsAtOnce = 16;
+    private const int PacketsPerSend = 16;
 
     /// <summary>
     /// Bulk data is sent only while fewer bytes than this are in flight. The kernel buffers would hold ten times as much, and a heartbeat
     /// queued after that would reach a busy peer too late to renew its lease.
     /// </summary>
-    private const long UnreadBytesMax = 4 * 1024 * 1024;
+    private const long InFlightBytesMax = 4 * 1024 * 1024;
 
     /// <summary>The in-flight limit for broadcasts. It is lower, so that bulk data does not queue behind them.</summary>
-    private const long UnreadBeforeBroadcastsMax = UnreadBytesMax / 4;
+    private const long BroadcastInFlightBytesMax = InFlightBytesMax / 4;
 
     private readonly Outbox _outbox = new();
 
@@ -52,21 +52,21 @@ internal sealed class OutgoingStream(
     private int _filled;
 
     /// <summary>The bytes sent that the peer has not acknowledged with a receipt.</summary>
-    private long _unread;
+    private long _inFlightBytes;
 
     private Phase _phase;
     private PolledConnection? _connection;
     private IPAddress[] _addresses = [];
-    private int _tries;
+    private int _attempts;
 
     /// <summary>The deadline of the current phase, or the end of the back-off.</summary>
     private long _until;
-    private string? _complaint;
+    private string? _lastWarning;
 
     private enum Phase
     {
         /// <summary>The first message after the back-off starts a connection attempt.</summary>
-        Away,
+        Disconnected,
 
         /// <summary>Waiting for the DNS lookup.</summary>
         Resolving,
@@ -80,14 +80,14 @@ internal sealed class OutgoingStream(
     /// <summary>Queues a message for the next <see cref="Flush"/>. During a back-off the message is dropped.</summary>
     public void Add(Part to, PeerMessage message)
     {
-        if (_phase != Phase.Away || EventLoop.Clock >= _until)
+        if (_phase != Phase.Disconnected || EventLoop.Clock >= _until)
             _outbox.Add(to, message);
     }
 
     /// <summary>Queues a gateway broadcast for the next <see cref="Flush"/>. During a back-off the broadcast is dropped.</summary>
     public void AddBroadcast(ReadOnlyMemory<byte> bytes)
     {
-        if (_phase != Phase.Away || EventLoop.Clock >= _until)
+        if (_phase != Phase.Disconnected || EventLoop.Clock >= _until)
             _outbox.AddBroadcast(bytes);
     }
 
@@ -98,7 +98,7 @@ internal sealed class OutgoingStream(
         {
             if (_phase == Phase.Open)
                 Send();
-            else if (_phase == Phase.Away && EventLoop.Clock >= _until)
+            else if (_phase == Phase.Disconnected && EventLoop.Clock >= _until)
                 Resolve();
         }
         catch (Exception failure)
@@ -112,7 +112,7 @@ internal sealed class OutgoingStream(
     /// </summary>
     public void Dispose()
     {
-        _phase = Phase.Away;
+        _phase = Phase.Disconnected;
         _outbox.Clear();
         _sent = _filled = 0;
         _connection?.Dispose();
@@ -125,10 +125,10 @@ internal sealed class OutgoingStream(
         switch (_phase)
         {
             case Phase.Connecting:
-                Greet();
+                SendGreeting();
                 break;
             case Phase.Greeting:
-                OnGreeted();
+                ReceiveGreeting();
                 break;
             case Phase.Open:
                 if ((ready & ~NativeSocket.Out) == 0 || TryReadReceipts())
@@ -150,7 +150,7 @@ internal sealed class OutgoingStream(
         if (EventLoop.Clock < _until)
             return;
         if (_phase == Phase.Greeting)
-            Complain("does not respond (it is frozen, or not an AkkaKv server)");
+            Warn("does not respond (it is frozen, or not an AkkaKv server)");
         else if (_phase == Phase.Connecting)
             Retry();
     }
@@ -158,14 +158,14 @@ internal sealed class OutgoingStream(
     /// <inheritdoc/>
     public override void OnFailure(Exception failure)
     {
-        log.Error(failure, "The stream to {0}:{1} failed", place.Host, place.Port);
+        log.Error(failure, "The stream to {0}:{1} failed", endpoint.Host, endpoint.Port);
         Retry();
     }
 
     private void Resolve()
     {
         _phase = Phase.Resolving;
-        if (IPAddress.TryParse(place.Host, out var address))
+        if (IPAddress.TryParse(endpoint.Host, out var address))
         {
             _addresses = [address];
             Connect();
@@ -173,7 +173,7 @@ internal sealed class OutgoingStream(
         }
 
         // Resolve for every connection, because a server's address can change. If DNS fails, use the previous addresses.
-        Dns.GetHostAddressesAsync(place.Host).ContinueWith(
+        Dns.GetHostAddressesAsync(endpoint.Host).ContinueWith(
             found =>
             {
                 if (found.IsCompletedSuccessfully)
@@ -185,8 +185,8 @@ internal sealed class OutgoingStream(
 
     private void Connect()
     {
-        var address = _addresses.Length == 0 ? IPAddress.None : _addresses[_tries % _addresses.Length];
-        if (address.Equals(IPAddress.None) || !StreamSocket.TryConnect(new IPEndPoint(address, place.Port), out var socket))
+        var address = _addresses.Length == 0 ? IPAddress.None : _addresses[_attempts % _addresses.Length];
+        if (address.Equals(IPAddress.None) || !StreamSocket.TryConnect(new IPEndPoint(address, endpoint.Port), out var socket))
         {
             Retry();
             return;
@@ -195,18 +195,18 @@ internal sealed class OutgoingStream(
         _phase = Phase.Connecting;
         _connection = certificate is null
             ? new PolledSocket(this, socket, NativeSocket.Out)
-            : certificate.Connect(this, socket, place.Host);
-        _until = EventLoop.Clock + PatienceMilliseconds;
+            : certificate.Connect(this, socket, endpoint.Host);
+        _until = EventLoop.Clock + ConnectTimeoutMilliseconds;
         Loop.ScheduleTimer(this, _until);
     }
 
-    private void Greet()
+    private void SendGreeting()
     {
         Span<byte> greeting = stackalloc byte[StreamFormat.GreetingBytes];
         StreamFormat.WriteGreeting(greeting, self, peer);
         if (_connection!.Send(greeting) != greeting.Length)
         {
-            GiveUp((_connection as TlsConnection)?.HandshakeError);
+            OnHandshakeFailed((_connection as TlsConnection)?.HandshakeError);
             return;
         }
 
@@ -214,23 +214,23 @@ internal sealed class OutgoingStream(
         _connection.SetInterest(NativeSocket.In);
     }
 
-    private void OnGreeted()
+    private void ReceiveGreeting()
     {
         // The greeting is the first data on the connection, so it arrives in a single read.
         Span<byte> bytes = stackalloc byte[StreamFormat.GreetingBytes];
         var received = _connection!.Receive(bytes);
         if (received <= 0)
         {
-            GiveUp(_connection is TlsConnection ? "it closed the connection" : null);
+            OnHandshakeFailed(_connection is TlsConnection ? "it closed the connection" : null);
             return;
         }
 
         if (StreamFormat.ReadGreeting(bytes[..received]) is not { Version: > 0 } greeting)
-            Complain("is not an AkkaKv server");
+            Warn("is not an AkkaKv server");
         else if (greeting.Version != StreamFormat.Version)
-            Complain($"uses stream version {greeting.Version}, but this server uses {StreamFormat.Version}");
+            Warn($"uses stream version {greeting.Version}, but this server uses {StreamFormat.Version}");
         else if (greeting.From != peer || greeting.To != self)
-            Complain("is not the server that akkakv.servers lists for this address");
+            Warn("is not the server that akkakv.servers lists for this address");
         else
             Open();
     }
@@ -238,9 +238,9 @@ internal sealed class OutgoingStream(
     private void Open()
     {
         _phase = Phase.Open;
-        _tries = 0;
-        _unread = 0;
-        _complaint = null;
+        _attempts = 0;
+        _inFlightBytes = 0;
+        _lastWarning = null;
         Send();
     }
 
@@ -255,16 +255,20 @@ internal sealed class OutgoingStream(
             return false;
         }
 
-        _unread -= Math.Max(count, 0) * (long)StreamFormat.ReceiptBytes;
+        _inFlightBytes -= Math.Max(count, 0) * (long)StreamFormat.ReceiptBytes;
         return true;
     }
 
     private void Send()
     {
-        for (var packets = 0; packets < PacketsAtOnce; packets++)
+        for (var packets = 0; packets < PacketsPerSend; packets++)
         {
             if (_sent == _filled)
-                (_sent, _filled) = (0, _outbox.Fill(_packet, _unread < UnreadBytesMax, _unread < UnreadBeforeBroadcastsMax));
+            {
+                (_sent, _filled) =
+                    (0, _outbox.Fill(_packet, _inFlightBytes < InFlightBytesMax, _inFlightBytes < BroadcastInFlightBytesMax));
+            }
+
             if (_filled == 0)
             {
                 _connection!.SetInterest(NativeSocket.In);
@@ -281,7 +285,7 @@ internal sealed class OutgoingStream(
             }
 
             _sent += sent;
-            _unread += sent;
+            _inFlightBytes += sent;
         }
 
         _connection!.SetInterest(NativeSocket.In | NativeSocket.Out);
@@ -289,23 +293,23 @@ internal sealed class OutgoingStream(
 
     /// <summary>Handles a connection that closed before the peer's greeting.</summary>
     /// <param name="problem">The possible TLS failure, or null.</param>
-    private void GiveUp(string? problem)
+    private void OnHandshakeFailed(string? problem)
     {
-        if (problem is null || _tries == 0)
+        if (problem is null || _attempts == 0)
         {
             Retry(); // A single failure may just be a peer that exited during the handshake.
             return;
         }
 
-        Complain($"is not trusted, or does not trust this server: {problem}");
-        _until = EventLoop.Clock + DistrustMilliseconds;
+        Warn($"is not trusted, or does not trust this server: {problem}");
+        _until = EventLoop.Clock + TlsFailureBackoffMilliseconds;
     }
 
-    private void Complain(string complaint)
+    private void Warn(string problem)
     {
-        if (_complaint != complaint)
-            log.Warning("The process at {0}:{1} {2}; messages to it are dropped", place.Host, place.Port, complaint);
-        _complaint = complaint;
+        if (_lastWarning != problem)
+            log.Warning("The process at {0}:{1} {2}; messages to it are dropped", endpoint.Host, endpoint.Port, problem);
+        _lastWarning = problem;
         Retry();
     }
 
@@ -316,7 +320,7 @@ internal sealed class OutgoingStream(
     private void Retry()
     {
         Dispose();
-        _until = EventLoop.Clock + Math.Min(_tries * PauseMillisecondsMin, PauseMillisecondsMax);
-        _tries++;
+        _until = EventLoop.Clock + Math.Min(_attempts * BackoffMillisecondsMin, BackoffMillisecondsMax);
+        _attempts++;
     }
 }

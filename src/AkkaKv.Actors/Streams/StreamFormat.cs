@@ -24,10 +24,10 @@ internal static class StreamFormat
     public const int HeaderBytes = 4;
 
     /// <summary>The maximum chunk in one frame, which bounds how long a small message waits.</summary>
-    public const int PieceBytesMax = PacketBytes - HeaderBytes;
+    public const int ChunkBytesMax = PacketBytes - HeaderBytes;
 
     /// <summary>The minimum size of any chunk but the last, which bounds the overhead per chunk.</summary>
-    public const int PieceBytesMin = 1024;
+    public const int ChunkBytesMin = 1024;
 
     /// <summary>The maximum bytes per socket write.</summary>
     public const int PacketBytes = 64 * 1024;
@@ -39,48 +39,48 @@ internal static class StreamFormat
     public const int MessageBytesMax = Limits.EntryBytesMax + (2 * Limits.MessageBytesTarget);
 
     private const byte PartBits = 3;
-    private const byte MoreFollows = 0x40;
-    private const byte MoreBefore = 0x80;
+    private const byte HasMoreFlag = 0x40;
+    private const byte ContinuationFlag = 0x80;
 
-    private static ReadOnlySpan<byte> Name => "AkkaKv"u8;
+    private static ReadOnlySpan<byte> Magic => "AkkaKv"u8;
 
-    public static void WriteGreeting(Span<byte> room, ReplicaId from, ReplicaId to)
+    public static void WriteGreeting(Span<byte> destination, ReplicaId from, ReplicaId to)
     {
-        Name.CopyTo(room);
-        room[6] = Version;
-        room[7] = from.Slot;
-        room[8] = to.Slot;
+        Magic.CopyTo(destination);
+        destination[6] = Version;
+        destination[7] = from.Slot;
+        destination[8] = to.Slot;
     }
 
     /// <summary>Parses a greeting. Returns null as soon as the bytes cannot be one, and version 0 if more bytes are needed.</summary>
     /// <param name="greeting">The bytes received so far.</param>
     public static Greeting? ReadGreeting(ReadOnlySpan<byte> greeting)
     {
-        var known = Math.Min(greeting.Length, Name.Length);
-        if (!greeting[..known].SequenceEqual(Name[..known]))
+        var known = Math.Min(greeting.Length, Magic.Length);
+        if (!greeting[..known].SequenceEqual(Magic[..known]))
             return null;
-        if (greeting.Length > Name.Length && greeting[Name.Length] == 0)
+        if (greeting.Length > Magic.Length && greeting[Magic.Length] == 0)
             return null; // Version 0 does not exist, and would be mistaken for an incomplete greeting.
         return greeting.Length < GreetingBytes
             ? default(Greeting)
             : new Greeting(greeting[6], new ReplicaId(greeting[7]), new ReplicaId(greeting[8]));
     }
 
-    public static void WriteHeader(Span<byte> room, int length, Part to, bool follows, bool before) =>
+    public static void WriteHeader(Span<byte> destination, int length, Part to, bool hasMore, bool isContinuation) =>
         BinaryPrimitives.WriteInt32LittleEndian(
-            room, length | (((byte)to | (follows ? MoreFollows : 0) | (before ? MoreBefore : 0)) << 24));
+            destination, length | (((byte)to | (hasMore ? HasMoreFlag : 0) | (isContinuation ? ContinuationFlag : 0)) << 24));
 
     /// <summary>Appends a frame with a message, or a chunk of it, to a packet.</summary>
-    public static void WriteFrame(Span<byte> packet, StreamMail mail, int offset, int length, ref int filled)
+    public static void WriteFrame(Span<byte> packet, QueuedMessage message, int offset, int length, ref int filled)
     {
-        WriteHeader(packet[filled..], length, mail.To, follows: offset + length < mail.Bytes.Length, before: offset > 0);
-        mail.Bytes.CopyTo(offset, packet.Slice(filled + HeaderBytes, length));
+        WriteHeader(packet[filled..], length, message.To, hasMore: offset + length < message.Bytes.Length, isContinuation: offset > 0);
+        message.Bytes.CopyTo(offset, packet.Slice(filled + HeaderBytes, length));
         filled += HeaderBytes + length;
     }
 
     public static Frame ReadHeader(ReadOnlySpan<byte> header) => new(
         BinaryPrimitives.ReadInt32LittleEndian(header) & 0xFFFFFF, (Part)(header[3] & PartBits),
-        (header[3] & MoreFollows) != 0, (header[3] & MoreBefore) != 0);
+        (header[3] & HasMoreFlag) != 0, (header[3] & ContinuationFlag) != 0);
 
     /// <summary>The first bytes of a stream.</summary>
     /// <param name="Version">The stream version; 0 if the greeting is incomplete.</param>
@@ -91,7 +91,7 @@ internal static class StreamFormat
     /// <summary>A decoded frame header.</summary>
     /// <param name="Length">The number of bytes after the header.</param>
     /// <param name="To">The recipient within the receiving server.</param>
-    /// <param name="Follows">The message continues in a later frame.</param>
-    /// <param name="Before">The message began in an earlier frame.</param>
-    public readonly record struct Frame(int Length, Part To, bool Follows, bool Before);
+    /// <param name="HasMore">The message continues in a later frame.</param>
+    /// <param name="IsContinuation">The message began in an earlier frame.</param>
+    public readonly record struct Frame(int Length, Part To, bool HasMore, bool IsContinuation);
 }

@@ -21,18 +21,18 @@ internal static class StreamSocket
     private const int UnsentBytes = 256 * 1024;
 
     /// <summary>The idle time before TCP keep-alive probes start.</summary>
-    private const int SilentSeconds = 5;
+    private const int KeepAliveSeconds = 5;
 
     /// <summary>Starts a non-blocking connect.</summary>
     /// <returns>False if it failed immediately.</returns>
-    public static bool TryConnect(IPEndPoint place, [NotNullWhen(true)] out Socket? socket)
+    public static bool TryConnect(IPEndPoint endpoint, [NotNullWhen(true)] out Socket? socket)
     {
         socket = null;
         try
         {
-            socket = new Socket(place.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
+            socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
             Prepare(socket);
-            socket.Connect(place);
+            socket.Connect(endpoint);
             return true;
         }
         catch (SocketException e) when (socket is not null && e.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
@@ -49,13 +49,13 @@ internal static class StreamSocket
 
     /// <summary>Opens a non-blocking listening socket.</summary>
     /// <exception cref="SocketException">The port cannot be bound, or the host cannot be resolved.</exception>
-    public static Socket Listen(DnsEndPoint place)
+    public static Socket Listen(DnsEndPoint endpoint)
     {
-        var address = IPAddress.TryParse(place.Host, out var known) ? known : Dns.GetHostAddresses(place.Host)[0];
+        var address = IPAddress.TryParse(endpoint.Host, out var known) ? known : Dns.GetHostAddresses(endpoint.Host)[0];
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
         try
         {
-            socket.Bind(new IPEndPoint(address, place.Port));
+            socket.Bind(new IPEndPoint(address, endpoint.Port));
             socket.Listen();
             return socket;
         }
@@ -72,7 +72,7 @@ internal static class StreamSocket
     {
         socket.NoDelay = true;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, SilentSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
         if (!OperatingSystem.IsLinux())
             return;

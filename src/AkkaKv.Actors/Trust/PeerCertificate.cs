@@ -15,34 +15,34 @@ namespace AkkaKv.Actors;
 /// <param name="hosts">The configured hosts of all servers.</param>
 public sealed class PeerCertificate(ServerCertificate certificate, ImmutableArray<string> hosts) : Setup
 {
-    private const string UseForServers = "1.3.6.1.5.5.7.3.1";
+    private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1";
 
     /// <summary>
     /// Inbound handshakes are unauthenticated and unbounded, so they are throttled separately from this server's outbound ones.
     /// </summary>
-    private readonly HandshakeScheduler _ofStrangers = HandshakeScheduler.ForThisMachine();
-    private readonly HandshakeScheduler _ofServers = HandshakeScheduler.ForThisMachine();
+    private readonly HandshakeScheduler _inboundHandshakes = HandshakeScheduler.ForThisMachine();
+    private readonly HandshakeScheduler _outboundHandshakes = HandshakeScheduler.ForThisMachine();
 
     /// <summary>Returns whether a certificate was issued for a host.</summary>
-    internal static bool IsOf(X509Certificate? certificate, string host) =>
+    internal static bool MatchesHost(X509Certificate? certificate, string host) =>
         certificate is X509Certificate2 known && known.MatchesHostname(host);
 
     /// <summary>Returns whether a certificate was issued for any configured server.</summary>
-    internal bool IsOfServer(X509Certificate? certificate) => hosts.Any(host => IsOf(certificate, host));
+    internal bool MatchesAnyServer(X509Certificate? certificate) => hosts.Any(host => MatchesHost(certificate, host));
 
     /// <summary>Starts the handshake on an inbound connection.</summary>
     internal TlsConnection Accept(LoopMember member, Socket socket) =>
-        TlsConnection.Accept(member, socket, AcceptOptions, _ofStrangers, NativeSocket.In);
+        TlsConnection.Accept(member, socket, AcceptOptions, _inboundHandshakes, NativeSocket.In);
 
     /// <summary>Starts the handshake on a connection to another server.</summary>
     internal TlsConnection Connect(LoopMember member, Socket socket, string host) =>
-        TlsConnection.Connect(member, socket, () => ConnectOptions(host), _ofServers, NativeSocket.Out);
+        TlsConnection.Connect(member, socket, () => ConnectOptions(host), _outboundHandshakes, NativeSocket.Out);
 
     /// <summary>Returns the TLS options for an inbound connection.</summary>
     internal SslServerAuthenticationOptions AcceptOptions()
     {
         var options = certificate.CreateServerOptions(requiresCertificate: true);
-        options.CertificateChainPolicy!.ApplicationPolicy.Add(new(UseForServers)); // The peer must present a server certificate.
+        options.CertificateChainPolicy!.ApplicationPolicy.Add(new(ServerAuthOid)); // The peer must present a server certificate.
         options.AllowTlsResume = false; // Resumption would skip the check of an expired or renewed certificate.
         return options;
     }

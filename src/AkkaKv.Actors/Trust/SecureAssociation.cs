@@ -21,11 +21,11 @@ internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Add
     private const int HeaderBytes = 4;
 
     /// <summary>The maximum number of queued messages. Beyond it, Akka.Remote buffers and retries.</summary>
-    private const int WaitingMax = 1000;
+    private const int QueuedMessagesMax = 1000;
 
-    private static readonly TimeSpan FarewellLimit = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromMilliseconds(500);
 
-    private readonly Channel<ByteString> _waiting = Channel.CreateBounded<ByteString>(WaitingMax);
+    private readonly Channel<ByteString> _queue = Channel.CreateBounded<ByteString>(QueuedMessagesMax);
     private Task _writing = Task.CompletedTask;
 
     public void Begin()
@@ -35,7 +35,7 @@ internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Add
     }
 
     /// <inheritdoc/>
-    public override bool Write(ByteString payload) => _waiting.Writer.TryWrite(payload);
+    public override bool Write(ByteString payload) => _queue.Writer.TryWrite(payload);
 
     /// <inheritdoc/>
     [Obsolete("Overrides an obsolete member that Akka.Remote still calls.")]
@@ -44,8 +44,8 @@ internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Add
     /// <summary>Sends the queued messages, within a time limit, and closes the connection.</summary>
     public async Task EndAsync()
     {
-        _waiting.Writer.TryComplete();
-        await _writing.WaitAsync(FarewellLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _queue.Writer.TryComplete();
+        await _writing.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await stream.DisposeAsync().ConfigureAwait(false);
         ended(this);
     }
@@ -58,7 +58,7 @@ internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Add
     {
         try
         {
-            await foreach (var payload in _waiting.Reader.ReadAllAsync().ConfigureAwait(false))
+            await foreach (var payload in _queue.Reader.ReadAllAsync().ConfigureAwait(false))
             {
                 var frame = new byte[HeaderBytes + payload.Length];
                 BinaryPrimitives.WriteInt32LittleEndian(frame, payload.Length);
@@ -66,15 +66,15 @@ internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Add
                 await stream.WriteAsync(frame).ConfigureAwait(false);
             }
         }
-        catch (Exception failure) when (IsOfConnection(failure))
+        catch (Exception failure) when (IsConnectionFailure(failure))
         {
-            _waiting.Writer.TryComplete(); // The read loop also sees the failure and reports it.
+            _queue.Writer.TryComplete(); // The read loop also sees the failure and reports it.
         }
     }
 
     private async Task ReadAsync()
     {
-        var engine = await ReadHandlerSource.Task.ConfigureAwait(false);
+        var eventListener = await ReadHandlerSource.Task.ConfigureAwait(false);
         var header = new byte[HeaderBytes];
         try
         {
@@ -86,17 +86,18 @@ internal sealed class SecureAssociation(SslStream stream, int frameBytesMax, Add
                     break;
                 var payload = new byte[length];
                 await stream.ReadExactlyAsync(payload).ConfigureAwait(false);
-                engine.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(payload)));
+                eventListener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(payload)));
             }
         }
-        catch (Exception failure) when (IsOfConnection(failure))
+        catch (Exception failure) when (IsConnectionFailure(failure))
         {
             // Reported below as a disassociation.
         }
 
-        engine.Notify(new Disassociated(DisassociateInfo.Unknown));
+        eventListener.Notify(new Disassociated(DisassociateInfo.Unknown));
         await EndAsync().ConfigureAwait(false);
     }
 
-    private static bool IsOfConnection(Exception failure) => failure is IOException or ObjectDisposedException or InvalidOperationException;
+    private static bool IsConnectionFailure(Exception failure) =>
+        failure is IOException or ObjectDisposedException or InvalidOperationException;
 }

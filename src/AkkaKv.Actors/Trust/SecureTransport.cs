@@ -17,22 +17,22 @@ namespace AkkaKv.Actors;
 public sealed class SecureTransport : Transport
 {
     /// <summary>The maximum number of pending inbound handshakes. Beyond it, the oldest is closed.</summary>
-    private const int StrangersMax = 128;
+    private const int PendingHandshakesMax = 128;
 
-    private static readonly TimeSpan GreetingLimit = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Silence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan AcceptBackoff = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PeerCertificate _certificate;
-    private readonly DnsEndPoint _place;
+    private readonly DnsEndPoint _endpoint;
     private readonly Address _self;
     private readonly ILoggingAdapter _log;
     private readonly Lock _lock = new();
-    private readonly List<Socket> _strangers = [];
+    private readonly List<Socket> _pendingHandshakes = [];
     private readonly HashSet<SecureAssociation> _associations = [];
     private Socket? _socket;
-    private DateTime _quietUntil;
+    private DateTime _nextWarningAt;
 
     /// <summary>Called by Akka.NET.</summary>
     /// <param name="system">An actor system with a <see cref="PeerCertificate"/> in its setup.</param>
@@ -43,15 +43,15 @@ public sealed class SecureTransport : Transport
         SchemeIdentifier = "tcp";
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size", null) ?? 128_000;
         _certificate = system.Settings.Setup.Get<PeerCertificate>().Value;
-        _place = new DnsEndPoint(config.GetString("hostname"), config.GetInt("port"));
-        _self = new Address(SchemeIdentifier, system.Name, _place.Host, _place.Port);
+        _endpoint = new DnsEndPoint(config.GetString("hostname"), config.GetInt("port"));
+        _self = new Address(SchemeIdentifier, system.Name, _endpoint.Host, _endpoint.Port);
         _log = Logging.GetLogger(system, GetType());
     }
 
     /// <inheritdoc/>
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
-        _socket = StreamSocket.Listen(_place);
+        _socket = StreamSocket.Listen(_endpoint);
         _ = AcceptAsync(_socket);
         return Task.FromResult((_self, _listener));
     }
@@ -67,13 +67,13 @@ public sealed class SecureTransport : Transport
         SslStream? stream = null;
         try
         {
-            using var limit = new CancellationTokenSource(GreetingLimit);
-            await socket.ConnectAsync(host, port, limit.Token).ConfigureAwait(false);
+            using var timeout = new CancellationTokenSource(HandshakeTimeout);
+            await socket.ConnectAsync(host, port, timeout.Token).ConfigureAwait(false);
             stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
-            await stream.AuthenticateAsClientAsync(_certificate.ConnectOptions(host), limit.Token).ConfigureAwait(false);
+            await stream.AuthenticateAsClientAsync(_certificate.ConnectOptions(host), timeout.Token).ConfigureAwait(false);
             return Begin(stream, remoteAddress);
         }
-        catch (Exception failure) when (IsOfConnection(failure))
+        catch (Exception failure) when (IsConnectionFailure(failure))
         {
             await EndAsync(socket, stream).ConfigureAwait(false);
             throw new InvalidAssociationException($"{host}:{port} cannot be reached: {failure.GetBaseException().Message}", failure);
@@ -93,7 +93,7 @@ public sealed class SecureTransport : Transport
 
     private async Task AcceptAsync(Socket listener)
     {
-        var engine = await _listener.Task.ConfigureAwait(false);
+        var eventListener = await _listener.Task.ConfigureAwait(false);
         while (true)
         {
             try
@@ -101,27 +101,27 @@ public sealed class SecureTransport : Transport
                 var socket = await listener.AcceptAsync().ConfigureAwait(false);
                 lock (_lock)
                 {
-                    if (_strangers.Count == StrangersMax)
+                    if (_pendingHandshakes.Count == PendingHandshakesMax)
                     {
-                        _strangers[0].Dispose();
-                        _strangers.RemoveAt(0);
+                        _pendingHandshakes[0].Dispose();
+                        _pendingHandshakes.RemoveAt(0);
                     }
 
-                    _strangers.Add(socket);
+                    _pendingHandshakes.Add(socket);
                 }
 
-                _ = GreetAsync(socket, engine);
+                _ = AuthenticateAsync(socket, eventListener);
             }
             catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
             {
                 if (listener.SafeHandle.IsClosed)
                     return;
-                await Task.Delay(Rest).ConfigureAwait(false); // Out of file descriptors, or the peer disconnected early.
+                await Task.Delay(AcceptBackoff).ConfigureAwait(false); // Out of file descriptors, or the peer disconnected early.
             }
         }
     }
 
-    private async Task GreetAsync(Socket socket, IAssociationEventListener engine)
+    private async Task AuthenticateAsync(Socket socket, IAssociationEventListener eventListener)
     {
         SslStream? stream = null;
         try
@@ -129,28 +129,28 @@ public sealed class SecureTransport : Transport
             (socket.Blocking, socket.NoDelay) = (true, true); // NetworkStream requires a blocking socket.
             var from = (IPEndPoint)socket.RemoteEndPoint!;
             stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
-            using var limit = new CancellationTokenSource(GreetingLimit);
-            await stream.AuthenticateAsServerAsync(_certificate.AcceptOptions(), limit.Token).ConfigureAwait(false);
-            if (!_certificate.IsOfServer(stream.RemoteCertificate))
+            using var timeout = new CancellationTokenSource(HandshakeTimeout);
+            await stream.AuthenticateAsServerAsync(_certificate.AcceptOptions(), timeout.Token).ConfigureAwait(false);
+            if (!_certificate.MatchesAnyServer(stream.RemoteCertificate))
                 throw new AuthenticationException("its certificate does not match any configured host");
-            bool isWelcome;
+            bool isStillPending;
             lock (_lock)
-                isWelcome = _strangers.Remove(socket);
-            if (isWelcome)
+                isStillPending = _pendingHandshakes.Remove(socket);
+            if (isStillPending)
             {
                 var remote = new Address(SchemeIdentifier, System.Name, $"{from.Address}", from.Port);
-                engine.Notify(new InboundAssociation(Begin(stream, remote)));
+                eventListener.Notify(new InboundAssociation(Begin(stream, remote)));
                 return;
             }
         }
-        catch (Exception failure) when (IsOfConnection(failure))
+        catch (Exception failure) when (IsConnectionFailure(failure))
         {
             if (failure is AuthenticationException)
-                Complain(failure);
+                Warn(failure);
         }
 
         lock (_lock)
-            _strangers.Remove(socket);
+            _pendingHandshakes.Remove(socket);
         await EndAsync(socket, stream).ConfigureAwait(false);
     }
 
@@ -177,20 +177,20 @@ public sealed class SecureTransport : Transport
     }
 
     /// <summary>Logs a failed authentication. Rate-limited.</summary>
-    private void Complain(Exception failure)
+    private void Warn(Exception failure)
     {
         lock (_lock)
         {
-            if (DateTime.UtcNow < _quietUntil)
+            if (DateTime.UtcNow < _nextWarningAt)
                 return;
-            _quietUntil = DateTime.UtcNow + Silence;
+            _nextWarningAt = DateTime.UtcNow + WarningInterval;
         }
 
         var problem = failure.GetBaseException().Message;
         _log.Warning("Rejected a connection to the cluster port that did not authenticate as a server of this cluster: {0}", problem);
     }
 
-    private static bool IsOfConnection(Exception failure) =>
+    private static bool IsConnectionFailure(Exception failure) =>
         failure is IOException or SocketException or AuthenticationException or OperationCanceledException or ObjectDisposedException
             or InvalidOperationException;
 }

@@ -31,7 +31,7 @@ public static class PeerMessageCodec
     {
         Message.Inspect => MessageKind.Inspect,
         Message.Nominate => MessageKind.Nominate,
-        Message.Promote => MessageKind.Found,
+        Message.Promote => MessageKind.Promote,
         Message.Prepare => MessageKind.Prepare,
         Message.Replicate => MessageKind.Replicate,
         Message.Advance => MessageKind.Advance,
@@ -44,10 +44,10 @@ public static class PeerMessageCodec
         Message.ReadIndexed => MessageKind.ReadIndexed,
         Message.Inspected => MessageKind.Inspected,
         Message.Nominated => MessageKind.Nominated,
-        Message.Promoted => MessageKind.Founded,
+        Message.Promoted => MessageKind.Promoted,
         Message.Promised => MessageKind.Promised,
         Message.Refused => MessageKind.Refused,
-        Message.Uninitialized => MessageKind.Blank,
+        Message.Uninitialized => MessageKind.Uninitialized,
         Message.Misconfigured => MessageKind.Misconfigured,
         Message.Acknowledged => MessageKind.Acknowledged,
         Message.Diverged => MessageKind.Diverged,
@@ -58,7 +58,7 @@ public static class PeerMessageCodec
         Message.FetchMissed => MessageKind.FetchMissed,
         Message.Forward => MessageKind.Forward,
         Message.ReadIndex => MessageKind.ReadIndex,
-        Message.RequestCommit => MessageKind.AskCommit,
+        Message.RequestCommit => MessageKind.RequestCommit,
         Message.SnapshotChunk => MessageKind.SnapshotChunk,
         Message.SnapshotAcknowledged => MessageKind.SnapshotAcknowledged,
         Message.LimitMemory => MessageKind.LimitMemory,
@@ -137,7 +137,7 @@ public static class PeerMessageCodec
     /// Returns the buffer capacity for a block: 0 if it is large enough to be borrowed. Only one block is borrowed; a second large one
     /// grows the writer.
     /// </summary>
-    private static int LengthOf(ReadOnlyMemory<byte> block) => block.Length < WireWriter.LentBytesMin ? block.Length : 0;
+    private static int LengthOf(ReadOnlyMemory<byte> block) => block.Length < WireWriter.BorrowedBytesMin ? block.Length : 0;
 
     private static WireWriter WriteEntries(WireWriter writer, ImmutableArray<Entry> entries)
     {
@@ -170,17 +170,17 @@ public static class PeerMessageCodec
     {
         MessageKind.Inspect => new Message.Inspect(epoch, new ClusterId(reader.Guid()), reader.UInt64()),
         MessageKind.Nominate => new Message.Nominate(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
-        MessageKind.Found => new Message.Promote(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool()),
+        MessageKind.Promote => new Message.Promote(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool()),
         MessageKind.Prepare => new Message.Prepare(epoch, new ClusterId(reader.Guid()), reader.UInt64()),
         MessageKind.Inspected => new Message.Inspected(
             epoch, ReadMode(ref reader), new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool()),
         MessageKind.Nominated => new Message.Nominated(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
-        MessageKind.Founded => new Message.Promoted(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
+        MessageKind.Promoted => new Message.Promoted(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Promised => new Message.Promised(
             epoch, new StoreId(reader.Guid()), reader.Position(), reader.Int64(), TimeSpan.FromTicks(reader.Int64()),
             ReadStores(ref reader), new ClockReading(reader.Int64(), reader.Int64()), ReadLevels(ref reader)),
         MessageKind.Refused => new Message.Refused(epoch, reader.Epoch()),
-        MessageKind.Blank => new Message.Uninitialized(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
+        MessageKind.Uninitialized => new Message.Uninitialized(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Replaced => new Message.Replaced(epoch, new StoreId(reader.Guid()), new StoreId(reader.Guid())),
         MessageKind.Misconfigured => new Message.Misconfigured(epoch, new ClusterId(reader.Guid()), reader.UInt64()),
         _ => null,
@@ -237,7 +237,7 @@ public static class PeerMessageCodec
         MessageKind.FetchMissed => new Message.FetchMissed(epoch, reader.Replica(), reader.Index()),
         MessageKind.Forward => new Message.Forward(epoch, reader.Block(), reader.Bool()),
         MessageKind.ReadIndex => new Message.ReadIndex(epoch, reader.Int64()),
-        MessageKind.AskCommit => new Message.RequestCommit(epoch),
+        MessageKind.RequestCommit => new Message.RequestCommit(epoch),
         MessageKind.DeclineLease => new Message.DeclineLease(epoch),
         _ => null,
     };

@@ -4,19 +4,19 @@ namespace AkkaKv.Actors;
 /// An encoded message. One large block is borrowed instead of copied, because a copy of several MiB would need freshly mapped memory.
 /// </summary>
 /// <param name="Own">All bytes except the borrowed block.</param>
-/// <param name="At">The offset in those bytes at which the block belongs.</param>
-/// <param name="Lent">The borrowed block, which must not be modified.</param>
-public readonly record struct WireBytes(ReadOnlyMemory<byte> Own, int At = 0, ReadOnlyMemory<byte> Lent = default)
+/// <param name="BorrowedAt">The offset in those bytes at which the block belongs.</param>
+/// <param name="Borrowed">The borrowed block, which must not be modified.</param>
+public readonly record struct WireBytes(ReadOnlyMemory<byte> Own, int BorrowedAt = 0, ReadOnlyMemory<byte> Borrowed = default)
 {
     /// <summary>The total length of the message.</summary>
-    public int Length => Own.Length + Lent.Length;
+    public int Length => Own.Length + Borrowed.Length;
 
     /// <summary>Copies bytes from an offset until the destination is full or the message ends.</summary>
-    public void CopyTo(int offset, Span<byte> room)
+    public void CopyTo(int offset, Span<byte> destination)
     {
-        Copy(Own.Span[..At], ref offset, ref room);
-        Copy(Lent.Span, ref offset, ref room);
-        Copy(Own.Span[At..], ref offset, ref room);
+        Copy(Own.Span[..BorrowedAt], ref offset, ref destination);
+        Copy(Borrowed.Span, ref offset, ref destination);
+        Copy(Own.Span[BorrowedAt..], ref offset, ref destination);
     }
 
     /// <summary>Copies the whole message into one array.</summary>
@@ -27,12 +27,12 @@ public readonly record struct WireBytes(ReadOnlyMemory<byte> Own, int At = 0, Re
         return bytes;
     }
 
-    private static void Copy(ReadOnlySpan<byte> part, ref int offset, ref Span<byte> room)
+    private static void Copy(ReadOnlySpan<byte> part, ref int offset, ref Span<byte> destination)
     {
         var skipped = Math.Min(offset, part.Length);
-        var copied = Math.Min(part.Length - skipped, room.Length);
-        part.Slice(skipped, copied).CopyTo(room);
+        var copied = Math.Min(part.Length - skipped, destination.Length);
+        part.Slice(skipped, copied).CopyTo(destination);
         offset -= skipped;
-        room = room[copied..];
+        destination = destination[copied..];
     }
 }

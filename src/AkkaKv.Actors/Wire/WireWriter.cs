@@ -11,12 +11,12 @@ namespace AkkaKv.Actors;
 internal sealed class WireWriter(int bytesExpected)
 {
     /// <summary>The minimum size of a borrowed block. Smaller blocks are copied.</summary>
-    public const int LentBytesMin = 256 * 1024;
+    public const int BorrowedBytesMin = 256 * 1024;
 
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(bytesExpected);
     private int _length;
-    private int _lentAt;
-    private ReadOnlyMemory<byte> _lent;
+    private int _borrowedAt;
+    private ReadOnlyMemory<byte> _borrowed;
 
     public WireWriter Byte(byte value)
     {
@@ -72,15 +72,15 @@ internal sealed class WireWriter(int bytesExpected)
     /// <summary>Returns the encoded message and releases the buffer. The writer cannot be used afterwards.</summary>
     public WireBytes Take()
     {
-        var result = new WireBytes(_bytes.AsSpan(0, _length).ToArray(), _lentAt, _lent);
+        var result = new WireBytes(_bytes.AsSpan(0, _length).ToArray(), _borrowedAt, _borrowed);
         Replace([]);
         return result;
     }
 
     private WireWriter Bytes(ReadOnlyMemory<byte> value)
     {
-        if (value.Length >= LentBytesMin && _lent.IsEmpty)
-            (_lentAt, _lent) = (_length, value);
+        if (value.Length >= BorrowedBytesMin && _borrowed.IsEmpty)
+            (_borrowedAt, _borrowed) = (_length, value);
         else
             value.Span.CopyTo(Take(value.Length));
         return this;

@@ -8,7 +8,7 @@ namespace AkkaKv.Hosting.Configuration;
 /// </summary>
 internal static class HoconSyntax
 {
-    private const string OnlyInQuotes = "`^?!@*&\\";
+    private const string ReservedCharacters = "`^?!@*&\\";
     private const string Quotes = "\"\"\"";
 
     /// <exception cref="FormatException">The text is not valid HOCON; the message starts with the line number.</exception>
@@ -60,7 +60,7 @@ internal static class HoconSyntax
                 case '=' or ':' when open.TryPeek(out var inside) && inside.Bracket == '[':
                     throw new FormatException($"line {line}: unexpected '{c}' in a list; put the setting in braces");
                 default:
-                    if (OnlyInQuotes.Contains(c))
+                    if (ReservedCharacters.Contains(c))
                         throw new FormatException($"line {line}: '{c}' is allowed only in a quoted string");
                     break;
             }

@@ -37,12 +37,12 @@ public static class SettingsReader
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static KeyValueStoreOptions Parse(string text, string name)
     {
-        var defaults = EngineConfig.Shipped("akkakv.conf");
+        var defaults = AkkaConfigFactory.LoadEmbedded("akkakv.conf");
         var user = ParseHocon(text, name);
         try
         {
-            RefuseUnknownKeys(user, defaults);
-            return Build(user.WithFallback(defaults).GetConfig(Section), user).Check();
+            RejectUnknownKeys(user, defaults);
+            return Build(user.WithFallback(defaults).GetConfig(Section), user).Validate();
         }
         catch (ConfigurationProblemException problem)
         {
@@ -53,36 +53,36 @@ public static class SettingsReader
     private static KeyValueStoreOptions Build(Config section, Config user) => new()
     {
         Servers = ReadServers(section),
-        DataDirectory = Text(section, "data-directory"),
-        Lease = Duration(section, "lease"),
-        HeartbeatInterval = Duration(section, "heartbeat-interval"),
-        Reads = ReadReads(section),
-        CountReceived = Switch(section, "count-received"),
-        RepairAcrossBuilds = Switch(section, "repair-across-builds"),
-        InsecureCluster = Switch(section, "insecure-cluster"),
-        RequestTimeout = Duration(section, "request-timeout"),
-        DownAfter = Duration(section, "down-after"),
-        MaxClients = Number(section, "max-clients"),
-        MaxClientsPerAddress = Number(section, "max-clients-per-address"),
-        ClientThreads = Number(section, "client-threads"),
-        ClientIdleTimeout = Duration(section, "client-idle-timeout"),
-        Requirepass = TextOrNone(section, "requirepass"),
-        UsersFile = TextOrNone(section, "users-file"),
+        DataDirectory = ReadNonEmptyString(section, "data-directory"),
+        Lease = ReadDuration(section, "lease"),
+        HeartbeatInterval = ReadDuration(section, "heartbeat-interval"),
+        Reads = ReadReadMode(section),
+        CountReceived = ReadBoolean(section, "count-received"),
+        RepairAcrossBuilds = ReadBoolean(section, "repair-across-builds"),
+        InsecureCluster = ReadBoolean(section, "insecure-cluster"),
+        RequestTimeout = ReadDuration(section, "request-timeout"),
+        DownAfter = ReadDuration(section, "down-after"),
+        MaxClients = ReadInteger(section, "max-clients"),
+        MaxClientsPerAddress = ReadInteger(section, "max-clients-per-address"),
+        ClientThreads = ReadInteger(section, "client-threads"),
+        ClientIdleTimeout = ReadDuration(section, "client-idle-timeout"),
+        Requirepass = ReadString(section, "requirepass"),
+        UsersFile = ReadString(section, "users-file"),
         Tls = ReadTls(section.GetConfig("tls"), user),
         Traces = new TracesOptions
         {
-            Endpoint = TextOrNone(section.GetConfig("traces"), "endpoint", $"{Section}.traces"),
-            OneIn = Number(section.GetConfig("traces"), "one-in", $"{Section}.traces"),
+            Endpoint = ReadString(section.GetConfig("traces"), "endpoint", $"{Section}.traces"),
+            OneIn = ReadInteger(section.GetConfig("traces"), "one-in", $"{Section}.traces"),
         },
         NotifyKeyspaceEvents = ReadNotifiedEvents(section),
-        ClientRequestDeadline = Duration(section, "client-request-deadline"),
-        MaxKeySize = (int)Size(section, "max-key-size", int.MaxValue),
-        MaxValueSize = (int)Size(section, "max-value-size", int.MaxValue),
-        MaxMemory = Size(section, "max-memory"),
+        ClientRequestDeadline = ReadDuration(section, "client-request-deadline"),
+        MaxKeySize = (int)ReadSize(section, "max-key-size", int.MaxValue),
+        MaxValueSize = (int)ReadSize(section, "max-value-size", int.MaxValue),
+        MaxMemory = ReadSize(section, "max-memory"),
         MaxMemoryPolicy = ReadPolicy(section),
-        SnapshotAfter = Size(section, "snapshot-after"),
-        LogSegmentSize = (int)Size(section, "log-segment-size", int.MaxValue),
-        LogRetention = Size(section, RenamedSettings.ResolveKey(user, Section, "log-retention"), OptionsCheck.LogRetentionMax),
+        SnapshotAfter = ReadSize(section, "snapshot-after"),
+        LogSegmentSize = (int)ReadSize(section, "log-segment-size", int.MaxValue),
+        LogRetention = ReadSize(section, RenamedSettings.ResolveKey(user, Section, "log-retention"), OptionsValidator.LogRetentionMax),
         AkkaConfig = user.GetConfig("akka") is { } akka ? akka.Root.AtKey("akka") : Config.Empty,
     };
 
@@ -98,7 +98,7 @@ public static class SettingsReader
         }
     }
 
-    private static void RefuseUnknownKeys(Config user, Config defaults)
+    private static void RejectUnknownKeys(Config user, Config defaults)
     {
         foreach (var (key, _) in user.AsEnumerable())
         {
@@ -112,10 +112,10 @@ public static class SettingsReader
         if (!section.IsObject())
             throw ConfigurationProblemException.ForKey(Section, "must be a section in braces");
 
-        RefuseUnknownKeys(section.GetObject(), defaults.GetValue(Section).GetObject(), Section);
+        RejectUnknownKeys(section.GetObject(), defaults.GetValue(Section).GetObject(), Section);
     }
 
-    private static void RefuseUnknownKeys(HoconObject user, HoconObject defaults, string parent)
+    private static void RejectUnknownKeys(HoconObject user, HoconObject defaults, string parent)
     {
         foreach (var (key, value) in user.Items)
         {
@@ -127,7 +127,7 @@ public static class SettingsReader
                 continue;
             if (!value.IsObject())
                 throw ConfigurationProblemException.ForKey($"{parent}.{key}", "must be a section in braces");
-            RefuseUnknownKeys(value.GetObject(), known.GetObject(), $"{parent}.{key}");
+            RejectUnknownKeys(value.GetObject(), known.GetObject(), $"{parent}.{key}");
         }
     }
 
@@ -138,7 +138,7 @@ public static class SettingsReader
         if (value is null || !value.Values.Exists(part => part.IsArray()))
             throw ConfigurationProblemException.ForKey(key, "must be a list of servers");
 
-        return [.. value.GetArray().Select((item, i) => ReadServer(item, $"{key}[{i}]").Check($"{key}[{i}]"))];
+        return [.. value.GetArray().Select((item, i) => ReadServer(item, $"{key}[{i}]").Validate($"{key}[{i}]"))];
     }
 
     private static ServerEndpoint ReadServer(HoconValue item, string key)
@@ -154,13 +154,14 @@ public static class SettingsReader
 
         var server = item.ToConfig();
         var endpoint = new ServerEndpoint(
-            Number(server, "id", key), Text(server, "host", key), Number(server, "cluster-port", key), Number(server, "client-port", key))
+            ReadInteger(server, "id", key), ReadNonEmptyString(server, "host", key), ReadInteger(server, "cluster-port", key),
+            ReadInteger(server, "client-port", key))
         {
-            HttpPort = Number(server, "http-port", key),
+            HttpPort = ReadInteger(server, "http-port", key),
         };
         if (server.HasPath("http-host"))
-            endpoint = endpoint with { HttpHost = Text(server, "http-host", key) };
-        return server.HasPath("stream-port") ? endpoint with { StreamPort = Number(server, "stream-port", key) } : endpoint;
+            endpoint = endpoint with { HttpHost = ReadNonEmptyString(server, "http-host", key) };
+        return server.HasPath("stream-port") ? endpoint with { StreamPort = ReadInteger(server, "stream-port", key) } : endpoint;
     }
 
     private static TlsOptions ReadTls(Config section, Config user)
@@ -168,15 +169,15 @@ public static class SettingsReader
         const string key = $"{Section}.tls";
         return new TlsOptions
         {
-            CertificateFile = TextOrNone(section, "certificate-file", key),
-            KeyFile = TextOrNone(section, "key-file", key),
-            CaFile = TextOrNone(section, RenamedSettings.ResolveKey(user, key, "ca-file"), key),
-            Clients = Switch(section, "clients", key),
-            ClientCertificates = Switch(section, "client-certificates", key),
+            CertificateFile = ReadString(section, "certificate-file", key),
+            KeyFile = ReadString(section, "key-file", key),
+            CaFile = ReadString(section, RenamedSettings.ResolveKey(user, key, "ca-file"), key),
+            Clients = ReadBoolean(section, "clients", key),
+            ClientCertificates = ReadBoolean(section, "client-certificates", key),
         };
     }
 
-    private static ReadMode ReadReads(Config section) => Text(section, "reads") switch
+    private static ReadMode ReadReadMode(Config section) => ReadNonEmptyString(section, "reads") switch
     {
         "lease" => ReadMode.Lease,
         "read-index" => ReadMode.ReadIndex,
@@ -185,7 +186,7 @@ public static class SettingsReader
 
     private static EvictionPolicy ReadPolicy(Config section)
     {
-        var name = Text(section, "max-memory-policy");
+        var name = ReadNonEmptyString(section, "max-memory-policy");
         var policy = EvictionPolicies.Names.IndexOf(name);
         return policy >= 0
             ? (EvictionPolicy)policy
@@ -194,39 +195,39 @@ public static class SettingsReader
     }
 
     private static NotifiedEvents ReadNotifiedEvents(Config section) =>
-        NotifiedEvents.Read(TextOrNone(section, "notify-keyspace-events"))
+        NotifiedEvents.Read(ReadString(section, "notify-keyspace-events"))
         ?? throw ConfigurationProblemException.ForKey(
             $"{Section}.notify-keyspace-events", "invalid flag; use A, K, E, g, $, l, s, h, z, t, x, e, m, n, d, o or c");
 
-    private static bool Switch(Config config, string key, string parent = Section) =>
-        Value(config, key, parent, "boolean", "on", static value => value.GetBoolean());
+    private static bool ReadBoolean(Config config, string key, string parent = Section) =>
+        ReadValue(config, key, parent, "boolean", "on", static value => value.GetBoolean());
 
-    private static string TextOrNone(Config config, string key, string parent = Section) =>
-        Value(config, key, parent, "string", "\"text\"", static value => value.GetString());
+    private static string ReadString(Config config, string key, string parent = Section) =>
+        ReadValue(config, key, parent, "string", "\"text\"", static value => value.GetString());
 
-    private static string Text(Config config, string key, string parent = Section) =>
-        TextOrNone(config, key, parent) is { Length: > 0 } text
+    private static string ReadNonEmptyString(Config config, string key, string parent = Section) =>
+        ReadString(config, key, parent) is { Length: > 0 } text
             ? text
             : throw ConfigurationProblemException.ForKey($"{parent}.{key}", "must not be empty");
 
-    private static int Number(Config config, string key, string parent = Section)
+    private static int ReadInteger(Config config, string key, string parent = Section)
     {
-        var number = Value(config, key, parent, "integer", "10", value => value.GetLong());
-        OptionsCheck.InRange(number, int.MinValue, int.MaxValue, $"{parent}.{key}");
+        var number = ReadValue(config, key, parent, "integer", "10", value => value.GetLong());
+        OptionsValidator.RequireInRange(number, int.MinValue, int.MaxValue, $"{parent}.{key}");
         return (int)number;
     }
 
-    private static long Size(Config config, string key, long max = long.MaxValue)
+    private static long ReadSize(Config config, string key, long max = long.MaxValue)
     {
-        var size = Value(config, key, Section, "size", "64KiB", value => value.GetByteSize() ?? 0);
-        OptionsCheck.InRange(size, 0, max, $"{Section}.{key}");
+        var size = ReadValue(config, key, Section, "size", "64KiB", value => value.GetByteSize() ?? 0);
+        OptionsValidator.RequireInRange(size, 0, max, $"{Section}.{key}");
         return size;
     }
 
-    private static TimeSpan Duration(Config config, string key) =>
-        Value(config, key, Section, "duration", "400ms", value => value.GetTimeSpan(allowInfinite: false));
+    private static TimeSpan ReadDuration(Config config, string key) =>
+        ReadValue(config, key, Section, "duration", "400ms", value => value.GetTimeSpan(allowInfinite: false));
 
-    private static T Value<T>(Config config, string key, string parent, string type, string example, Func<HoconValue, T> read)
+    private static T ReadValue<T>(Config config, string key, string parent, string type, string example, Func<HoconValue, T> read)
     {
         var value = config.GetValue(key) ?? throw ConfigurationProblemException.ForKey($"{parent}.{key}", "required setting is missing");
         try

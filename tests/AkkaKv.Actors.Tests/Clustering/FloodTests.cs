@@ -11,30 +11,30 @@ namespace AkkaKv.Actors.Tests.Clustering;
 public sealed class FloodTests
 {
     [Fact]
-    public async Task Members_find_each_other_in_a_crowd_that_is_silent_or_talks_nonsense_until_it_is_cut_off()
+    public async Task Cluster_forms_despite_silent_and_garbage_connections_which_are_closed()
     {
-        await using var nodes = new Nodes(2);
+        await using var nodes = new BareCluster(2);
         var first = nodes.Start(0);
         var random = new Random(1);
-        var crowd = new List<Socket>();
+        var connections = new List<Socket>();
         for (var i = 0; i < 1000; i++)
         {
             var socket = await ConnectAsync(first);
-            crowd.Add(socket);
-            await socket.SendAsync(Nonsense(random));
+            connections.Add(socket);
+            await socket.SendAsync(CreateGarbage(random));
             if (random.Next(2) == 0)
                 socket.Shutdown(SocketShutdown.Send);
         }
 
-        await Nodes.AllUpAsync(first, nodes.Start(1));
+        await BareCluster.AllUpAsync(first, nodes.Start(1));
 
-        await Task.WhenAll(crowd.Select(IsClosedAsync));
+        await Task.WhenAll(connections.Select(IsClosedAsync));
     }
 
     /// <summary>
     /// Returns no bytes, random bytes, or a frame that is random, truncated or of an invalid length, sometimes after a handshake.
     /// </summary>
-    private static byte[] Nonsense(Random random)
+    private static byte[] CreateGarbage(Random random)
     {
         var content = new byte[random.Next(4096)];
         random.NextBytes(content);
@@ -79,11 +79,11 @@ public sealed class FloodTests
 
     private static async Task IsClosedAsync(Socket socket)
     {
-        using var patience = new CancellationTokenSource(Servers.Patience);
+        using var timeout = new CancellationTokenSource(InProcessCluster.Timeout);
         try
         {
             var answer = new byte[256];
-            while (await socket.ReceiveAsync(answer, SocketFlags.None, patience.Token) > 0)
+            while (await socket.ReceiveAsync(answer, SocketFlags.None, timeout.Token) > 0)
             {
                 // Discard handshakes and heartbeats.
             }

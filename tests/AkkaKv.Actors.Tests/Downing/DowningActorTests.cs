@@ -17,7 +17,7 @@ public sealed class DowningActorTests : Akka.TestKit.Xunit2.TestKit
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly FakeProbe _probe = new();
 
@@ -29,42 +29,42 @@ public sealed class DowningActorTests : Akka.TestKit.Xunit2.TestKit
     private Address Self => Cluster.Get(Sys).SelfAddress;
 
     [Fact]
-    public async Task A_connection_to_a_stranger_that_breaks_is_nobody_s_death()
+    public async Task Broken_connection_to_a_non_member_is_not_probed()
     {
         var actor = Start();
 
         actor.Tell(new DisassociatedEvent(Self, Server(2), inbound: false));
-        await actor.Ask<ActorIdentity>(new Identify(1), Patience);
+        await actor.Ask<ActorIdentity>(new Identify(1), Timeout);
 
-        Assert.Empty(_probe.Asked);
+        Assert.Empty(_probe.Probed);
     }
 
     [Fact]
-    public async Task Its_own_address_is_not_probed()
+    public async Task Own_address_is_not_probed()
     {
-        await Cluster.Get(Sys).JoinAsync(Self).WaitAsync(Patience);
+        await Cluster.Get(Sys).JoinAsync(Self).WaitAsync(Timeout);
         var actor = Start();
 
         actor.Tell(new DisassociatedEvent(Self, Self, inbound: true));
-        await actor.Ask<ActorIdentity>(new Identify(1), Patience);
+        await actor.Ask<ActorIdentity>(new Identify(1), Timeout);
 
-        Assert.Empty(_probe.Asked);
+        Assert.Empty(_probe.Probed);
     }
 
     [Fact]
-    public async Task A_member_whose_process_is_gone_is_taken_out()
+    public async Task Member_is_downed_when_its_process_has_exited()
     {
         var (other, address) = await JoinAnotherAsync();
         _probe.Gone.TryAdd(address, true);
 
         await BreakAsync(Start(Self), address);
 
-        await AwaitConditionAsync(() => Task.FromResult(!IsUp(address)), Patience);
-        await other.Terminate().WaitAsync(Patience);
+        await AwaitConditionAsync(() => Task.FromResult(!IsUp(address)), Timeout);
+        await other.Terminate().WaitAsync(Timeout);
     }
 
     [Fact]
-    public async Task Without_a_majority_of_the_configured_servers_nobody_is_taken_out()
+    public async Task No_member_is_downed_without_a_majority_of_the_configured_servers()
     {
         var (other, address) = await JoinAnotherAsync();
         _probe.Gone.TryAdd(address, true);
@@ -75,7 +75,7 @@ public sealed class DowningActorTests : Akka.TestKit.Xunit2.TestKit
         // The first probe's result is handled before the second probe starts.
         await BreakAsync(actor, address);
         Assert.True(IsUp(address));
-        await other.Terminate().WaitAsync(Patience);
+        await other.Terminate().WaitAsync(Timeout);
     }
 
     /// <summary>
@@ -85,31 +85,31 @@ public sealed class DowningActorTests : Akka.TestKit.Xunit2.TestKit
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Who_waits_to_come_back_counts_for_the_majority(bool isWaiting)
+    public async Task Restarted_server_that_waits_to_rejoin_counts_towards_the_majority(bool isWaiting)
     {
         var (other, address) = await JoinAnotherAsync();
-        var takenOut = Cluster.Get(Sys).State.Members.Single(member => member.Address.Equals(address)).Copy(MemberStatus.Down);
+        var downed = Cluster.Get(Sys).State.Members.Single(member => member.Address.Equals(address)).Copy(MemberStatus.Down);
         var (dead, deadAddress) = await JoinAnotherAsync();
         _probe.Gone.TryAdd(deadAddress, true);
         if (isWaiting)
-            _probe.Answering.TryAdd(address, true);
+            _probe.Listening.TryAdd(address, true);
         var actor = Start(TimeSpan.FromMilliseconds(100), Self, address, deadAddress);
         await BreakAsync(actor, address);
-        actor.Tell(new ClusterEvent.MemberDowned(takenOut));
+        actor.Tell(new ClusterEvent.MemberDowned(downed));
 
         await BreakAsync(actor, deadAddress);
 
         await BreakAsync(actor, deadAddress);
         if (isWaiting)
-            await AwaitConditionAsync(() => Task.FromResult(!IsUp(deadAddress)), Patience);
+            await AwaitConditionAsync(() => Task.FromResult(!IsUp(deadAddress)), Timeout);
         else
             Assert.True(IsUp(deadAddress));
-        await other.Terminate().WaitAsync(Patience);
-        await dead.Terminate().WaitAsync(Patience);
+        await other.Terminate().WaitAsync(Timeout);
+        await dead.Terminate().WaitAsync(Timeout);
     }
 
     [Fact]
-    public async Task A_member_that_answers_stays()
+    public async Task Member_stays_up_while_its_process_is_listening()
     {
         var (other, address) = await JoinAnotherAsync();
         var actor = Start(Self);
@@ -118,20 +118,20 @@ public sealed class DowningActorTests : Akka.TestKit.Xunit2.TestKit
 
         await BreakAsync(actor, address);
         Assert.True(IsUp(address));
-        await other.Terminate().WaitAsync(Patience);
+        await other.Terminate().WaitAsync(Timeout);
     }
 
     /// <summary>Reports a broken connection repeatedly, until the actor knows the member and probes it.</summary>
     private Task BreakAsync(IActorRef actor, Address address)
     {
-        var before = _probe.Asked.Count;
+        var before = _probe.Probed.Count;
         return AwaitConditionAsync(
             () =>
             {
                 actor.Tell(new DisassociatedEvent(Self, address, inbound: false));
-                return _probe.Asked.Count > before;
+                return _probe.Probed.Count > before;
             },
-            Patience, TimeSpan.FromMilliseconds(50));
+            Timeout, TimeSpan.FromMilliseconds(50));
     }
 
     private bool IsUp(Address address) =>
@@ -148,27 +148,27 @@ public sealed class DowningActorTests : Akka.TestKit.Xunit2.TestKit
     private async Task<(ActorSystem System, Address Address)> JoinAnotherAsync()
     {
         var other = ActorSystem.Create(Sys.Name, Hocon);
-        await Cluster.Get(Sys).JoinAsync(Self).WaitAsync(Patience);
-        await Cluster.Get(other).JoinAsync(Self).WaitAsync(Patience);
+        await Cluster.Get(Sys).JoinAsync(Self).WaitAsync(Timeout);
+        await Cluster.Get(other).JoinAsync(Self).WaitAsync(Timeout);
         var address = Cluster.Get(other).SelfAddress;
-        await AwaitConditionAsync(() => Task.FromResult(IsUp(address)), Patience);
+        await AwaitConditionAsync(() => Task.FromResult(IsUp(address)), Timeout);
         return (other, address);
     }
 
     private sealed class FakeProbe : IProcessProbe
     {
-        public ConcurrentQueue<Address> Asked { get; } = new();
+        public ConcurrentQueue<Address> Probed { get; } = new();
 
         public ConcurrentDictionary<Address, bool> Gone { get; } = new();
 
-        public ConcurrentDictionary<Address, bool> Answering { get; } = new();
+        public ConcurrentDictionary<Address, bool> Listening { get; } = new();
 
         public Task<bool> IsGoneAsync(Address address)
         {
-            Asked.Enqueue(address);
+            Probed.Enqueue(address);
             return Task.FromResult(Gone.ContainsKey(address));
         }
 
-        public Task<bool> AnswersAsync(Address address) => Task.FromResult(Answering.ContainsKey(address));
+        public Task<bool> IsListeningAsync(Address address) => Task.FromResult(Listening.ContainsKey(address));
     }
 }

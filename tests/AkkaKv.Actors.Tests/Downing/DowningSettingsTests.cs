@@ -14,7 +14,7 @@ public sealed class DowningSettingsTests
     [InlineData(5, 3, false)]
     [InlineData(7, 3, true)]
     [InlineData(7, 4, false)]
-    public void Only_a_majority_of_the_configured_servers_may_take_others_out(int servers, int notSeen, bool may)
+    public void Only_a_majority_of_the_configured_servers_may_down_others(int servers, int notSeen, bool may)
     {
         var settings = new DowningSettings([.. Enumerable.Range(1, servers).Select(Server)], TimeSpan.FromSeconds(2));
 
@@ -22,7 +22,7 @@ public sealed class DowningSettingsTests
     }
 
     [Fact]
-    public void Those_who_are_not_configured_do_not_count()
+    public void Unconfigured_members_do_not_count()
     {
         var settings = new DowningSettings([Server(1), Server(2), Server(3)], TimeSpan.FromSeconds(2));
 

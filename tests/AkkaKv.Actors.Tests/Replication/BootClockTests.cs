@@ -3,7 +3,7 @@ namespace AkkaKv.Actors.Tests.Replication;
 public sealed class BootClockTests
 {
     [Fact]
-    public void It_never_goes_back()
+    public void Clock_is_monotonic()
     {
         var clock = new BootClock();
         var last = clock.Now;
@@ -17,7 +17,7 @@ public sealed class BootClockTests
     }
 
     [Fact]
-    public void It_goes_on()
+    public void Clock_advances()
     {
         var clock = new BootClock();
         var start = clock.Now;
@@ -40,7 +40,7 @@ public sealed class BootClockTests
     [InlineData(0.5)]
     [InlineData(1.05)]
     [InlineData(2)]
-    public void A_test_may_let_it_run_too_fast_or_too_slow(double rate)
+    public void Rate_scales_the_clock(double rate)
     {
         var (clock, wrong) = (new BootClock(), new BootClock(rate));
         var before = clock.Now;
@@ -52,7 +52,7 @@ public sealed class BootClockTests
     }
 
     [Fact]
-    public void The_wall_clock_is_of_this_age() =>
+    public void Wall_clock_is_in_a_plausible_range() =>
         Assert.InRange(
             new BootClock().UnixMilliseconds,
             new DateTimeOffset(2024, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds(),

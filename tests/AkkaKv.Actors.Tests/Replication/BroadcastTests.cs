@@ -7,37 +7,38 @@ namespace AkkaKv.Actors.Tests.Replication;
 public sealed class BroadcastTests
 {
     [Fact]
-    public async Task Gateways_hear_each_other_in_order_and_not_themselves()
+    public async Task Broadcasts_reach_all_other_gateways_in_order()
     {
-        await using var servers = await Servers.StartedAsync(3);
-        var heard = servers.All.Select(_ => new ConcurrentQueue<byte>()).ToArray();
+        await using var servers = await InProcessCluster.StartedAsync(3);
+        var received = servers.All.Select(_ => new ConcurrentQueue<byte>()).ToArray();
         foreach (var server in servers.All)
         {
-            var gateway = server.System.ActorOf(Props.Create(() => new Gateway(heard[server.Id.Slot])));
+            var gateway = server.System.ActorOf(Props.Create(() => new Gateway(received[server.Id.Slot])));
             server.KeyValue.Tell(new SubscribeToBroadcasts(), gateway);
         }
 
         // The first messages open the streams and may be lost.
-        await Servers.Eventually(
+        await InProcessCluster.Eventually(
             () =>
             {
-                SayAll(servers, 0);
-                return heard.All(bytes => bytes.Distinct().Count() == 2);
+                BroadcastFromAll(servers, 0);
+                return received.All(bytes => bytes.Distinct().Count() == 2);
             },
             "each gateway receives from both others");
         for (byte number = 1; number < 80; number++)
-            SayAll(servers, number);
+            BroadcastFromAll(servers, number);
 
-        await Servers.Eventually(() => heard.All(bytes => bytes.Count(octet => octet % 80 == 79) == 2), "the last broadcast arrives");
+        await InProcessCluster.Eventually(
+            () => received.All(bytes => bytes.Count(value => value % 80 == 79) == 2), "the last broadcast arrives");
         for (var slot = 0; slot < 3; slot++)
         {
-            var numbers = heard[slot].Where(octet => octet % 80 > 0).ToLookup(octet => octet / 80, octet => octet % 80);
+            var numbers = received[slot].Where(value => value % 80 > 0).ToLookup(value => value / 80, value => value % 80);
             Assert.DoesNotContain(slot, numbers.Select(from => from.Key));
             Assert.All(numbers, from => Assert.Equal(Enumerable.Range(1, 79), from));
         }
     }
 
-    private static void SayAll(Servers servers, byte number)
+    private static void BroadcastFromAll(InProcessCluster servers, byte number)
     {
         foreach (var server in servers.All)
             server.KeyValue.Tell(new Broadcast(new[] { (byte)((server.Id.Slot * 80) + number) }, static () => { }), ActorRefs.NoSender);
@@ -45,9 +46,9 @@ public sealed class BroadcastTests
 
     private sealed class Gateway : ReceiveActor
     {
-        public Gateway(ConcurrentQueue<byte> heard) => Receive<Broadcast>(broadcast =>
+        public Gateway(ConcurrentQueue<byte> received) => Receive<Broadcast>(broadcast =>
         {
-            heard.Enqueue(broadcast.Bytes.Span[0]);
+            received.Enqueue(broadcast.Bytes.Span[0]);
             broadcast.OnSent();
         });
     }

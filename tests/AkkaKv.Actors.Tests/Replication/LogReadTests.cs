@@ -36,7 +36,7 @@ public sealed class LogReadTests : IDisposable
     [InlineData(1, 100_000, "2")]
     [InlineData(2, 100_000, "3 4")]
     [InlineData(4, 100_000, "")]
-    public void What_comes_after_an_entry_is_read_however_large_that_one_is(long after, int bytesMax, string indexes)
+    public void Entries_are_read_regardless_of_the_size_of_the_preceding_entry(long after, int bytesMax, string indexes)
     {
         var read = LogRead.From(_store, new Effect.ReadLog(1, new LogIndex(after), bytesMax));
 
@@ -45,7 +45,7 @@ public sealed class LogReadTests : IDisposable
     }
 
     [Fact]
-    public void An_entry_that_is_not_there_has_nothing_after_it() =>
+    public void Read_after_a_missing_entry_returns_nothing() =>
         Assert.Empty(LogRead.From(_store, new Effect.ReadLog(1, new LogIndex(9), 1_000)).Entries);
 
     private static DurableRecord Append(long index, int bytes) => new()

@@ -9,7 +9,7 @@ public sealed class NoticeLogTests
     [Fact]
     public void Log_lines_name_servers_by_configured_id_and_epochs_by_round()
     {
-        var log = new LinesLog();
+        var log = new RecordingLog();
         var epoch = new Epoch(3, 1, 0x99ac60cba4cfcf75);
 
         NoticeLog.Write(log, [10, 20, 30], [new Notice.EpochPromised(epoch), new Notice.SnapshotOrdered(new(2), new(0))]);

@@ -5,7 +5,7 @@ namespace AkkaKv.Actors.Tests.Replication;
 public sealed class ReplicaViewTests
 {
     [Fact]
-    public void Without_a_replica_nothing_is_served_and_the_status_says_so()
+    public void View_without_a_replica_serves_nothing_and_is_not_ready()
     {
         var view = new ReplicaView(new ReplicaId(1));
 

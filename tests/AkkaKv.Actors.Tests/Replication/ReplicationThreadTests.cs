@@ -9,37 +9,38 @@ namespace AkkaKv.Actors.Tests.Replication;
 public sealed class ReplicationThreadTests
 {
     private static readonly Config Hocon =
-        ConfigurationFactory.ParseString("akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", port = 0 }").WithFallback(Servers.Shipped);
+        ConfigurationFactory.ParseString("akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", port = 0 }").WithFallback(
+            InProcessCluster.ShippedConfig);
 
     [Fact]
-    public async Task A_part_of_another_server_is_told_from_any_thread_and_ports_are_free_when_a_system_has_ended()
+    public async Task Remote_reference_works_from_any_thread_and_ports_are_freed_on_termination()
     {
-        await using var servers = new Servers(2);
+        await using var servers = new InProcessCluster(2);
         var options = servers.All[0].Options();
         var other = servers.All[1].Options();
-        for (var life = 1; life <= 3; life++)
+        for (var incarnation = 1; incarnation <= 3; incarnation++)
         {
-            using var heard = new BlockingCollection<(int Number, string? Thread)>();
+            using var received = new BlockingCollection<(int Number, string? Thread)>();
             var here = ActorSystem.Create("here", Hocon);
             var there = ActorSystem.Create("there", Hocon);
-            there.ActorOf(Props.Create(() => new Listener(other, heard)).WithDispatcher(ReplicationThread.Dispatcher));
+            there.ActorOf(Props.Create(() => new Listener(other, received)).WithDispatcher(ReplicationThread.Dispatcher));
             var reference = ReplicationThread.Of(here).Peers(options)[other.Replication.Self, Part.Replica];
 
             (int, string?) first = default;
-            await Servers.Eventually(
+            await InProcessCluster.Eventually(
                 () =>
                 {
-                    reference.Tell(Mail.Small(options.Replication.Self, life), ActorRefs.NoSender);
-                    return heard.TryTake(out first);
+                    reference.Tell(NumberedMessages.Small(options.Replication.Self, incarnation), ActorRefs.NoSender);
+                    return received.TryTake(out first);
                 },
                 "the other server receives the message");
 
-            Assert.Equal((life, "replication"), first);
-            await Task.WhenAll(here.Terminate(), there.Terminate()).WaitAsync(Servers.Patience);
+            Assert.Equal((incarnation, "replication"), first);
+            await Task.WhenAll(here.Terminate(), there.Terminate()).WaitAsync(InProcessCluster.Timeout);
         }
     }
 
-    private sealed class Listener(ReplicaOptions options, BlockingCollection<(int Number, string? Thread)> heard) : UntypedActor
+    private sealed class Listener(ReplicaOptions options, BlockingCollection<(int Number, string? Thread)> received) : UntypedActor
     {
         protected override void PreStart()
         {
@@ -48,6 +49,7 @@ public sealed class ReplicationThreadTests
             peers.Listen();
         }
 
-        protected override void OnReceive(object message) => heard.Add((Mail.NumberOf((PeerMessage)message), Thread.CurrentThread.Name));
+        protected override void OnReceive(object message) =>
+            received.Add((NumberedMessages.NumberOf((PeerMessage)message), Thread.CurrentThread.Name));
     }
 }

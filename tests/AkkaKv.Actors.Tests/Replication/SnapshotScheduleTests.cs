@@ -8,9 +8,9 @@ public sealed class SnapshotScheduleTests
     private const int EntryBytes = 1000;
 
     [Fact]
-    public void A_snapshot_is_due_after_so_many_bytes_of_entries()
+    public void Snapshot_is_due_after_the_configured_bytes_of_entries()
     {
-        var schedule = Alone(3 * EntryBytes);
+        var schedule = ForSingleServer(3 * EntryBytes);
 
         Log(schedule, 2);
         Assert.False(schedule.IsDue);
@@ -21,9 +21,9 @@ public sealed class SnapshotScheduleTests
 
     /// <summary>Otherwise recovery would take as long as all the work since the last snapshot.</summary>
     [Fact]
-    public void Entries_that_ask_for_much_with_a_few_bytes_count_for_more()
+    public void Apply_work_counts_towards_the_interval()
     {
-        var schedule = Alone(3 * EntryBytes);
+        var schedule = ForSingleServer(3 * EntryBytes);
         Log(schedule, 1);
         for (var done = 0; done < 2 * EntryBytes * 256; done += 100)
         {
@@ -42,7 +42,7 @@ public sealed class SnapshotScheduleTests
     [Fact]
     public void Records_without_an_entry_do_not_count()
     {
-        var schedule = Alone(1);
+        var schedule = ForSingleServer(1);
 
         schedule.Count([new DurableRecord { Kind = DurableRecordKind.Promise, Ticket = 1, Promised = new Epoch(1, 0, 1) }], workDone: 0);
 
@@ -50,15 +50,15 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
-    public void One_is_written_at_a_time()
+    public void Only_one_snapshot_is_written_at_a_time()
     {
-        var schedule = Alone(EntryBytes);
+        var schedule = ForSingleServer(EntryBytes);
         Log(schedule, 1);
         schedule.OnStarted();
 
         Log(schedule, 5);
         Assert.False(schedule.IsDue);
-        schedule.OnWanted();
+        schedule.OnRequested();
         Assert.False(schedule.IsDue);
 
         schedule.OnTaken(length: 1);
@@ -66,9 +66,9 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
-    public void What_was_logged_while_it_was_written_counts_for_the_next_one()
+    public void Entries_logged_during_a_snapshot_count_towards_the_next_one()
     {
-        var schedule = Alone(2 * EntryBytes);
+        var schedule = ForSingleServer(2 * EntryBytes);
         Log(schedule, 2);
         schedule.OnStarted();
         Log(schedule, 1);
@@ -82,7 +82,7 @@ public sealed class SnapshotScheduleTests
     [Fact]
     public void The_log_grows_to_the_length_of_the_last_snapshot_first()
     {
-        var schedule = Alone(EntryBytes);
+        var schedule = ForSingleServer(EntryBytes);
         Log(schedule, 1);
         schedule.OnStarted();
         schedule.OnTaken(length: 4 * EntryBytes);
@@ -95,11 +95,11 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
-    public void One_that_is_wanted_does_not_wait_for_the_log()
+    public void Requested_snapshot_is_due_immediately()
     {
-        var schedule = Alone(long.MaxValue);
+        var schedule = ForSingleServer(long.MaxValue);
 
-        schedule.OnWanted();
+        schedule.OnRequested();
         Assert.True(schedule.IsDue);
 
         schedule.OnStarted();
@@ -108,16 +108,16 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
-    public void One_that_is_wanted_is_tried_again_until_it_is_written_after_a_rest()
+    public void Requested_snapshot_is_retried_with_exponential_backoff()
     {
-        var clock = new HandClock();
-        var schedule = Alone(long.MaxValue, clock);
-        schedule.OnWanted();
+        var clock = new SettableClock();
+        var schedule = ForSingleServer(long.MaxValue, clock);
+        schedule.OnRequested();
         for (var rest = 2; rest <= 64; rest *= 2)
         {
             Assert.True(schedule.IsDue);
             schedule.OnStarted();
-            schedule.OnMissed();
+            schedule.OnFailed();
             Assert.False(schedule.IsDue);
             clock.Now += TimeSpan.FromSeconds(rest);
         }
@@ -127,11 +127,11 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
-    public void On_a_full_disk_one_is_due_after_every_change_with_rests_as_long_as_the_work()
+    public void Snapshot_is_due_after_every_change_and_a_backoff_when_the_disk_is_full()
     {
-        var clock = new HandClock();
-        var schedule = Alone(long.MaxValue, clock);
-        schedule.OnRoom(DiskSpace.Short);
+        var clock = new SettableClock();
+        var schedule = ForSingleServer(long.MaxValue, clock);
+        schedule.OnDiskSpaceChanged(DiskSpace.Short);
         Assert.False(schedule.IsDue);
 
         Log(schedule, 1);
@@ -145,28 +145,28 @@ public sealed class SnapshotScheduleTests
         clock.Now += TimeSpan.FromSeconds(1);
         Assert.True(schedule.IsDue);
 
-        schedule.OnRoom(DiskSpace.Enough);
+        schedule.OnDiskSpaceChanged(DiskSpace.Enough);
         Assert.False(schedule.IsDue);
     }
 
     [Fact]
-    public void One_is_due_sooner_when_room_grows_scarce()
+    public void Snapshot_is_due_sooner_when_disk_space_is_low()
     {
-        var schedule = Alone(8 * EntryBytes);
+        var schedule = ForSingleServer(8 * EntryBytes);
         Log(schedule, 1);
         Assert.False(schedule.IsDue);
-        schedule.OnRoom(DiskSpace.Low);
+        schedule.OnDiskSpaceChanged(DiskSpace.Low);
         Assert.True(schedule.IsDue);
     }
 
     [Fact]
-    public void After_a_failure_as_much_again_is_logged_before_the_next_attempt()
+    public void Failed_snapshot_is_retried_after_another_interval()
     {
-        var clock = new HandClock();
-        var schedule = Alone(2 * EntryBytes, clock);
+        var clock = new SettableClock();
+        var schedule = ForSingleServer(2 * EntryBytes, clock);
         Log(schedule, 2);
         schedule.OnStarted();
-        schedule.OnMissed();
+        schedule.OnFailed();
         clock.Now += TimeSpan.FromMinutes(1);
         Assert.False(schedule.IsDue);
 
@@ -178,11 +178,11 @@ public sealed class SnapshotScheduleTests
     [InlineData(3)]
     [InlineData(5)]
     [InlineData(7)]
-    public void Servers_with_the_same_log_take_turns(int servers)
+    public void Servers_with_the_same_log_stagger_their_snapshots(int servers)
     {
         const int cycle = 105; // In entries; divisible by every cluster size.
         var schedules = Enumerable.Range(0, servers)
-            .Select(slot => new SnapshotSchedule(cycle * EntryBytes, new ReplicaId((byte)slot), servers, new HandClock())).ToArray();
+            .Select(slot => new SnapshotSchedule(cycle * EntryBytes, new ReplicaId((byte)slot), servers, new SettableClock())).ToArray();
         var turns = schedules.Select(_ => new List<int>()).ToArray();
 
         for (var logged = 1; logged <= 4 * cycle; logged++)
@@ -204,20 +204,20 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
-    public void One_that_is_wanted_moves_no_turn()
+    public void Requested_snapshot_does_not_shift_the_schedule()
     {
-        var schedule = Alone(10 * EntryBytes);
+        var schedule = ForSingleServer(10 * EntryBytes);
         Log(schedule, 6);
-        schedule.OnWanted();
+        schedule.OnRequested();
         Take(schedule, length: 1);
 
         AssertDueAfter(4, schedule);
     }
 
     [Fact]
-    public void A_server_that_starts_again_keeps_its_turn()
+    public void Restart_preserves_the_schedule()
     {
-        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(0), 3, new HandClock());
+        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(0), 3, new SettableClock());
         schedule.OnRecovered(snapshotLength: 10 * EntryBytes, Entries(8));
 
         // The snapshot is larger than the setting, so its size is the interval.
@@ -225,9 +225,9 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
-    public void A_server_that_starts_again_before_its_first_turn_keeps_it()
+    public void Restart_before_the_first_snapshot_preserves_the_schedule()
     {
-        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(1), 3, new HandClock());
+        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(1), 3, new SettableClock());
         schedule.OnRecovered(snapshotLength: null, Entries(5));
 
         AssertDueAfter(1, schedule);
@@ -238,18 +238,18 @@ public sealed class SnapshotScheduleTests
     [InlineData(0, 2, 12)]
     [InlineData(2, 0, 6)]
     [InlineData(1, 0, 12)]
-    public void A_server_that_was_sent_a_snapshot_keeps_away_from_the_sender(byte sender, byte receiver, int entries)
+    public void Installed_snapshot_staggers_the_schedule_relative_to_the_sender(byte sender, byte receiver, int entries)
     {
-        var schedule = new SnapshotSchedule(EntryBytes, new ReplicaId(receiver), 3, new HandClock());
+        var schedule = new SnapshotSchedule(EntryBytes, new ReplicaId(receiver), 3, new SettableClock());
         schedule.OnInstalled(length: 18 * EntryBytes, new ReplicaId(sender));
 
         AssertDueAfter(entries, schedule);
     }
 
     [Fact]
-    public void One_that_is_still_written_when_another_servers_comes_does_not_put_off_the_turn()
+    public void Installing_during_a_running_snapshot_does_not_delay_the_next_one()
     {
-        var schedule = Alone(9 * EntryBytes);
+        var schedule = ForSingleServer(9 * EntryBytes);
         Log(schedule, 9);
         schedule.OnStarted();
         schedule.OnInstalled(length: 1, new ReplicaId(0));
@@ -259,8 +259,8 @@ public sealed class SnapshotScheduleTests
         Assert.True(schedule.IsDue);
     }
 
-    private static SnapshotSchedule Alone(long bytesMin, HandClock? clock = null) =>
-        new(bytesMin, new ReplicaId(0), servers: 1, clock ?? new HandClock());
+    private static SnapshotSchedule ForSingleServer(long bytesMin, SettableClock? clock = null) =>
+        new(bytesMin, new ReplicaId(0), servers: 1, clock ?? new SettableClock());
 
     private static void AssertDueAfter(int entries, SnapshotSchedule schedule)
     {
@@ -293,7 +293,7 @@ public sealed class SnapshotScheduleTests
         ];
     }
 
-    private sealed class HandClock : IClock
+    private sealed class SettableClock : IClock
     {
         public Instant Now { get; set; }
 

@@ -19,10 +19,10 @@ public sealed class FramingTests
     [InlineData(1)]
     [InlineData(1000)]
     [InlineData(int.MaxValue)]
-    public void Every_kind_of_message_arrives_unchanged_however_the_stream_is_cut(int bytesAtOnce)
+    public void Every_message_kind_arrives_unchanged_for_any_read_size(int bytesAtOnce)
     {
         var sent = SampleMessages.Kinds.Select(kind => new PeerMessage(Sender, Part.Leader, SampleMessages.Of(kind)))
-            .Append(Mail.Bulk(Sender, 1, 300_000)).Append(Requests(300_000)).Append(LongEntries()).ToList();
+            .Append(NumberedMessages.Bulk(Sender, 1, 300_000)).Append(Requests(300_000)).Append(LongEntries()).ToList();
         foreach (var message in sent)
             _outbox.Add(Part.Replica, message);
 
@@ -32,22 +32,22 @@ public sealed class FramingTests
     }
 
     [Fact]
-    public void Small_messages_get_between_the_pieces_of_a_large_one_and_the_rest_keeps_its_order()
+    public void Small_messages_interleave_with_chunks_and_bulk_messages_stay_in_order()
     {
-        int[] sizes = [10, 3 * StreamFormat.PacketBytes, 100, StreamFormat.PieceBytesMax - 30, 70_000, 70_000, 4];
+        int[] sizes = [10, 3 * StreamFormat.PacketBytes, 100, StreamFormat.ChunkBytesMax - 30, 70_000, 70_000, 4];
         for (var i = 0; i < sizes.Length; i++)
-            _outbox.Add(Part.Leader, Mail.Bulk(Sender, i, sizes[i]));
+            _outbox.Add(Part.Leader, NumberedMessages.Bulk(Sender, i, sizes[i]));
 
         var received = new List<int>();
         var small = 100;
         foreach (var packet in Packets())
         {
-            var numbers = Read([packet]).ConvertAll(Mail.NumberOf);
+            var numbers = Read([packet]).ConvertAll(NumberedMessages.NumberOf);
             if (small > 100)
                 Assert.Equal(small, numbers[0]); // The latest small message comes first.
             received.AddRange(numbers.Where(number => number < 100));
             if (received.Count < sizes.Length)
-                _outbox.Add(Part.Replica, Mail.Small(Sender, ++small));
+                _outbox.Add(Part.Replica, NumberedMessages.Small(Sender, ++small));
         }
 
         Assert.Equal(Enumerable.Range(0, sizes.Length), received);
@@ -55,7 +55,7 @@ public sealed class FramingTests
     }
 
     [Fact]
-    public void A_short_request_passes_a_long_value_on_its_way_to_the_leader()
+    public void Short_request_overtakes_a_large_value()
     {
         _outbox.Add(Part.Leader, Requests(Limits.ValueBytesDefault));
         _outbox.Add(Part.Leader, Requests(100));
@@ -65,24 +65,24 @@ public sealed class FramingTests
     }
 
     [Fact]
-    public void Mail_beyond_the_limit_is_dropped_and_flows_again_afterwards()
+    public void Messages_beyond_the_limit_are_dropped_until_the_queue_drains()
     {
         for (var i = 0; i < 100; i++)
-            _outbox.Add(Part.Leader, Mail.Bulk(Sender, i, MiB));
+            _outbox.Add(Part.Leader, NumberedMessages.Bulk(Sender, i, MiB));
         var received = Read(Packets());
 
-        Assert.Equal(Enumerable.Range(0, Outbox.BytesMax / MiB), received.Select(Mail.NumberOf));
-        _outbox.Add(Part.Leader, Mail.Bulk(Sender, 7, MiB));
-        Assert.Equal(7, Mail.NumberOf(Assert.Single(Read(Packets()))));
+        Assert.Equal(Enumerable.Range(0, Outbox.BytesMax / MiB), received.Select(NumberedMessages.NumberOf));
+        _outbox.Add(Part.Leader, NumberedMessages.Bulk(Sender, 7, MiB));
+        Assert.Equal(7, NumberedMessages.NumberOf(Assert.Single(Read(Packets()))));
     }
 
     [Fact]
-    public void A_flood_of_broadcasts_leaves_half_of_the_way_to_data_and_nothing_gets_mixed_up()
+    public void Broadcast_flood_leaves_half_of_the_bandwidth_to_data()
     {
         var sent = Enumerable.Range(1, 8).Select(size => Enumerable.Repeat((byte)size, size * 100_000).ToArray()).ToList();
         sent.ForEach(bytes => _outbox.AddBroadcast(bytes));
         for (var i = 0; i < 10; i++)
-            _outbox.Add(Part.Leader, Mail.Bulk(Sender, i, 100_000));
+            _outbox.Add(Part.Leader, NumberedMessages.Bulk(Sender, i, 100_000));
 
         var (messages, broadcasts, packetsOfData) = (new List<PeerMessage>(), new List<byte[]>(), 0);
         foreach (var packet in Packets())
@@ -92,23 +92,23 @@ public sealed class FramingTests
         }
 
         Assert.InRange(packetsOfData, 16, 36); // The data alone needs 16 packets; after all broadcasts it would need more than 60.
-        Assert.Equal(Enumerable.Range(0, 10), messages.Select(Mail.NumberOf));
+        Assert.Equal(Enumerable.Range(0, 10), messages.Select(NumberedMessages.NumberOf));
         Assert.Equal(sent, broadcasts);
     }
 
     [Fact]
-    public void No_amount_of_clients_data_keeps_a_heartbeat_out()
+    public void Heartbeat_is_accepted_and_sent_first_when_the_bulk_lane_is_full()
     {
-        _outbox.Add(Part.Leader, Mail.Bulk(Sender, 1, Limits.ValueBytesMax));
-        _outbox.Add(Part.Leader, Mail.Small(Sender, 2));
+        _outbox.Add(Part.Leader, NumberedMessages.Bulk(Sender, 1, Limits.ValueBytesMax));
+        _outbox.Add(Part.Leader, NumberedMessages.Small(Sender, 2));
 
-        Assert.Equal([2, 1], Read(Packets()).Select(Mail.NumberOf));
+        Assert.Equal([2, 1], Read(Packets()).Select(NumberedMessages.NumberOf));
     }
 
     [Fact]
-    public void Heartbeats_that_nobody_takes_do_not_gather_for_ever()
+    public void Queue_of_small_messages_is_bounded()
     {
-        var beat = Mail.Small(Sender, 1);
+        var beat = NumberedMessages.Small(Sender, 1);
         for (var i = 0; i < 10_000_000; i++)
             _outbox.Add(Part.Leader, beat);
 
@@ -116,7 +116,7 @@ public sealed class FramingTests
     }
 
     [Fact]
-    public void Random_bytes_are_refused_before_much_of_them_was_kept()
+    public void Random_bytes_are_rejected_early()
     {
         var random = new Random(4711);
         var bytes = new byte[2 * StreamFormat.PacketBytes];
@@ -129,34 +129,34 @@ public sealed class FramingTests
 
     [Theory]
     [InlineData("a continuation without a first chunk", 100, false, true)]
-    [InlineData("a frame that is too long", StreamFormat.PieceBytesMax + 1, false, false)]
+    [InlineData("a frame that is too long", StreamFormat.ChunkBytesMax + 1, false, false)]
     [InlineData("an empty message", 0, false, false)]
     [InlineData("a chunk that is too short", 1, true, false)]
-    public void A_frame_that_no_server_sends_is_refused(string what, int length, bool follows, bool before)
+    public void Invalid_frame_is_rejected(string what, int length, bool hasMore, bool isContinuation)
     {
-        var frame = Frame(length, follows, before);
+        var frame = Frame(length, hasMore, isContinuation);
 
         Assert.True(Record.Exception(() => _inbox.ReadAll(frame)) is SerializationException, what);
     }
 
     [Fact]
-    public void A_message_without_an_end_is_refused_and_a_second_one_does_not_begin_in_it()
+    public void Oversized_or_interleaved_split_message_is_rejected()
     {
-        var first = Frame(StreamFormat.PieceBytesMax, follows: true, before: false);
-        var next = Frame(StreamFormat.PieceBytesMax, follows: true, before: true);
+        var first = Frame(StreamFormat.ChunkBytesMax, hasMore: true, isContinuation: false);
+        var next = Frame(StreamFormat.ChunkBytesMax, hasMore: true, isContinuation: true);
         _inbox.ReadAll(first);
         Assert.Throws<SerializationException>(() => _inbox.ReadAll(first));
 
-        var pieces = 1;
+        var chunks = 1;
         while (Record.Exception(() => _inbox.ReadAll(next)) is not SerializationException)
-            pieces++;
-        Assert.Equal(StreamFormat.MessageBytesMax / StreamFormat.PieceBytesMax, pieces);
+            chunks++;
+        Assert.Equal(StreamFormat.MessageBytesMax / StreamFormat.ChunkBytesMax, chunks);
     }
 
     [Fact]
-    public void No_memory_is_taken_for_what_was_only_announced()
+    public void Announced_length_allocates_no_memory()
     {
-        var announced = Frame(StreamFormat.PieceBytesMax, follows: false, before: false)[..^1];
+        var announced = Frame(StreamFormat.ChunkBytesMax, hasMore: false, isContinuation: false)[..^1];
         _inbox.ReadAll(announced);
         var before = GC.GetAllocatedBytesForCurrentThread();
 
@@ -166,10 +166,10 @@ public sealed class FramingTests
         Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
     }
 
-    private static byte[] Frame(int length, bool follows, bool before)
+    private static byte[] Frame(int length, bool hasMore, bool isContinuation)
     {
         var frame = new byte[StreamFormat.HeaderBytes + length];
-        StreamFormat.WriteHeader(frame, length, Part.Leader, follows, before);
+        StreamFormat.WriteHeader(frame, length, Part.Leader, hasMore, isContinuation);
         return frame;
     }
 
@@ -207,9 +207,9 @@ public sealed class FramingTests
         {
             for (var taken = 0; taken < packet.Length;)
             {
-                var room = arrived.GetSpan();
-                var count = Math.Min(Math.Min(bytesAtOnce, room.Length), packet.Length - taken);
-                packet.AsSpan(taken, count).CopyTo(room);
+                var buffer = arrived.GetSpan();
+                var count = Math.Min(Math.Min(bytesAtOnce, buffer.Length), packet.Length - taken);
+                packet.AsSpan(taken, count).CopyTo(buffer);
                 arrived.Advance(count);
                 taken += count;
                 arrived.Consume(_inbox.ReadAll(arrived.Unread, messages));

@@ -8,33 +8,33 @@ public sealed class HeartbeatTests
     /// <summary>A lease lasts 400 ms, and several heartbeats have to arrive while it does.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan WorkStep = TimeSpan.FromMilliseconds(5);
 
     [Fact]
-    public void A_heartbeat_does_not_wait_for_a_large_value_on_its_way_to_a_busy_server()
+    public void Heartbeat_does_not_wait_for_a_large_value_sent_to_a_busy_server()
     {
-        var places = StreamServer.Places(2);
-        using var speaker = new StreamServer(0, places);
-        using var busy = new StreamServer(1, places);
-        speaker.Reach(busy);
+        var endpoints = StreamServer.CreateEndpoints(2);
+        using var sender = new StreamServer(0, endpoints);
+        using var busy = new StreamServer(1, endpoints);
+        sender.AwaitConnection(busy);
 
         // While the peer reads quickly, its kernel grows the receive buffer.
         for (var i = 1; i <= 5; i++)
         {
-            speaker.Say(1, Mail.Bulk(speaker.Id, i, Limits.ValueBytesMax));
-            Assert.Equal(i, busy.Hear());
+            sender.Send(1, NumberedMessages.Bulk(sender.Id, i, Limits.ValueBytesMax));
+            Assert.Equal(i, busy.Receive());
         }
 
         // Time is counted in the peer's work steps, so that pauses of this machine do not matter.
-        busy.Work(Turn);
-        speaker.Say(1, Mail.Bulk(speaker.Id, 1000, Limits.ValueBytesMax));
+        busy.KeepBusy(WorkStep);
+        sender.Send(1, NumberedMessages.Bulk(sender.Id, 1000, Limits.ValueBytesMax));
         var waits = new List<TimeSpan>();
-        for (var heard = 0; heard != 1000;)
+        for (var received = 0; received != 1000;)
         {
-            var said = busy.Turns;
-            speaker.Say(1, Mail.Small(speaker.Id, 10));
-            heard = busy.Hear();
-            waits.Add((busy.Turns - said) * Turn);
+            var sent = busy.WorkSteps;
+            sender.Send(1, NumberedMessages.Small(sender.Id, 10));
+            received = busy.Receive();
+            waits.Add((busy.WorkSteps - sent) * WorkStep);
         }
 
         // Check the median, because this machine may delay any single heartbeat.

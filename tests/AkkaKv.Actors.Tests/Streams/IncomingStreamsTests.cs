@@ -14,61 +14,61 @@ public sealed class IncomingStreamsTests
     [InlineData("AkkaKv\u0001\u0002\u0000", 0)]
     [InlineData("AkkaKv\u0002\u0002\u0001", 1)]
     [InlineData("AkkaKv\u0001\u0002\u0001 and bytes that are not a frame", 1)]
-    public async Task Strangers_are_sent_away_and_servers_are_heard_all_the_while(string says, int linesOfLog)
+    public async Task Invalid_connections_are_closed_while_peer_messages_still_arrive(string greeting, int logLines)
     {
-        var places = StreamServer.Places(3);
-        using var listener = new StreamServer(1, places);
-        listener.Work(TimeSpan.FromMilliseconds(1));
-        Task<List<Socket>> strangers;
-        using (var speaker = new StreamServer(0, places))
+        var endpoints = StreamServer.CreateEndpoints(3);
+        using var listener = new StreamServer(1, endpoints);
+        listener.KeepBusy(TimeSpan.FromMilliseconds(1));
+        Task<List<Socket>> clients;
+        using (var sender = new StreamServer(0, endpoints))
         {
-            speaker.Reach(listener);
-            strangers = Task.Run(() => Enumerable.Range(0, 3000).Select(_ => Stranger(places[1], says)).ToList());
-            for (var i = 1; !strangers.IsCompleted; i++)
+            sender.AwaitConnection(listener);
+            clients = Task.Run(() => Enumerable.Range(0, 3000).Select(_ => ConnectAndSend(endpoints[1], greeting)).ToList());
+            for (var i = 1; !clients.IsCompleted; i++)
             {
-                speaker.Say(1, Mail.Small(speaker.Id, i));
-                Assert.Equal(i, listener.Hear());
+                sender.Send(1, NumberedMessages.Small(sender.Id, i));
+                Assert.Equal(i, listener.Receive());
             }
         }
 
-        using (var again = new StreamServer(0, places))
-            again.Reach(listener);
-        Assert.All(await strangers, AssertSentAway);
-        Assert.Equal(linesOfLog, listener.Log.Lines.Length);
+        using (var again = new StreamServer(0, endpoints))
+            again.AwaitConnection(listener);
+        Assert.All(await clients, AssertDisconnected);
+        Assert.Equal(logLines, listener.Log.Lines.Length);
     }
 
     [Fact]
-    public void A_stranger_cannot_fill_the_memory()
+    public void Invalid_connection_cannot_exhaust_memory()
     {
-        var places = StreamServer.Places(2);
-        using var listener = new StreamServer(1, places);
-        using var stranger = Stranger(places[1], "AkkaKv\u0000");
-        var nonsense = new byte[1024 * 1024];
+        var endpoints = StreamServer.CreateEndpoints(2);
+        using var listener = new StreamServer(1, endpoints);
+        using var client = ConnectAndSend(endpoints[1], "AkkaKv\u0000");
+        var garbage = new byte[1024 * 1024];
 
         var sent = 0;
-        while (Record.Exception(() => { sent += stranger.Send(nonsense); }) is null && sent < int.MaxValue / 2)
+        while (Record.Exception(() => { sent += client.Send(garbage); }) is null && sent < int.MaxValue / 2)
         {
         }
 
         Assert.InRange(sent, 0, 64 * 1024 * 1024); // At most what the kernel buffers hold.
     }
 
-    private static Socket Stranger(DnsEndPoint place, string says)
+    private static Socket ConnectAndSend(DnsEndPoint endpoint, string greeting)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Connect(IPAddress.Parse(place.Host), place.Port);
-        socket.Send(Encoding.Latin1.GetBytes(says));
+        socket.Connect(IPAddress.Parse(endpoint.Host), endpoint.Port);
+        socket.Send(Encoding.Latin1.GetBytes(greeting));
         return socket;
     }
 
-    private static void AssertSentAway(Socket stranger)
+    private static void AssertDisconnected(Socket client)
     {
-        using (stranger)
+        using (client)
         {
-            stranger.ReceiveTimeout = (int)StreamServer.Patience.TotalMilliseconds;
+            client.ReceiveTimeout = (int)StreamServer.Timeout.TotalMilliseconds;
             try
             {
-                while (stranger.Receive(new byte[100]) > 0)
+                while (client.Receive(new byte[100]) > 0)
                 {
                 }
             }

@@ -7,62 +7,62 @@ namespace AkkaKv.Actors.Tests.Streams;
 public sealed class OutgoingStreamTests
 {
     [Fact]
-    public void Mail_arrives_and_flows_again_when_a_server_is_back_at_its_port()
+    public void Delivery_resumes_when_the_peer_restarts()
     {
-        var places = StreamServer.Places(2);
-        using var speaker = new StreamServer(0, places);
-        for (var life = 0; life < 3; life++)
+        var endpoints = StreamServer.CreateEndpoints(2);
+        using var sender = new StreamServer(0, endpoints);
+        for (var incarnation = 0; incarnation < 3; incarnation++)
         {
             for (var i = 0; i < 100; i++)
-                speaker.Say(1, Mail.Bulk(speaker.Id, 99, 1_000_000)); // No peer is listening yet.
-            speaker.Do(() => { });
+                sender.Send(1, NumberedMessages.Bulk(sender.Id, 99, 1_000_000)); // No peer is listening yet.
+            sender.Do(() => { });
 
-            using var listener = new StreamServer(1, places);
-            speaker.Reach(listener);
-            speaker.Say(1, Mail.Bulk(speaker.Id, 10, 5_000_000), Mail.Bulk(speaker.Id, 11, 100));
-            Assert.Equal((10, 11), (listener.Hear(), listener.Hear()));
+            using var listener = new StreamServer(1, endpoints);
+            sender.AwaitConnection(listener);
+            sender.Send(1, NumberedMessages.Bulk(sender.Id, 10, 5_000_000), NumberedMessages.Bulk(sender.Id, 11, 100));
+            Assert.Equal((10, 11), (listener.Receive(), listener.Receive()));
         }
 
-        Assert.Empty(speaker.Log.Lines);
+        Assert.Empty(sender.Log.Lines);
     }
 
     [Fact]
-    public void A_server_that_takes_nothing_holds_up_nobody()
+    public void Stalled_peer_does_not_block_other_streams()
     {
-        var places = StreamServer.Places(3);
-        using var speaker = new StreamServer(0, places);
-        using var good = new StreamServer(2, places);
-        using var deaf = new StreamServer(1, places);
-        speaker.Reach(deaf);
-        speaker.Reach(good);
+        var endpoints = StreamServer.CreateEndpoints(3);
+        using var sender = new StreamServer(0, endpoints);
+        using var good = new StreamServer(2, endpoints);
+        using var stalled = new StreamServer(1, endpoints);
+        sender.AwaitConnection(stalled);
+        sender.AwaitConnection(good);
         using var gate = new ManualResetEventSlim();
-        deaf.Post(() => gate.Wait(StreamServer.Patience));
+        stalled.Post(() => gate.Wait(StreamServer.Timeout));
 
         for (var i = 1; i < 1000; i++)
         {
-            speaker.Say(1, Mail.Bulk(speaker.Id, i, 1_000_000));
-            speaker.Say(2, Mail.Small(speaker.Id, i));
-            Assert.Equal(i, good.Hear());
+            sender.Send(1, NumberedMessages.Bulk(sender.Id, i, 1_000_000));
+            sender.Send(2, NumberedMessages.Small(sender.Id, i));
+            Assert.Equal(i, good.Receive());
         }
 
         gate.Set();
-        speaker.Reach(deaf);
+        sender.AwaitConnection(stalled);
     }
 
     [Fact]
-    public void A_frozen_server_is_given_up_and_spoken_to_when_it_thaws()
+    public void Stream_to_a_frozen_peer_times_out_and_reconnects_when_it_resumes()
     {
-        var places = StreamServer.Places(2);
-        using var speaker = new StreamServer(0, places);
-        using var listener = new StreamServer(1, places);
+        var endpoints = StreamServer.CreateEndpoints(2);
+        using var sender = new StreamServer(0, endpoints);
+        using var listener = new StreamServer(1, endpoints);
         using var gate = new ManualResetEventSlim();
-        listener.Post(() => gate.Wait(StreamServer.Patience));
+        listener.Post(() => gate.Wait(StreamServer.Timeout));
 
-        speaker.CallUntil(1, () => speaker.Log.Lines.Length > 0);
+        sender.PingUntil(1, () => sender.Log.Lines.Length > 0);
         gate.Set();
 
-        speaker.Reach(listener);
-        Assert.Contains("does not respond (it is frozen", Assert.Single(speaker.Log.Lines), StringComparison.Ordinal);
+        sender.AwaitConnection(listener);
+        Assert.Contains("does not respond (it is frozen", Assert.Single(sender.Log.Lines), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -71,19 +71,19 @@ public sealed class OutgoingStreamTests
     [InlineData("AkkaKv\u0002\u0001\u0000", "uses stream version 2, but this server uses 1")]
     [InlineData("AkkaKv\u0001\u0002\u0000", "is not the server that akkakv.servers lists for this address")]
     [InlineData("AkkaKv\u0001\u0001\u0002", "is not the server that akkakv.servers lists for this address")]
-    public void What_is_no_server_of_this_cluster_is_complained_of_once_and_gets_no_mail(string says, string complaint)
+    public void Unexpected_listener_is_logged_once_and_receives_no_messages(string greeting, string warning)
     {
-        var places = StreamServer.Places(2);
-        using var speaker = new StreamServer(0, places);
+        var endpoints = StreamServer.CreateEndpoints(2);
+        using var sender = new StreamServer(0, endpoints);
         var received = new ConcurrentQueue<int>();
-        using var foreigner = new Foreigner(places[1], socket =>
+        using var fakePeer = new FakePeer(endpoints[1], socket =>
         {
-            socket.Send(Encoding.Latin1.GetBytes(says));
-            var (total, room) = (0, new byte[1000]);
+            socket.Send(Encoding.Latin1.GetBytes(greeting));
+            var (total, buffer) = (0, new byte[1000]);
             try
             {
                 for (var count = 1; count > 0; total += count)
-                    count = socket.Receive(room);
+                    count = socket.Receive(buffer);
             }
             finally
             {
@@ -91,9 +91,9 @@ public sealed class OutgoingStreamTests
             }
         });
 
-        speaker.CallUntil(1, () => received.Count >= 3);
+        sender.PingUntil(1, () => received.Count >= 3);
 
         Assert.All(received, total => Assert.Equal(StreamFormat.GreetingBytes, total));
-        Assert.EndsWith($"{complaint}; messages to it are dropped", Assert.Single(speaker.Log.Lines), StringComparison.Ordinal);
+        Assert.EndsWith($"{warning}; messages to it are dropped", Assert.Single(sender.Log.Lines), StringComparison.Ordinal);
     }
 }

@@ -12,86 +12,88 @@ namespace AkkaKv.Actors.Tests.Streams;
 /// <summary>A server reduced to its streams. It sends what the test requests and records what it receives.</summary>
 internal sealed class StreamServer : IDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly BlockingCollection<int> _heard = [];
+    private readonly BlockingCollection<int> _received = [];
     private readonly StreamLoop _loop;
-    private readonly ActorTurns _turns;
+    private readonly MailboxRunQueue _turns;
     private readonly OutgoingStream[] _outgoing;
-    private int _calls;
+    private int _pings;
     private volatile int _worked;
-    private volatile int _called;
+    private volatile int _lastPing;
 
     /// <param name="slot">The index of its own endpoint, at which it starts listening.</param>
-    /// <param name="places">See <see cref="Places"/>.</param>
+    /// <param name="endpoints">See <see cref="CreateEndpoints"/>.</param>
     /// <param name="certificate">The certificate for mutual TLS, or null.</param>
-    public StreamServer(int slot, ImmutableArray<DnsEndPoint> places, PeerCertificate? certificate = null)
+    public StreamServer(int slot, ImmutableArray<DnsEndPoint> endpoints, PeerCertificate? certificate = null)
     {
         Id = new ReplicaId((byte)slot);
         _loop = new StreamLoop(this);
-        _turns = new ActorTurns(_loop, Log);
-        _outgoing = [.. places.Select((place, to) => new OutgoingStream(_loop, Id, new ReplicaId((byte)to), place, certificate, Log))];
+        _turns = new MailboxRunQueue(_loop, Log);
+        _outgoing =
+            [.. endpoints.Select((endpoint, to) => new OutgoingStream(_loop, Id, new ReplicaId((byte)to), endpoint, certificate, Log))];
         Incoming = new IncomingStreams(
-            _loop, Id, places, (from, _, message) => OnHeard(Mail.NumberOf(PeerMessageCodec.Decode(message, from)!)), certificate, Log);
+            _loop, Id, endpoints, (from, _, message) => OnReceived(NumberedMessages.NumberOf(PeerMessageCodec.Decode(message, from)!)),
+            certificate, Log);
         Do(Incoming.Listen);
     }
 
     public ReplicaId Id { get; }
 
-    public LinesLog Log { get; } = new();
+    public RecordingLog Log { get; } = new();
 
-    /// <summary>The number of steps completed since <see cref="Work"/> was called.</summary>
-    public int Turns => _worked;
+    /// <summary>The number of steps completed since <see cref="KeepBusy"/> was called.</summary>
+    public int WorkSteps => _worked;
 
-    /// <summary>The number of messages waiting for <see cref="Hear"/>.</summary>
-    public int Heard => _heard.Count;
+    /// <summary>The number of messages waiting for <see cref="Receive"/>.</summary>
+    public int ReceivedCount => _received.Count;
 
     private IncomingStreams Incoming { get; }
 
     /// <summary>Returns unused loopback endpoints.</summary>
-    public static ImmutableArray<DnsEndPoint> Places(int count) =>
+    public static ImmutableArray<DnsEndPoint> CreateEndpoints(int count) =>
         [.. FreePorts.Take(count).Select(port => new DnsEndPoint("127.0.0.1", port))];
 
     /// <summary>Sends messages to another server with a single flush.</summary>
-    public void Say(int to, params PeerMessage[] messages) => Post(() =>
+    public void Send(int to, params PeerMessage[] messages) => Post(() =>
     {
         foreach (var message in messages)
             _outgoing[to].Add(Part.Replica, message);
-        _turns.FlushAfterwards(_outgoing[to]);
+        _turns.FlushAfterRun(_outgoing[to]);
     });
 
     /// <summary>Returns the number of the next received message, excluding pings.</summary>
-    public int Hear()
+    public int Receive()
     {
-        Assert.True(_heard.TryTake(out var number, Patience), "No message arrived in time.");
+        Assert.True(_received.TryTake(out var number, Timeout), "No message arrived in time.");
         return number;
     }
 
     /// <summary>Pings another server until it receives a ping. Messages are lost while a stream is connecting.</summary>
-    public void Reach(StreamServer other)
+    public void AwaitConnection(StreamServer other)
     {
-        _calls++;
-        CallUntil(other.Id.Slot, () => other._called == -_calls);
+        _pings++;
+        PingUntil(other.Id.Slot, () => other._lastPing == -_pings);
     }
 
     /// <summary>Pings another server repeatedly until a condition holds.</summary>
-    public void CallUntil(int to, Func<bool> condition)
+    public void PingUntil(int to, Func<bool> condition)
     {
-        var end = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
+        var end = Environment.TickCount64 + (long)Timeout.TotalMilliseconds;
         while (!condition())
         {
             Assert.True(Environment.TickCount64 < end, "Timed out waiting for the condition.");
-            Say(to, Mail.Small(Id, -_calls));
+            Send(to, NumberedMessages.Small(Id, -_pings));
             Thread.Sleep(1);
         }
     }
 
     /// <summary>Keeps the server's thread busy between polls, which limits reading to about 50 MB/s.</summary>
-    public void Work(TimeSpan turn) => Post(() =>
+    public void KeepBusy(TimeSpan turn) => Post(() =>
     {
         Thread.Sleep(turn);
         _worked++;
-        Work(turn);
+        KeepBusy(turn);
     });
 
     /// <summary>Runs an action on the server's thread and waits for it.</summary>
@@ -110,20 +112,20 @@ internal sealed class StreamServer : IDisposable
                 done.SetException(failure);
             }
         });
-        Assert.True(done.Task.Wait(Patience), "The server did not run the action in time.");
+        Assert.True(done.Task.Wait(Timeout), "The server did not run the action in time.");
     }
 
     /// <summary>Queues an action on the server's thread. The server is frozen while the action runs.</summary>
     public void Post(Action action) => _turns.Add(new ActionRunnable(action));
 
-    public void Dispose() => Assert.True(_loop.Stop(Patience));
+    public void Dispose() => Assert.True(_loop.Stop(Timeout));
 
-    private void OnHeard(int number)
+    private void OnReceived(int number)
     {
         if (number > 0)
-            _heard.Add(number);
+            _received.Add(number);
         else
-            _called = number;
+            _lastPing = number;
     }
 
     private sealed class StreamLoop(StreamServer server) : EventLoop("streams")

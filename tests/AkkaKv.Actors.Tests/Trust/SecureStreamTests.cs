@@ -18,20 +18,20 @@ public sealed class SecureStreamTests : IDisposable
     }
 
     [Fact]
-    public void Mail_of_all_sizes_arrives_in_its_order_and_flows_again_when_a_server_is_back()
+    public void Messages_of_all_sizes_arrive_in_order_across_peer_restarts()
     {
-        var places = StreamServer.Places(2);
+        var endpoints = StreamServer.CreateEndpoints(2);
         var certificate = CertificateOf(_certificates);
-        using var speaker = new StreamServer(0, places, certificate);
-        for (var life = 0; life < 2; life++)
+        using var sender = new StreamServer(0, endpoints, certificate);
+        for (var incarnation = 0; incarnation < 2; incarnation++)
         {
-            using var listener = new StreamServer(1, places, certificate);
-            speaker.Reach(listener);
+            using var listener = new StreamServer(1, endpoints, certificate);
+            sender.AwaitConnection(listener);
             for (var i = 10; i < 40; i++)
-                speaker.Say(1, Mail.Bulk(speaker.Id, i, i % 10 == 0 ? 3_000_000 : i * 1000));
+                sender.Send(1, NumberedMessages.Bulk(sender.Id, i, i % 10 == 0 ? 3_000_000 : i * 1000));
             for (var i = 10; i < 40; i++)
-                Assert.Equal(i, listener.Hear());
-            listener.Reach(speaker);
+                Assert.Equal(i, listener.Receive());
+            listener.AwaitConnection(sender);
         }
     }
 
@@ -40,11 +40,11 @@ public sealed class SecureStreamTests : IDisposable
     [InlineData("from another CA", "errors in the certificate chain")]
     [InlineData("for another host", "a certificate for another host")]
     [InlineData("none", "did not authenticate as a server of this cluster")]
-    public void Who_cannot_prove_to_be_the_server_that_he_says_is_complained_of_once_and_not_heard(string certificate, string complaint)
+    public void Sender_with_an_invalid_certificate_is_rejected_and_logged_once(string certificate, string warning)
     {
-        var places = StreamServer.Places(3);
-        using var listener = new StreamServer(1, places, CertificateOf(_certificates));
-        using var speaker = new StreamServer(0, places, certificate switch
+        var endpoints = StreamServer.CreateEndpoints(3);
+        using var listener = new StreamServer(1, endpoints, CertificateOf(_certificates));
+        using var sender = new StreamServer(0, endpoints, certificate switch
         {
             "expired" => CertificateOf(_certificates, isExpired: true),
             "from another CA" => new PeerCertificate(
@@ -53,32 +53,32 @@ public sealed class SecureStreamTests : IDisposable
             _ => null,
         });
 
-        SpeakUntil(speaker, () => listener.Log.Lines.Length > 0);
+        SendUntil(sender, () => listener.Log.Lines.Length > 0);
         var enough = Environment.TickCount64 + 1200; // Long enough for one more attempt.
-        SpeakUntil(speaker, () => Environment.TickCount64 > enough);
+        SendUntil(sender, () => Environment.TickCount64 > enough);
 
-        Assert.Contains(complaint, Assert.Single(listener.Log.Lines), StringComparison.Ordinal);
-        Assert.InRange(speaker.Log.Lines.Length, 0, 1);
-        Assert.Equal(0, listener.Heard);
+        Assert.Contains(warning, Assert.Single(listener.Log.Lines), StringComparison.Ordinal);
+        Assert.InRange(sender.Log.Lines.Length, 0, 1);
+        Assert.Equal(0, listener.ReceivedCount);
 
-        using var good = new StreamServer(2, places, CertificateOf(_certificates));
-        good.Reach(listener);
+        using var good = new StreamServer(2, endpoints, CertificateOf(_certificates));
+        good.AwaitConnection(listener);
     }
 
     [Fact]
-    public void A_server_that_cannot_prove_who_it_is_gets_no_mail()
+    public void Listener_with_an_invalid_certificate_receives_no_messages()
     {
-        var places = StreamServer.Places(2);
-        using var listener = new StreamServer(1, places, CertificateOf(_certificates, isExpired: true));
-        using var speaker = new StreamServer(0, places, CertificateOf(_certificates));
-        SpeakUntil(speaker, () => speaker.Log.Lines.Length > 0);
-        Assert.Contains("is not trusted", Assert.Single(speaker.Log.Lines), StringComparison.Ordinal);
-        Assert.Equal(0, listener.Heard);
+        var endpoints = StreamServer.CreateEndpoints(2);
+        using var listener = new StreamServer(1, endpoints, CertificateOf(_certificates, isExpired: true));
+        using var sender = new StreamServer(0, endpoints, CertificateOf(_certificates));
+        SendUntil(sender, () => sender.Log.Lines.Length > 0);
+        Assert.Contains("is not trusted", Assert.Single(sender.Log.Lines), StringComparison.Ordinal);
+        Assert.Equal(0, listener.ReceivedCount);
     }
 
-    private static void SpeakUntil(StreamServer speaker, Func<bool> condition) => speaker.CallUntil(1, () =>
+    private static void SendUntil(StreamServer sender, Func<bool> condition) => sender.PingUntil(1, () =>
     {
-        speaker.Say(1, Mail.Small(speaker.Id, 7));
+        sender.Send(1, NumberedMessages.Small(sender.Id, 7));
         return condition();
     });
 

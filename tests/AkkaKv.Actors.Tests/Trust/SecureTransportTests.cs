@@ -11,7 +11,7 @@ namespace AkkaKv.Actors.Tests.Trust;
 /// <summary>Akka.Remote over mutual TLS.</summary>
 public sealed class SecureTransportTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly CertificateFolder _certificates = new();
     private readonly int[] _ports = FreePorts.Take(2);
@@ -19,27 +19,27 @@ public sealed class SecureTransportTests : IDisposable
 
     public void Dispose()
     {
-        Assert.True(Task.WaitAll([.. _systems.Select(system => system.Terminate())], Patience));
+        Assert.True(Task.WaitAll([.. _systems.Select(system => system.Terminate())], Timeout));
         _certificates.Dispose();
     }
 
     [Fact]
-    public async Task Messages_arrive_and_are_answered()
+    public async Task Requests_and_replies_are_delivered()
     {
-        var (speaker, _) = (Start(0), Start(1));
+        var (sender, _) = (Start(0), Start(1));
         for (var i = 0; i < 10; i++)
-            Assert.Equal($"{i}", await AskAsync(speaker, $"{i}"));
-        Assert.Equal(100_000, (await AskAsync(speaker, new string('x', 100_000)))!.Length);
+            Assert.Equal($"{i}", await AskAsync(sender, $"{i}"));
+        Assert.Equal(100_000, (await AskAsync(sender, new string('x', 100_000)))!.Length);
     }
 
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public async Task Who_is_not_trusted_gets_nothing_and_ends_nobody(bool isSpeakerExpired, bool isListenerExpired)
+    public async Task Expired_certificate_blocks_messages_without_terminating_either_system(bool isSenderExpired, bool isListenerExpired)
     {
-        var (speaker, listener) = (Start(0, isSpeakerExpired), Start(1, isListenerExpired));
-        Assert.Null(await AskAsync(speaker, "hello", TimeSpan.FromSeconds(1)));
-        Assert.False(speaker.WhenTerminated.IsCompleted);
+        var (sender, listener) = (Start(0, isSenderExpired), Start(1, isListenerExpired));
+        Assert.Null(await AskAsync(sender, "hello", TimeSpan.FromSeconds(1)));
+        Assert.False(sender.WhenTerminated.IsCompleted);
         Assert.False(listener.WhenTerminated.IsCompleted);
     }
 
@@ -47,41 +47,41 @@ public sealed class SecureTransportTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_server_that_hangs_up_or_says_nothing_while_it_is_greeted_does_no_harm(bool hangsUp)
+    public async Task Transport_recovers_when_a_peer_disconnects_or_stalls_during_the_handshake(bool hangsUp)
     {
-        var speaker = Start(0);
+        var sender = Start(0);
         using (var listener = new TcpListener(IPAddress.Loopback, _ports[1]))
         {
             listener.Start();
-            var asking = AskAsync(speaker, "hello", TimeSpan.FromSeconds(1));
-            using var accepted = await listener.AcceptSocketAsync().WaitAsync(Patience);
+            var asking = AskAsync(sender, "hello", TimeSpan.FromSeconds(1));
+            using var accepted = await listener.AcceptSocketAsync().WaitAsync(Timeout);
             if (hangsUp)
                 accepted.Dispose();
             Assert.Null(await asking);
         }
 
         Start(1);
-        var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
-        while (await AskAsync(speaker, "again", TimeSpan.FromMilliseconds(200)) is null)
+        var deadline = Environment.TickCount64 + (long)Timeout.TotalMilliseconds;
+        while (await AskAsync(sender, "again", TimeSpan.FromMilliseconds(200)) is null)
             Assert.InRange(Environment.TickCount64, 0, deadline);
     }
 
     [Fact]
-    public async Task Strangers_who_say_nothing_keep_no_server_out()
+    public async Task Silent_connections_do_not_lock_a_server_out()
     {
-        var (speaker, _) = (Start(0), Start(1));
-        var strangers = new List<TcpClient>();
+        var (sender, _) = (Start(0), Start(1));
+        var clients = new List<TcpClient>();
         for (var i = 0; i < 200; i++)
-            strangers.Add(new TcpClient("127.0.0.1", _ports[1]));
-        Assert.Equal("hello", await AskAsync(speaker, "hello"));
-        strangers.ForEach(static stranger => stranger.Dispose());
+            clients.Add(new TcpClient("127.0.0.1", _ports[1]));
+        Assert.Equal("hello", await AskAsync(sender, "hello"));
+        clients.ForEach(static client => client.Dispose());
     }
 
-    private async Task<string?> AskAsync(ActorSystem speaker, string text, TimeSpan? patience = null)
+    private async Task<string?> AskAsync(ActorSystem sender, string text, TimeSpan? timeout = null)
     {
         try
         {
-            return await speaker.ActorSelection($"akka.tcp://test@127.0.0.1:{_ports[1]}/user/echo").Ask<string>(text, patience ?? Patience);
+            return await sender.ActorSelection($"akka.tcp://test@127.0.0.1:{_ports[1]}/user/echo").Ask<string>(text, timeout ?? Timeout);
         }
         catch (AskTimeoutException)
         {

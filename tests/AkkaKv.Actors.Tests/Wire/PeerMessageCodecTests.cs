@@ -12,7 +12,7 @@ public sealed class PeerMessageCodecTests
     public static TheoryData<string> Kinds => [.. SampleMessages.Kinds.Select(kind => kind.Name)];
 
     [Fact]
-    public void Each_kind_of_message_has_a_number_of_its_own()
+    public void Each_message_kind_has_a_unique_code()
     {
         var numbers = SampleMessages.Kinds.Select(kind => Encoded(kind.Name)[0]).ToList();
 
@@ -22,7 +22,7 @@ public sealed class PeerMessageCodecTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_message_comes_out_as_it_went_in(string kind)
+    public void Message_round_trips(string kind)
     {
         var sent = Peer(kind);
 
@@ -36,7 +36,7 @@ public sealed class PeerMessageCodecTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_message_that_is_cut_anywhere_is_refused(string kind)
+    public void Truncated_message_is_rejected_at_every_length(string kind)
     {
         var bytes = Encoded(kind);
 
@@ -48,7 +48,7 @@ public sealed class PeerMessageCodecTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void Whatever_a_changed_byte_makes_of_a_message_nothing_else_is_thrown(string kind)
+    public void Corrupted_byte_throws_nothing_but_a_serialization_exception(string kind)
     {
         var bytes = Encoded(kind);
 
@@ -65,7 +65,7 @@ public sealed class PeerMessageCodecTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void Bytes_of_one_kind_under_the_number_of_another_are_at_worst_refused(string kind)
+    public void Wrong_kind_code_throws_nothing_but_a_serialization_exception(string kind)
     {
         var bytes = Encoded(kind);
 
@@ -77,7 +77,7 @@ public sealed class PeerMessageCodecTests
     }
 
     [Fact]
-    public void A_kind_that_a_later_version_added_is_passed_over()
+    public void Unknown_kind_is_ignored()
     {
         var bytes = Encoded(nameof(Message.StandDown));
         bytes[0] = 250;
@@ -87,7 +87,7 @@ public sealed class PeerMessageCodecTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void What_a_later_version_added_to_a_message_is_passed_over(string kind)
+    public void Unknown_trailing_fields_are_ignored(string kind)
     {
         var sent = Peer(kind);
 

@@ -10,7 +10,7 @@ namespace AkkaKv.Hosting.Tests.Configuration;
 /// <summary>The reference file documents exactly the settings that exist.</summary>
 public sealed partial class ReferenceFileTests
 {
-    private static readonly string Text = EngineConfig.TextOf("akkakv.conf");
+    private static readonly string Text = AkkaConfigFactory.ReadEmbeddedText("akkakv.conf");
 
     /// <summary>The options that correspond to a key under akkakv, without the former names of renamed options.</summary>
     private static IEnumerable<PropertyInfo> Settings => typeof(KeyValueStoreOptions).GetProperties().Where(property => property.CanWrite
@@ -38,7 +38,7 @@ public sealed partial class ReferenceFileTests
     }
 
     [Fact]
-    public void Each_setting_is_explained_above_it()
+    public void Each_setting_has_a_comment()
     {
         var lines = Text.Split('\n');
         var explained = false;

@@ -8,7 +8,7 @@ namespace AkkaKv.Hosting.Tests.Configuration;
 public sealed class SettingsReaderTests
 {
     [Fact]
-    public void A_file_with_nothing_but_servers_is_enough()
+    public void File_with_only_servers_uses_the_defaults()
     {
         var settings = SettingsReader.Parse(Sample.With(""), "test");
 
@@ -24,7 +24,7 @@ public sealed class SettingsReaderTests
     }
 
     [Fact]
-    public void Slots_follow_the_ids_whatever_the_order_in_the_file()
+    public void Slots_are_ordered_by_id()
     {
         var text = $"akkakv.servers = [{Sample.Server(9, 1, 2, 3)}, {Sample.Server(2, 4, 5, 6)}, {Sample.Server(5, 7, 8, 9)}]";
 
@@ -36,7 +36,7 @@ public sealed class SettingsReaderTests
     }
 
     [Fact]
-    public void What_the_file_sets_wins_over_the_defaults()
+    public void File_overrides_the_defaults()
     {
         var settings = SettingsReader.Parse(
             Sample.With("""
@@ -60,7 +60,7 @@ public sealed class SettingsReaderTests
     [InlineData("lease = 2s", true)]
     [InlineData("count-received = on", true)]
     [InlineData("max-clients = 7", false)]
-    public void Servers_refuse_each_other_when_they_differ_in_what_all_must_agree_on(string line, bool differs)
+    public void Configuration_hash_covers_only_settings_that_must_match(string line, bool differs)
     {
         Assert.Equal(differs, ConfigurationOf("") != ConfigurationOf(line));
 
@@ -101,9 +101,9 @@ public sealed class SettingsReaderTests
     [InlineData("tls.certificate-file = a", "akkakv.tls.key-file")]
     [InlineData("tls { certificate-file = a, key-file = b, clients = on, client-certificates = on }", "akkakv.tls.client-certificates")]
     [InlineData("tls { certificate-file = no-such.pem, key-file = no-such.key }", "no-such.pem")]
-    public void A_setting_that_cannot_be_used_is_named(string setting, string key)
+    public void Error_names_the_invalid_setting(string setting, string key)
     {
-        var problem = Refused(Sample.With(setting));
+        var problem = ErrorOf(Sample.With(setting));
 
         Assert.Contains(key, problem, StringComparison.Ordinal);
         Assert.StartsWith("test", problem, StringComparison.Ordinal);
@@ -122,23 +122,23 @@ public sealed class SettingsReaderTests
     [InlineData("[{ id = 1, host = \"\", cluster-port = 1, client-port = 2, http-port = 3 }]", "servers[0].host")]
     [InlineData("[{ id = 1, host = a, cluster-port = 1, client-port = 2, http-port = 2 }]", "a:2")]
     [InlineData("[{ id = 1, host = a, cluster-port = 1, client-port = 2, http-port = 3, rack = 4 }]", "servers[0].rack")]
-    public void A_server_that_cannot_be_used_is_named(string servers, string culprit) =>
-        Assert.Contains(culprit, Refused($"akkakv.servers = {servers}"), StringComparison.Ordinal);
+    public void Error_names_the_invalid_server_entry(string servers, string culprit) =>
+        Assert.Contains(culprit, ErrorOf($"akkakv.servers = {servers}"), StringComparison.Ordinal);
 
     [Fact]
-    public void Two_servers_have_two_ids()
+    public void Duplicate_server_id_is_rejected()
     {
         var text = $"akkakv.servers = [{Sample.Server(1, 1, 2, 3)}, {Sample.Server(1, 4, 5, 6)}, {Sample.Server(3, 7, 8, 9)}]";
 
-        Assert.Contains("id 1", Refused(text), StringComparison.Ordinal);
+        Assert.Contains("id 1", ErrorOf(text), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Two_servers_of_one_host_share_no_port()
+    public void Duplicate_port_on_one_host_is_rejected()
     {
         var text = $"akkakv.servers = [{Sample.Server(1, 1, 2, 3)}, {Sample.Server(2, 4, 5, 2)}, {Sample.Server(3, 7, 8, 9)}]";
 
-        Assert.Contains("127.0.0.1:2", Refused(text), StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1:2", ErrorOf(text), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -147,11 +147,11 @@ public sealed class SettingsReaderTests
     [InlineData(6)]
     [InlineData(8)]
     [InlineData(9)]
-    public void The_number_of_servers_has_a_majority_and_fits_the_protocol(int count)
+    public void Unsupported_server_count_is_rejected(int count)
     {
         var servers = Enumerable.Range(1, count).Select(id => Sample.Server(id, (10 * id) + 1, (10 * id) + 2, (10 * id) + 3));
 
-        Assert.Contains($"not {count}", Refused($"akkakv.servers = [{string.Join(", ", servers)}]"), StringComparison.Ordinal);
+        Assert.Contains($"not {count}", ErrorOf($"akkakv.servers = [{string.Join(", ", servers)}]"), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -165,23 +165,23 @@ public sealed class SettingsReaderTests
     [InlineData(2, "akkakv {\n  data-directory = C:\\data\n}\n")]
     [InlineData(3, "akkakv {\n  lease = 1s\n  data-directory = a=b\n  reads = lease\n}\n")]
     [InlineData(2, "akkakv {\n  data-directory = ${HOME}\n  reads = lease\n}\n")]
-    public void An_error_of_syntax_names_the_line(int line, string text) =>
-        Assert.StartsWith($"test: line {line}: ", Refused(text), StringComparison.Ordinal);
+    public void Syntax_error_names_the_line(int line, string text) =>
+        Assert.StartsWith($"test: line {line}: ", ErrorOf(text), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("akkakw { }", "akkakw")]
     [InlineData("akkakv = 7", "akkakv")]
-    public void Sections_that_nobody_knows_are_refused(string text, string name) =>
-        Assert.Contains(name, Refused(text), StringComparison.Ordinal);
+    public void Invalid_top_level_section_is_rejected(string text, string name) =>
+        Assert.Contains(name, ErrorOf(text), StringComparison.Ordinal);
 
     [Fact]
-    public void A_file_that_is_not_there_is_named() => Assert.Contains(
+    public void Error_names_the_missing_file() => Assert.Contains(
         "no-such.conf",
         Assert.Throws<ConfigurationProblemException>(() => SettingsReader.Read("no-such.conf")).Message,
         StringComparison.Ordinal);
 
     [Fact]
-    public void A_server_that_is_not_configured_is_refused_with_those_that_are()
+    public void Error_for_an_unknown_server_id_lists_the_configured_ids()
     {
         var settings = SettingsReader.Parse(Sample.With(""), "test");
 
@@ -196,8 +196,8 @@ public sealed class SettingsReaderTests
     [InlineData("max-memory = lots", "akkakv.max-memory: invalid size 'lots' (example: 64KiB)")]
     [InlineData("client-threads = 65", "akkakv.client-threads: must be between 0 and 64, but is 65")]
     public void Error_names_the_key_the_value_and_what_is_valid(string setting, string error) =>
-        Assert.Equal($"test: {error}", Refused(Sample.With(setting)));
+        Assert.Equal($"test: {error}", ErrorOf(Sample.With(setting)));
 
-    private static string Refused(string text) =>
+    private static string ErrorOf(string text) =>
         Assert.Throws<ConfigurationProblemException>(() => SettingsReader.Parse(text, "test")).Message;
 }

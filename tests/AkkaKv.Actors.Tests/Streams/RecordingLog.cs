@@ -4,7 +4,7 @@ using Akka.Event;
 namespace AkkaKv.Actors.Tests.Streams;
 
 /// <summary>A logger that records its lines for assertions.</summary>
-internal sealed class LinesLog() : LoggingAdapterBase(DefaultLogMessageFormatter.Instance)
+internal sealed class RecordingLog() : LoggingAdapterBase(DefaultLogMessageFormatter.Instance)
 {
     private readonly ConcurrentQueue<string> _lines = new();
 

@@ -2,84 +2,84 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests.Membership;
 
-public sealed class GatheringTests
+public sealed class JoinPolicyTests
 {
     private static readonly ReplicaId First = new(0);
     private static readonly ReplicaId Second = new(1);
     private static readonly ReplicaId Third = new(2);
 
     [Fact]
-    public void One_server_is_a_majority_of_one() => Assert.Equal(First, new Gathering(First, 1).Decide(At(0)));
+    public void One_server_is_a_majority_of_one() => Assert.Equal(First, new JoinPolicy(First, 1).Decide(At(0)));
 
     [Fact]
-    public void Alone_none_of_three_founds() => Assert.Null(new Gathering(First, 3).Decide(At(0)));
+    public void One_of_three_servers_does_not_bootstrap_alone() => Assert.Null(new JoinPolicy(First, 3).Decide(At(0)));
 
     [Fact]
-    public void Who_is_missed_for_a_moment_by_one_and_then_by_another_stays()
+    public void Brief_reports_from_different_servers_do_not_confirm_a_wrong_cluster()
     {
-        var third = new Gathering(Third, 3);
+        var third = new JoinPolicy(Third, 3);
 
-        Assert.False(third.IsMissedForLong(Second, At(0)));
-        Assert.False(third.IsMissedForLong(Second, At(150)));
-        Assert.False(third.IsMissedForLong(First, At(2100)));
-        Assert.False(third.IsMissedForLong(Second, At(2200)));
+        Assert.False(third.ConfirmsWrongCluster(Second, At(0)));
+        Assert.False(third.ConfirmsWrongCluster(Second, At(150)));
+        Assert.False(third.ConfirmsWrongCluster(First, At(2100)));
+        Assert.False(third.ConfirmsWrongCluster(Second, At(2200)));
     }
 
     [Fact]
-    public void Who_is_missed_by_the_same_server_second_after_second_is_in_the_wrong_cluster()
+    public void Repeated_reports_from_one_server_confirm_a_wrong_cluster()
     {
-        var third = new Gathering(Third, 3);
+        var third = new JoinPolicy(Third, 3);
 
-        Assert.False(third.IsMissedForLong(First, At(0)));
-        Assert.False(third.IsMissedForLong(First, At(1010)));
-        Assert.True(third.IsMissedForLong(First, At(2020)));
+        Assert.False(third.ConfirmsWrongCluster(First, At(0)));
+        Assert.False(third.ConfirmsWrongCluster(First, At(1010)));
+        Assert.True(third.ConfirmsWrongCluster(First, At(2020)));
     }
 
     [Fact]
-    public void Two_of_three_are_enough_and_the_first_of_them_founds()
+    public void Lowest_slot_bootstraps_when_two_of_three_servers_are_up()
     {
-        var (second, third) = (new Gathering(Second, 3), new Gathering(Third, 3));
+        var (second, third) = (new JoinPolicy(Second, 3), new JoinPolicy(Third, 3));
 
-        third.Hear(new Presence(Second, 0, second.Founder(At(0))), At(0));
-        second.Hear(new Presence(Third, 0, third.Founder(At(0))), At(0));
+        third.Record(new Presence(Second, 0, second.VoteForFounder(At(0))), At(0));
+        second.Record(new Presence(Third, 0, third.VoteForFounder(At(0))), At(0));
 
         Assert.Null(third.Decide(At(0)));
         Assert.Equal(Second, second.Decide(At(0)));
     }
 
     [Fact]
-    public void Where_there_is_a_cluster_nobody_founds_another()
+    public void Server_joins_an_existing_cluster_instead_of_bootstrapping()
     {
-        var first = new Gathering(First, 3);
-        first.Hear(new Presence(Second, 0, First), At(0));
-        first.Hear(new Presence(Third, 1, Third), At(0));
+        var first = new JoinPolicy(First, 3);
+        first.Record(new Presence(Second, 0, First), At(0));
+        first.Record(new Presence(Third, 1, Third), At(0));
 
         Assert.Equal(Third, first.Decide(At(0)));
     }
 
     [Fact]
-    public void What_was_left_to_one_is_left_to_no_other_that_appears_later()
+    public void Vote_changes_only_when_the_candidate_votes_for_another_server()
     {
-        var third = new Gathering(Third, 3);
-        third.Hear(new Presence(Second, 0, Second), At(0));
-        Assert.Equal(Second, third.Founder(At(0)));
+        var third = new JoinPolicy(Third, 3);
+        third.Record(new Presence(Second, 0, Second), At(0));
+        Assert.Equal(Second, third.VoteForFounder(At(0)));
 
-        third.Hear(new Presence(First, 0, First), At(100));
-        Assert.Equal(Second, third.Founder(At(100)));
+        third.Record(new Presence(First, 0, First), At(100));
+        Assert.Equal(Second, third.VoteForFounder(At(100)));
 
-        third.Hear(new Presence(Second, 0, First), At(200));
-        Assert.Equal(First, third.Founder(At(200)));
+        third.Record(new Presence(Second, 0, First), At(200));
+        Assert.Equal(First, third.VoteForFounder(At(200)));
     }
 
     [Fact]
-    public void Who_falls_silent_is_not_waited_for()
+    public void Vote_for_a_silent_candidate_expires()
     {
-        var second = new Gathering(Second, 3);
-        second.Hear(new Presence(First, 0, First), At(0));
-        Assert.Equal(First, second.Founder(At(0)));
-        Assert.Equal(First, second.Founder(At(1900)));
+        var second = new JoinPolicy(Second, 3);
+        second.Record(new Presence(First, 0, First), At(0));
+        Assert.Equal(First, second.VoteForFounder(At(0)));
+        Assert.Equal(First, second.VoteForFounder(At(1900)));
 
-        second.Hear(new Presence(Third, 0, Second), At(3000));
+        second.Record(new Presence(Third, 0, Second), At(3000));
         Assert.Equal(Second, second.Decide(At(3000)));
     }
 
@@ -88,7 +88,7 @@ public sealed class GatheringTests
     [InlineData(3)]
     [InlineData(5)]
     [InlineData(7)]
-    public void However_servers_start_there_is_one_cluster_soon(int count)
+    public void Exactly_one_cluster_forms_for_any_start_order(int count)
     {
         for (var seed = 0; seed < 100; seed++)
         {
@@ -108,7 +108,7 @@ public sealed class GatheringTests
 
         private readonly Random _random;
         private readonly PriorityQueue<Action, (long Time, int Order)> _events = new();
-        private readonly Gathering?[] _servers;
+        private readonly JoinPolicy?[] _servers;
         private readonly bool[] _isMember;
         private readonly List<ReplicaId> _founders = [];
         private long _now;
@@ -117,7 +117,7 @@ public sealed class GatheringTests
         public SimulatedServers(int count, int seed)
         {
             _random = new Random(seed);
-            _servers = new Gathering?[count];
+            _servers = new JoinPolicy?[count];
             _isMember = new bool[count];
             var up = Enumerable.Range(0, count).OrderBy(_ => _random.Next()).Take(_random.Next((count / 2) + 1, count + 1));
             foreach (var slot in up)
@@ -125,7 +125,7 @@ public sealed class GatheringTests
                 var id = new ReplicaId((byte)slot);
                 Later(_random.Next(1500), () =>
                 {
-                    _servers[slot] = new Gathering(id, count);
+                    _servers[slot] = new JoinPolicy(id, count);
                     Tick(id);
                 });
             }
@@ -150,21 +150,21 @@ public sealed class GatheringTests
         {
             Join(self);
             for (byte slot = 0; slot < _servers.Length; slot++)
-                Speak(self, new ReplicaId(slot));
+                SendPresence(self, new ReplicaId(slot));
             Later(TickMilliseconds, () => Tick(self));
         }
 
-        private void Speak(ReplicaId from, ReplicaId to)
+        private void SendPresence(ReplicaId from, ReplicaId to)
         {
             if (from == to || _random.Next(10) == 0)
                 return;
-            var said = new Presence(from, _isMember[from.Slot] ? (byte)1 : (byte)0, _servers[from.Slot]!.Founder(At(_now)));
+            var sent = new Presence(from, _isMember[from.Slot] ? (byte)1 : (byte)0, _servers[from.Slot]!.VoteForFounder(At(_now)));
             Later(_random.Next(1, 300), () =>
             {
                 if (_servers[to.Slot] is not { } receiver)
                     return;
-                if (receiver.Hear(said, At(_now)))
-                    Speak(to, from);
+                if (receiver.Record(sent, At(_now)))
+                    SendPresence(to, from);
                 Join(to);
             });
         }

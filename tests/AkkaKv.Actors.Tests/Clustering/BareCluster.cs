@@ -7,7 +7,7 @@ using AkkaKv.TestSupport;
 namespace AkkaKv.Actors.Tests.Clustering;
 
 /// <summary>Akka.NET cluster members in this process, with loopback remoting and the shipped configuration, but without stores.</summary>
-internal sealed class Nodes : IAsyncDisposable
+internal sealed class BareCluster : IAsyncDisposable
 {
     private const string SystemName = "AkkaKv";
 
@@ -15,7 +15,7 @@ internal sealed class Nodes : IAsyncDisposable
     private readonly List<ActorSystem> _systems = [];
 
     /// <param name="count">The number of configured members. Each is started by its index.</param>
-    public Nodes(int count) =>
+    public BareCluster(int count) =>
         _addresses = [.. FreePorts.Take(count).Select(port => new Address("akka.tcp", SystemName, "127.0.0.1", port))];
 
     public ActorSystem Start(int number)
@@ -35,7 +35,7 @@ internal sealed class Nodes : IAsyncDisposable
     }
 
     /// <summary>Waits until every given system sees exactly these systems as Up.</summary>
-    public static Task AllUpAsync(params ActorSystem[] systems) => Replication.Servers.Eventually(
+    public static Task AllUpAsync(params ActorSystem[] systems) => Replication.InProcessCluster.Eventually(
         () => systems.All(system => Cluster.Get(system).State.Members is var members
             && members.Count == systems.Length && members.All(member => member.Status == MemberStatus.Up)),
         $"{systems.Length} members are up");

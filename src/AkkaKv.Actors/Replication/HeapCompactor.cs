@@ -12,38 +12,38 @@ namespace AkkaKv.Actors;
 /// </summary>
 /// <param name="heap">The garbage collector.</param>
 /// <param name="clock">This server's clock.</param>
-internal sealed class HeapCare(IHeap heap, IClock clock)
+internal sealed class HeapCompactor(IHeap heap, IClock clock)
 {
     /// <summary>The items per batch, which take about 500 microseconds.</summary>
-    private const int ItemsAtOnce = 2048;
+    private const int ItemsPerBatch = 2048;
 
     /// <summary>Less garbage or fragmentation than this is ignored.</summary>
     private const long WasteBytesMin = 32 * 1024 * 1024;
 
     /// <summary>The first collection finds the empty regions, and the second returns them to the operating system.</summary>
-    private const int CollectionsToGiveBack = 2;
+    private const int CollectionsToReleaseMemory = 2;
 
     /// <summary>The fraction of the items, oldest first, that the first pass moves.</summary>
-    private const double ShareAtFirst = 0.3;
+    private const double InitialFraction = 0.3;
 
     private const int SampleItems = 1000;
 
-    private static readonly TimeSpan BetweenMoves = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MoveInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     private Instant _next;
-    private int _place;
+    private int _cursor;
     private LogIndex _upTo;
-    private double _share = ShareAtFirst;
+    private double _fraction = InitialFraction;
 
     /// <summary>
     /// The fragmentation that remained after all items were moved. It lies inside large collections, which are not moved.
     /// </summary>
-    private long _remains;
+    private long _residualBytes;
     private bool _areAllMoved;
     private int _collectionsLeft;
-    private long _seen;
-    private long _hastened = -1;
+    private long _lastSeenCollection;
+    private long _lastForcedAfter = -1;
 
     /// <summary>Does one bounded step of work if one is due. Call it between log entries; it needs no timer of its own.</summary>
     public void Step(KeyValueState state)
@@ -51,56 +51,56 @@ internal sealed class HeapCare(IHeap heap, IClock clock)
         if (clock.Now < _next || state.IsMetadataOnly)
             return;
 
-        if (_place == 0)
-            Look(state);
+        if (_cursor == 0)
+            CheckHeap(state);
         else
             Move(state);
-        _next = clock.Now + (_place == 0 ? BetweenLooks : BetweenMoves);
+        _next = clock.Now + (_cursor == 0 ? CheckInterval : MoveInterval);
     }
 
-    private void Look(KeyValueState state)
+    private void CheckHeap(KeyValueState state)
     {
         var last = heap.LastCollection;
-        if (last.Number != _seen)
+        if (last.Number != _lastSeenCollection)
         {
-            _seen = last.Number;
+            _lastSeenCollection = last.Number;
             if (_collectionsLeft > 0)
             {
                 Collect();
                 return;
             }
 
-            _remains = _areAllMoved ? last.ScatteredBytes : Math.Min(_remains, last.ScatteredBytes);
+            _residualBytes = _areAllMoved ? last.FragmentedBytes : Math.Min(_residualBytes, last.FragmentedBytes);
             _areAllMoved = false;
-            if (last.ScatteredBytes - _remains > WasteBytesMin + (state.MemoryBytes / 4))
-                BeginToMove(state);
+            if (last.FragmentedBytes - _residualBytes > WasteBytesMin + (state.MemoryBytes / 4))
+                StartMoving(state);
             else
-                _share = ShareAtFirst;
+                _fraction = InitialFraction;
         }
-        else if (last.Number != _hastened && heap.Bytes > WasteBytesMin + (Math.Max(state.MemoryBytes, last.LiveBytes) * 5 / 4))
+        else if (last.Number != _lastForcedAfter && heap.Bytes > WasteBytesMin + (Math.Max(state.MemoryBytes, last.LiveBytes) * 5 / 4))
         {
-            _hastened = last.Number; // Request only one, because a background collection takes time.
+            _lastForcedAfter = last.Number; // Request only one, because a background collection takes time.
             heap.Collect();
         }
     }
 
-    private void BeginToMove(KeyValueState state)
+    private void StartMoving(KeyValueState state)
     {
         var sample = new List<Item>();
         state.Scan(Random.Shared.Next(KeyValueState.ScanCursors / 2), SampleItems, sample);
         sample.Sort(static (left, right) => left.Version.CompareTo(right.Version));
-        _areAllMoved = _share >= 1 || sample.Count < SampleItems;
-        _upTo = _areAllMoved ? state.AppliedIndex : sample[(int)(_share * sample.Count)].Version;
-        _share *= 2; // Move more in the next pass, if this one is not enough.
+        _areAllMoved = _fraction >= 1 || sample.Count < SampleItems;
+        _upTo = _areAllMoved ? state.AppliedIndex : sample[(int)(_fraction * sample.Count)].Version;
+        _fraction *= 2; // Move more in the next pass, if this one is not enough.
         Move(state);
     }
 
     private void Move(KeyValueState state)
     {
-        _place = state.Relocate(_place, ItemsAtOnce, _upTo);
-        if (_place > 0)
+        _cursor = state.Relocate(_cursor, ItemsPerBatch, _upTo);
+        if (_cursor > 0)
             return;
-        _collectionsLeft = CollectionsToGiveBack;
+        _collectionsLeft = CollectionsToReleaseMemory;
         Collect();
     }
 
@@ -111,7 +111,7 @@ internal sealed class HeapCare(IHeap heap, IClock clock)
     }
 }
 
-/// <summary>The garbage collector operations that <see cref="HeapCare"/> needs.</summary>
+/// <summary>The garbage collector operations that <see cref="HeapCompactor"/> needs.</summary>
 internal interface IHeap
 {
     /// <summary>The current heap size, including garbage.</summary>
@@ -126,8 +126,8 @@ internal interface IHeap
 
 /// <param name="Number">Increases with each collection; 0 before the first.</param>
 /// <param name="LiveBytes">The bytes in use after the collection.</param>
-/// <param name="ScatteredBytes">The free bytes between objects of the oldest generation.</param>
-internal readonly record struct HeapCollection(long Number, long LiveBytes, long ScatteredBytes);
+/// <param name="FragmentedBytes">The free bytes between objects of the oldest generation.</param>
+internal readonly record struct HeapCollection(long Number, long LiveBytes, long FragmentedBytes);
 
 /// <summary>The .NET garbage collector.</summary>
 internal sealed class ManagedHeap : IHeap

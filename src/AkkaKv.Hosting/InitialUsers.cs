@@ -4,7 +4,7 @@ using AkkaKv.Core.Access;
 namespace AkkaKv.Hosting;
 
 /// <summary>Loads the ACL users that apply until a command changes a user.</summary>
-internal static class UsersFiles
+internal static class InitialUsers
 {
     /// <exception cref="ConfigurationProblemException">The users file is unreadable or invalid.</exception>
     public static UserList Read(KeyValueStoreOptions options)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaKv.Hosting;
 
 /// <summary>Reports to the application's health checks whether this server serves reads and writes.</summary>
-internal sealed class HealthOfStore(KeyValueStore store) : IHealthCheck
+internal sealed class StoreHealthCheck(KeyValueStore store) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(store.View.Status switch

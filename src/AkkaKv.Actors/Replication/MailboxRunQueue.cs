@@ -10,41 +10,41 @@ namespace AkkaKv.Actors;
 /// Runs actor mailboxes on an event loop's thread. After each mailbox run it flushes the streams that the run wrote to, so that all
 /// messages for one server are sent together.
 /// </summary>
-internal sealed class ActorTurns(EventLoop loop, ILoggingAdapter log) : LoopMember(loop)
+internal sealed class MailboxRunQueue(EventLoop loop, ILoggingAdapter log) : LoopMember(loop)
 {
-    private const int Waiting = 1;
+    private const int WorkPosted = 1;
 
     /// <summary>The time slice (2 ms) after which the loop polls its sockets again.</summary>
-    private static readonly long TicksAtOnce = Stopwatch.Frequency / 500;
+    private static readonly long TimeSliceTicks = Stopwatch.Frequency / 500;
 
     private readonly ConcurrentQueue<IRunnable> _posted = new();
     private readonly Queue<IRunnable> _next = new();
     private readonly List<OutgoingStream> _written = [];
-    private bool _isExpected;
+    private bool _isScheduled;
 
     /// <summary>Queues a mailbox run. Thread-safe.</summary>
-    public void Add(IRunnable turn)
+    public void Add(IRunnable run)
     {
         if (!Loop.IsCurrent)
         {
-            _posted.Enqueue(turn);
-            Post(Waiting);
+            _posted.Enqueue(run);
+            Post(WorkPosted);
             return;
         }
 
-        _next.Enqueue(turn);
-        Expect();
+        _next.Enqueue(run);
+        Schedule();
     }
 
     /// <summary>Marks a stream to be flushed after the current mailbox run. Must be called on the loop's thread.</summary>
-    public void FlushAfterwards(OutgoingStream stream)
+    public void FlushAfterRun(OutgoingStream stream)
     {
         if (!_written.Contains(stream))
             _written.Add(stream);
     }
 
     /// <inheritdoc/>
-    public override void OnSignals(int signals) => Expect();
+    public override void OnSignals(int signals) => Schedule();
 
     /// <inheritdoc/>
     public override void OnTimeSlice()
@@ -54,18 +54,18 @@ internal sealed class ActorTurns(EventLoop loop, ILoggingAdapter log) : LoopMemb
         {
             while (_posted.TryDequeue(out var posted))
                 _next.Enqueue(posted);
-            if (!_next.TryDequeue(out var turn))
+            if (!_next.TryDequeue(out var run))
             {
-                _isExpected = false;
+                _isScheduled = false;
                 return;
             }
 
-            turn.Run();
+            run.Run();
             foreach (var stream in _written)
                 stream.Flush();
             _written.Clear();
         }
-        while (Stopwatch.GetTimestamp() - start < TicksAtOnce);
+        while (Stopwatch.GetTimestamp() - start < TimeSliceTicks);
 
         Loop.ScheduleSlice(this);
     }
@@ -74,15 +74,15 @@ internal sealed class ActorTurns(EventLoop loop, ILoggingAdapter log) : LoopMemb
     public override void OnFailure(Exception failure)
     {
         log.Error(failure, "A mailbox run on the replication thread failed");
-        _isExpected = false;
-        Expect();
+        _isScheduled = false;
+        Schedule();
     }
 
-    private void Expect()
+    private void Schedule()
     {
-        if (_isExpected)
+        if (_isScheduled)
             return;
-        _isExpected = true;
+        _isScheduled = true;
         Loop.ScheduleSlice(this);
     }
 }

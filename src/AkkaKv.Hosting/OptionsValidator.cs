@@ -3,7 +3,7 @@ using AkkaKv.Core;
 namespace AkkaKv.Hosting;
 
 /// <summary>Validates options: the range of each setting, and the constraints between settings.</summary>
-internal static class OptionsCheck
+internal static class OptionsValidator
 {
     public const long LogRetentionMax = 1L << 40;
 
@@ -18,41 +18,41 @@ internal static class OptionsCheck
     private static readonly int[] ServerCounts = [1, 3, 5, 7];
 
     /// <exception cref="ConfigurationProblemException">The options are invalid; the message names the setting.</exception>
-    public static KeyValueStoreOptions Check(this KeyValueStoreOptions options)
+    public static KeyValueStoreOptions Validate(this KeyValueStoreOptions options)
     {
-        CheckServers(options);
+        ValidateServers(options);
         if (options.DataDirectory.Length == 0)
             throw ConfigurationProblemException.ForKey($"{Section}.data-directory", "must not be empty");
-        Duration(options.Lease, TimeSpan.FromMilliseconds(60), TimeSpan.FromMinutes(1), "lease");
-        Duration(options.HeartbeatInterval, TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10), "heartbeat-interval");
-        Duration(options.RequestTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "request-timeout");
-        Duration(options.DownAfter, TimeSpan.FromMilliseconds(500), TimeSpan.FromHours(1), "down-after");
-        InRange(options.MaxClients, 1, 1_000_000, $"{Section}.max-clients");
-        InRange(options.MaxClientsPerAddress, 0, 1_000_000, $"{Section}.max-clients-per-address");
-        InRange(options.ClientThreads, 0, 64, $"{Section}.client-threads");
-        Duration(options.ClientIdleTimeout, TimeSpan.Zero, TimeSpan.FromDays(7), "client-idle-timeout");
-        Duration(options.ClientRequestDeadline, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), "client-request-deadline");
-        InRange(options.MaxKeySize, 16, Limits.KeyBytesMax, $"{Section}.max-key-size");
-        InRange(options.MaxValueSize, 1024, Limits.ValueBytesMax, $"{Section}.max-value-size");
-        InRange(options.MaxMemory, 0, 1L << 50, $"{Section}.max-memory");
-        InRange(options.SnapshotAfter, 64 * 1024, 1L << 40, $"{Section}.snapshot-after");
-        InRange(options.LogSegmentSize, 1024 * 1024, 1 << 30, $"{Section}.log-segment-size");
-        InRange(options.LogRetention, 0, LogRetentionMax, $"{Section}.log-retention");
-        _ = UsersFiles.Read(options);
+        RequireDurationInRange(options.Lease, TimeSpan.FromMilliseconds(60), TimeSpan.FromMinutes(1), "lease");
+        RequireDurationInRange(options.HeartbeatInterval, TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10), "heartbeat-interval");
+        RequireDurationInRange(options.RequestTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "request-timeout");
+        RequireDurationInRange(options.DownAfter, TimeSpan.FromMilliseconds(500), TimeSpan.FromHours(1), "down-after");
+        RequireInRange(options.MaxClients, 1, 1_000_000, $"{Section}.max-clients");
+        RequireInRange(options.MaxClientsPerAddress, 0, 1_000_000, $"{Section}.max-clients-per-address");
+        RequireInRange(options.ClientThreads, 0, 64, $"{Section}.client-threads");
+        RequireDurationInRange(options.ClientIdleTimeout, TimeSpan.Zero, TimeSpan.FromDays(7), "client-idle-timeout");
+        RequireDurationInRange(options.ClientRequestDeadline, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), "client-request-deadline");
+        RequireInRange(options.MaxKeySize, 16, Limits.KeyBytesMax, $"{Section}.max-key-size");
+        RequireInRange(options.MaxValueSize, 1024, Limits.ValueBytesMax, $"{Section}.max-value-size");
+        RequireInRange(options.MaxMemory, 0, 1L << 50, $"{Section}.max-memory");
+        RequireInRange(options.SnapshotAfter, 64 * 1024, 1L << 40, $"{Section}.snapshot-after");
+        RequireInRange(options.LogSegmentSize, 1024 * 1024, 1 << 30, $"{Section}.log-segment-size");
+        RequireInRange(options.LogRetention, 0, LogRetentionMax, $"{Section}.log-retention");
+        _ = InitialUsers.Read(options);
         _ = options.Tls.Open();
-        options.Traces.Check();
-        CheckTogether(options);
+        options.Traces.Validate();
+        ValidateCombinations(options);
         return options;
     }
 
     /// <exception cref="ConfigurationProblemException">The value is out of range.</exception>
-    public static void InRange(long value, long min, long max, string key)
+    public static void RequireInRange(long value, long min, long max, string key)
     {
         if (value < min || value > max)
             throw ConfigurationProblemException.ForKey(key, $"must be between {min} and {max}, but is {value}");
     }
 
-    private static void CheckServers(KeyValueStoreOptions options)
+    private static void ValidateServers(KeyValueStoreOptions options)
     {
         const string key = $"{Section}.servers";
         var servers = options.Servers;
@@ -62,7 +62,7 @@ internal static class OptionsCheck
         var taken = new HashSet<(string, int)>();
         for (var i = 0; i < servers.Length; i++)
         {
-            var server = servers[i].Check($"{key}[{i}]");
+            var server = servers[i].Validate($"{key}[{i}]");
             if (i > 0 && server.Id == servers[i - 1].Id)
                 throw ConfigurationProblemException.ForKey(key, $"two servers have the id {server.Id}");
             if (server.Ports.Cast<int?>().FirstOrDefault(port => !taken.Add((server.Host, port!.Value))) is { } shared)
@@ -70,7 +70,7 @@ internal static class OptionsCheck
         }
     }
 
-    private static void CheckTogether(KeyValueStoreOptions options)
+    private static void ValidateCombinations(KeyValueStoreOptions options)
     {
         if (options.Lease < options.HeartbeatInterval * 6)
         {
@@ -90,7 +90,7 @@ internal static class OptionsCheck
         }
     }
 
-    private static void Duration(TimeSpan value, TimeSpan min, TimeSpan max, string key)
+    private static void RequireDurationInRange(TimeSpan value, TimeSpan min, TimeSpan max, string key)
     {
         if (value < min || value > max)
         {

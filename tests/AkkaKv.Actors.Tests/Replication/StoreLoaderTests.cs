@@ -4,14 +4,14 @@ using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
-public sealed class StoreOpeningTests : IDisposable
+public sealed class StoreLoaderTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-opening-").FullName;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task A_store_that_no_replica_came_for_is_closed()
+    public async Task Dispose_closes_a_store_that_no_replica_has_taken()
     {
         await Begin().DisposeAsync();
 
@@ -21,7 +21,7 @@ public sealed class StoreOpeningTests : IDisposable
     }
 
     [Fact]
-    public async Task A_store_is_for_one_replica()
+    public async Task Store_can_be_taken_only_once()
     {
         await using var opening = Begin();
         await opening.Take();
@@ -30,7 +30,7 @@ public sealed class StoreOpeningTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_wrong_with_a_store_is_told_to_the_replica_alone()
+    public async Task Recovery_failure_is_thrown_by_take_but_not_by_dispose()
     {
         await Begin().DisposeAsync();
         await File.WriteAllTextAsync(Path.Combine(_directory, "identity"), "nonsense");
@@ -40,7 +40,7 @@ public sealed class StoreOpeningTests : IDisposable
         await opening.DisposeAsync();
     }
 
-    private StoreOpening Begin() => StoreOpening.Begin(
+    private StoreLoader Begin() => StoreLoader.Begin(
         new OsFileSystem(_directory),
         new StoreOptions { Server = new ReplicaId(0), NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
 }

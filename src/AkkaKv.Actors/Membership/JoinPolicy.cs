@@ -7,52 +7,53 @@ namespace AkkaKv.Actors;
 /// founder. Each server votes for the lowest slot that it has heard from. It changes its vote only when that candidate votes for another
 /// server, or has been silent for so long that the vote has expired.
 /// </summary>
-internal sealed class Gathering
+internal sealed class JoinPolicy
 {
     /// <summary>How long a received <see cref="Presence"/> remains valid.</summary>
-    private static readonly TimeSpan Fresh = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PresenceLifetime = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// How long a silent candidate may still be bootstrapping a cluster. Exceeds <see cref="Fresh"/> by an allowance for network delay.
+    /// How long a silent candidate may still be bootstrapping a cluster. Exceeds <see cref="PresenceLifetime"/> by an allowance for network
+    /// delay.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan VoteTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>How long it may take until all members know of a new member.</summary>
-    private static readonly TimeSpan MissedMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan GossipDelayMax = TimeSpan.FromSeconds(2);
 
     private readonly ReplicaId _self;
-    private readonly (Presence Said, Instant At)?[] _heard;
+    private readonly (Presence Presence, Instant At)?[] _lastPresence;
     private readonly (Instant First, Instant Last)?[] _missed;
     private ReplicaId _founder;
 
-    public Gathering(ReplicaId self, int servers)
+    public JoinPolicy(ReplicaId self, int servers)
     {
         _self = _founder = self;
-        _heard = new (Presence, Instant)?[servers];
+        _lastPresence = new (Presence, Instant)?[servers];
         _missed = new (Instant, Instant)?[servers];
     }
 
     /// <summary>Records a <see cref="Presence"/> from another server.</summary>
     /// <returns>True if that server was silent until now.</returns>
-    public bool Hear(Presence said, Instant now)
+    public bool Record(Presence presence, Instant now)
     {
-        var wasSilent = Heard(said.From, Fresh, now) is null;
-        _heard[said.From.Slot] = (said, now);
+        var wasSilent = RecentPresence(presence.From, PresenceLifetime, now) is null;
+        _lastPresence[presence.From.Slot] = (presence, now);
         return wasSilent;
     }
 
     /// <summary>
     /// Returns this server's vote for the founder: its current candidate, or else the lowest live slot, including its own.
     /// </summary>
-    public ReplicaId Founder(Instant now)
+    public ReplicaId VoteForFounder(Instant now)
     {
-        if (_founder != _self && Heard(_founder, Patience, now) is { } said && said.Founder == _founder)
+        if (_founder != _self && RecentPresence(_founder, VoteTimeout, now) is { } presence && presence.Founder == _founder)
             return _founder;
 
         _founder = _self;
         for (byte slot = 0; slot < _self.Slot; slot++)
         {
-            if (Heard(new ReplicaId(slot), Fresh, now) is null)
+            if (RecentPresence(new ReplicaId(slot), PresenceLifetime, now) is null)
                 continue;
             _founder = new ReplicaId(slot);
             break;
@@ -64,21 +65,21 @@ internal sealed class Gathering
     /// <summary>Returns the server to join: this server if it is to bootstrap the cluster, or null if it must wait.</summary>
     public ReplicaId? Decide(Instant now)
     {
-        var votes = Founder(now) == _self ? 1 : 0;
+        var votes = VoteForFounder(now) == _self ? 1 : 0;
         Presence? member = null;
-        for (byte slot = 0; slot < _heard.Length; slot++)
+        for (byte slot = 0; slot < _lastPresence.Length; slot++)
         {
-            if (Heard(new ReplicaId(slot), Fresh, now) is not { } said)
+            if (RecentPresence(new ReplicaId(slot), PresenceLifetime, now) is not { } presence)
                 continue;
-            if (said.Members > (member?.Members ?? 0))
-                member = said;
-            if (said.Founder == _self)
+            if (presence.Members > (member?.Members ?? 0))
+                member = presence;
+            if (presence.Founder == _self)
                 votes++;
         }
 
         if (member is { } known)
             return known.From;
-        return Founder(now) == _self && votes > _heard.Length / 2 ? _self : null;
+        return VoteForFounder(now) == _self && votes > _lastPresence.Length / 2 ? _self : null;
     }
 
     /// <summary>
@@ -86,13 +87,13 @@ internal sealed class Gathering
     /// briefly, and several may join in a row, so only repeated reports from the same server count.
     /// </summary>
     /// <returns>True if this server is in the wrong cluster.</returns>
-    public bool IsMissedForLong(ReplicaId by, Instant now)
+    public bool ConfirmsWrongCluster(ReplicaId by, Instant now)
     {
-        var first = _missed[by.Slot] is { } before && now - before.Last <= MissedMax ? before.First : now;
+        var first = _missed[by.Slot] is { } before && now - before.Last <= GossipDelayMax ? before.First : now;
         _missed[by.Slot] = (first, now);
-        return now - first >= MissedMax;
+        return now - first >= GossipDelayMax;
     }
 
-    private Presence? Heard(ReplicaId server, TimeSpan within, Instant now) =>
-        _heard[server.Slot] is { } heard && now - heard.At <= within ? heard.Said : null;
+    private Presence? RecentPresence(ReplicaId server, TimeSpan within, Instant now) =>
+        _lastPresence[server.Slot] is { } last && now - last.At <= within ? last.Presence : null;
 }

@@ -4,11 +4,11 @@ using AkkaKv.Polling;
 namespace AkkaKv.Actors;
 
 /// <summary>A timer that sends an actor a message from the actor's own thread. An Akka.NET timer would wake a second thread.</summary>
-internal sealed class Alarm(EventLoop loop, IActorRef actor, object message) : LoopMember(loop)
+internal sealed class ActorTimer(EventLoop loop, IActorRef actor, object message) : LoopMember(loop)
 {
     /// <summary>Schedules the message, in addition to any that are already scheduled. Must be called by the actor.</summary>
     /// <param name="wait">The delay, rounded up to at least one whole millisecond.</param>
-    public void Ring(TimeSpan wait) =>
+    public void Schedule(TimeSpan wait) =>
         Loop.ScheduleTimer(this, EventLoop.Clock + Math.Clamp((long)Math.Ceiling(wait.TotalMilliseconds), 1, int.MaxValue));
 
     /// <inheritdoc/>

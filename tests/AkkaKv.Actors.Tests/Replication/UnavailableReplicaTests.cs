@@ -9,14 +9,15 @@ using AkkaKv.Storage;
 namespace AkkaKv.Actors.Tests.Replication;
 
 /// <summary>Before recovery and after stopping, a replica refuses requests and executes nothing.</summary>
-public sealed class LoneReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
+public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
 {
     private static readonly Config Hocon =
-        ConfigurationFactory.ParseString("akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", port = 0 }").WithFallback(Servers.Shipped);
+        ConfigurationFactory.ParseString("akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", port = 0 }").WithFallback(
+            InProcessCluster.ShippedConfig);
 
-    private readonly Servers _servers = new(3);
+    private readonly InProcessCluster _servers = new(3);
 
-    public LoneReplicaTests()
+    public UnavailableReplicaTests()
         : base(Hocon)
     {
     }
@@ -30,7 +31,7 @@ public sealed class LoneReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifeti
     }
 
     [Fact]
-    public void Before_the_store_is_read_a_server_is_loading()
+    public void Replica_replies_loading_before_recovery_completes()
     {
         using var gate = new ManualResetEventSlim();
         var options = _servers.All[0].Options(_servers.All[0].Id, files => new GatedFiles(files, gate));
@@ -38,48 +39,48 @@ public sealed class LoneReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifeti
         replica.Tell(Put());
         replica.Tell(Get());
 
-        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ClientReply>(Servers.Patience).Status);
-        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ReplyStatus>(Servers.Patience));
+        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ClientReply>(InProcessCluster.Timeout).Status);
+        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ReplyStatus>(InProcessCluster.Timeout));
         Assert.False(options.View.Status.Ready);
 
         gate.Set();
-        AwaitCondition(() => options.View.DiskCounters is not null, Servers.Patience);
+        AwaitCondition(() => options.View.DiskCounters is not null, InProcessCluster.Timeout);
     }
 
     [Fact]
-    public void After_it_has_stopped_a_server_answers_that_it_does_not_serve()
+    public void Replica_replies_loading_after_it_has_stopped()
     {
         var options = _servers.All[0].Options();
         var replica = Sys.ActorOf(KeyValueActor.Props(options));
-        AwaitCondition(() => options.View.DiskCounters is not null, Servers.Patience);
+        AwaitCondition(() => options.View.DiskCounters is not null, InProcessCluster.Timeout);
 
         replica.Tell(KeyValueActor.Stop.Instance);
-        ExpectMsg<KeyValueActor.Stop.Done>(Servers.Patience);
+        ExpectMsg<KeyValueActor.Stop.Done>(InProcessCluster.Timeout);
         Assert.Null(options.View.DiskCounters);
 
         replica.Tell(Put());
         replica.Tell(Get());
-        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ClientReply>(Servers.Patience).Status);
-        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ReplyStatus>(Servers.Patience));
+        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ClientReply>(InProcessCluster.Timeout).Status);
+        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ReplyStatus>(InProcessCluster.Timeout));
     }
 
     [Fact]
-    public async Task A_store_of_another_server_is_refused_and_ends_the_server()
+    public async Task Store_of_another_server_is_a_fatal_error()
     {
         var options = _servers.All[0].Options();
         var first = Sys.ActorOf(KeyValueActor.Props(options));
-        AwaitCondition(() => options.View.DiskCounters is not null, Servers.Patience);
+        AwaitCondition(() => options.View.DiskCounters is not null, InProcessCluster.Timeout);
         Watch(first);
         Sys.Stop(first);
-        ExpectTerminated(first, Servers.Patience);
+        ExpectTerminated(first, InProcessCluster.Timeout);
         await _servers.All[0].CloseStoresAsync();
 
         options = _servers.All[0].Options(new ReplicaId(2), files => files) with { OnFatal = failure => TestActor.Tell(failure) };
         var replica = Sys.ActorOf(KeyValueActor.Props(options));
         Watch(replica);
 
-        ExpectMsg<StoreRefusedException>(Servers.Patience);
-        ExpectTerminated(replica, Servers.Patience);
+        ExpectMsg<StoreRefusedException>(InProcessCluster.Timeout);
+        ExpectTerminated(replica, InProcessCluster.Timeout);
         Assert.False(options.View.Status.Ready);
     }
 
@@ -99,7 +100,7 @@ public sealed class LoneReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifeti
 
         public IDisposable Lock(string name)
         {
-            gate.Wait(Servers.Patience);
+            gate.Wait(InProcessCluster.Timeout);
             return files.Lock(name);
         }
 

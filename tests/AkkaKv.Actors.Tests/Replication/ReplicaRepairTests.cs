@@ -7,32 +7,32 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Actors.Tests.Replication;
 
 /// <summary>Rule R25 with real stores and real streams.</summary>
-public sealed class StateRepairTests
+public sealed class ReplicaRepairTests
 {
     [Fact]
     public async Task A_corrupted_value_is_repaired_and_stays_repaired_after_a_restart()
     {
-        await using var servers = await Servers.StartedAsync(3);
+        await using var servers = await InProcessCluster.StartedAsync(3);
         var leader = await servers.LeaderAsync();
         var victim = servers.All.First(server => server.Id != leader.Id);
         await leader.PutAsync("counter", "10");
-        await Servers.Eventually(() => victim.View.State is { Checksum: not null, Count: 1 }, "checksums are enabled");
+        await InProcessCluster.Eventually(() => victim.View.State is { Checksum: not null, Count: 1 }, "checksums are enabled");
         var corrupted = victim.View.State;
 
         Unsafe.AsRef(in corrupted.Find("counter"u8)!.Value[0]) = (byte)'7';
         for (var i = 0; i < 10; i++)
             await leader.PutAsync("filler", new string('x', 10_000));
-        await Servers.Eventually(() => victim.View.Status.Snapshot > LogIndex.Zero, "the wrong value is in a snapshot");
+        await InProcessCluster.Eventually(() => victim.View.Status.Snapshot > LogIndex.Zero, "the wrong value is in a snapshot");
         var reply = await leader.SubmitAsync(writer => writer.IncrementBy("counter"u8, 1));
 
         Assert.Equal(":11\r\n", Encoding.ASCII.GetString(reply.Results.Span));
-        await Servers.Eventually(() => IsRepaired(victim.View, corrupted), "the server is repaired");
+        await InProcessCluster.Eventually(() => IsRepaired(victim.View, corrupted), "the server is repaired");
         Assert.Equal((ReplyStatus.Committed, "11"), await victim.ReadAsync("counter"));
 
         var repairedAt = victim.View.Status.Snapshot;
         await victim.LeaveAsync();
         victim.Start();
-        await Servers.Eventually(() => victim.View.Status.Ready, "the server is back");
+        await InProcessCluster.Eventually(() => victim.View.Status.Ready, "the server is back");
         Assert.Equal((ReplyStatus.Committed, "11"), await victim.ReadAsync("counter"));
         Assert.Equal(repairedAt, victim.View.Status.Snapshot);
         Assert.All(servers.All, server => Assert.Null(server.Fatal));

@@ -6,10 +6,10 @@ using System.Text.RegularExpressions;
 namespace AkkaKv.Hosting.Tests;
 
 /// <summary>Metrics and traces, as OpenTelemetry and Prometheus receive them.</summary>
-public sealed partial class FigureTests(ApplicationFixture application) : IClassFixture<ApplicationFixture>
+public sealed partial class TelemetryTests(ApplicationFixture application) : IClassFixture<ApplicationFixture>
 {
     [Fact]
-    public async Task Whoever_listens_to_the_meter_gets_the_figures_of_the_server()
+    public async Task Meter_listener_receives_all_metrics()
     {
         await application.Store.PutAsync("measured", new byte[10]);
         var values = new Dictionary<string, double>();
@@ -27,14 +27,14 @@ public sealed partial class FigureTests(ApplicationFixture application) : IClass
 
         listener.RecordObservableInstruments();
 
-        Assert.Equal(Figure.All.Select(figure => figure.Name).Order(), values.Keys.Order());
+        Assert.Equal(Figure.All.Select(metric => metric.Name).Order(), values.Keys.Order());
         Assert.Equal(1, values["akkakv.ready"]);
         Assert.True(values["akkakv.log.syncs"] > 0);
         Assert.True(values["akkakv.keys"] > 0);
     }
 
     [Fact]
-    public async Task Whoever_traces_the_application_sees_its_calls()
+    public async Task Calls_are_traced_as_children_of_the_current_activity()
     {
         var seen = new ConcurrentQueue<Activity>();
         using var listener = new ActivityListener
@@ -59,23 +59,23 @@ public sealed partial class FigureTests(ApplicationFixture application) : IClass
     }
 
     [Fact]
-    public void Names_are_as_Prometheus_wants_them()
+    public void Prometheus_names_are_valid_and_unique()
     {
-        Assert.All(Figure.All, figure => Assert.Matches(Name(), figure.PrometheusName));
-        Assert.Equal(Figure.All.Length, Figure.All.Select(figure => figure.PrometheusName).Distinct().Count());
+        Assert.All(Figure.All, metric => Assert.Matches(Name(), metric.PrometheusName));
+        Assert.Equal(Figure.All.Length, Figure.All.Select(metric => metric.PrometheusName).Distinct().Count());
         Assert.All(
-            Figure.All, figure => Assert.Equal(figure.IsCounter, figure.PrometheusName.EndsWith("_total", StringComparison.Ordinal)));
+            Figure.All, metric => Assert.Equal(metric.IsCounter, metric.PrometheusName.EndsWith("_total", StringComparison.Ordinal)));
     }
 
     [Fact]
-    public void The_dashboard_asks_for_figures_that_there_are()
+    public void Dashboard_queries_only_existing_metrics()
     {
         var dashboard = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "grafana.json"));
 
-        var asked = NameInText().Matches(dashboard).Select(match => match.Value).ToHashSet();
+        var queried = NameInText().Matches(dashboard).Select(match => match.Value).ToHashSet();
 
-        Assert.NotEmpty(asked);
-        Assert.Empty(asked.Except(Figure.All.Select(figure => figure.PrometheusName)));
+        Assert.NotEmpty(queried);
+        Assert.Empty(queried.Except(Figure.All.Select(metric => metric.PrometheusName)));
     }
 
     [GeneratedRegex("^akkakv(_[a-z]+)+$")]

@@ -5,7 +5,7 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors.Tests.Streams;
 
 /// <summary>Creates numbered messages, so that a test can check which ones arrived.</summary>
-internal static class Mail
+internal static class NumberedMessages
 {
     /// <summary>Returns a message that is sized and prioritized like a heartbeat.</summary>
     public static PeerMessage Small(ReplicaId from, int number) => new(from, Part.Leader, new Message.Revoke(default, number));
@@ -16,9 +16,9 @@ internal static class Mail
     /// <param name="bytes">The payload size, at least 4.</param>
     public static PeerMessage Bulk(ReplicaId from, int number, int bytes)
     {
-        var piece = new byte[bytes];
-        BinaryPrimitives.WriteInt32LittleEndian(piece, number);
-        return new PeerMessage(from, Part.Replica, new Message.SnapshotChunk(default, 0, default, 0, 0, piece, default, default));
+        var chunk = new byte[bytes];
+        BinaryPrimitives.WriteInt32LittleEndian(chunk, number);
+        return new PeerMessage(from, Part.Replica, new Message.SnapshotChunk(default, 0, default, 0, 0, chunk, default, default));
     }
 
     public static int NumberOf(PeerMessage message) => message.Message switch

@@ -5,13 +5,13 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Actors;
 
 /// <summary>Forwards the log writer's callbacks from its thread to the replica actor as messages.</summary>
-internal sealed class WriterMail(IActorRef replica) : ILogWriterListener
+internal sealed class LogWriterRelay(IActorRef replica) : ILogWriterListener
 {
     public void OnPersisted(long ticket) => replica.Tell(new KeyValueActor.Persisted(ticket), ActorRefs.NoSender);
 
     public void OnCheckpoint(LogPosition position) => replica.Tell(new KeyValueActor.Checkpointed(position), ActorRefs.NoSender);
 
-    public void OnDiskSpaceChanged(DiskSpace space) => replica.Tell(new KeyValueActor.Room(space), ActorRefs.NoSender);
+    public void OnDiskSpaceChanged(DiskSpace space) => replica.Tell(new KeyValueActor.DiskSpaceChanged(space), ActorRefs.NoSender);
 
     public void OnFailed(Exception failure) => replica.Tell(new KeyValueActor.Failed(failure), ActorRefs.NoSender);
 }

@@ -17,7 +17,7 @@ namespace AkkaKv.Actors.Tests.Replication;
 /// <summary>
 /// The servers of one cluster as actor systems in this process, with loopback remoting, real stores and the shipped configuration.
 /// </summary>
-internal sealed class Servers : IAsyncDisposable
+internal sealed class InProcessCluster : IAsyncDisposable
 {
     private const string SystemName = "AkkaKv";
 
@@ -25,7 +25,7 @@ internal sealed class Servers : IAsyncDisposable
     private readonly ImmutableArray<Address> _addresses;
     private readonly ImmutableArray<DnsEndPoint> _streams;
 
-    public Servers(int count)
+    public InProcessCluster(int count)
     {
         _addresses = [.. FreePorts.Take(count).Select(port => new Address("akka.tcp", SystemName, "127.0.0.1", port))];
         _streams = [.. FreePorts.Take(count).Select(port => new DnsEndPoint("127.0.0.1", port))];
@@ -33,17 +33,17 @@ internal sealed class Servers : IAsyncDisposable
     }
 
     /// <summary>The Akka.NET configuration that ships with the server.</summary>
-    public static Config Shipped { get; } =
+    public static Config ShippedConfig { get; } =
         ConfigurationFactory.ParseString(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "hocon", "akka.conf")));
 
     /// <summary>A generous timeout, for heavily loaded machines.</summary>
-    public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(60);
+    public static TimeSpan Timeout { get; } = TimeSpan.FromSeconds(60);
 
     public ImmutableArray<Server> All { get; }
 
-    public static async Task<Servers> StartedAsync(int count)
+    public static async Task<InProcessCluster> StartedAsync(int count)
     {
-        var servers = new Servers(count);
+        var servers = new InProcessCluster(count);
         foreach (var server in servers.All)
             server.Start();
         await Eventually(() => servers.All.All(server => server.View.Status.Ready), "all servers are ready");
@@ -68,7 +68,7 @@ internal sealed class Servers : IAsyncDisposable
 
     public static async Task Eventually(Func<bool> condition, string what)
     {
-        var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
+        var deadline = Environment.TickCount64 + (long)Timeout.TotalMilliseconds;
         while (!condition())
         {
             Assert.True(Environment.TickCount64 < deadline, $"Timed out waiting until {what}.");
@@ -83,9 +83,9 @@ internal sealed class Servers : IAsyncDisposable
     }
 
     /// <summary>One server: the replica and the leader's singleton manager, without a gateway or HTTP.</summary>
-    internal sealed class Server(Servers servers, ReplicaId id)
+    internal sealed class Server(InProcessCluster servers, ReplicaId id)
     {
-        private readonly List<StoreOpening> _stores = [];
+        private readonly List<StoreLoader> _stores = [];
         private ActorSystem? _system;
 
         public ReplicaView View { get; } = new(id);
@@ -121,17 +121,17 @@ internal sealed class Servers : IAsyncDisposable
             var replica = KeyValue;
             shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "stop-replica", async () =>
             {
-                await replica.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, Patience);
+                await replica.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, Timeout);
                 return Akka.Done.Instance;
             });
-            await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Patience);
+            await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Timeout);
             await CloseStoresAsync();
         }
 
         public async Task EndAsync()
         {
             if (_system is not null)
-                await _system.Terminate().WaitAsync(Patience);
+                await _system.Terminate().WaitAsync(Timeout);
             await CloseStoresAsync();
         }
 
@@ -161,7 +161,7 @@ internal sealed class Servers : IAsyncDisposable
             write(writer);
             var sink = new ReplySink();
             KeyValue.Tell(new ClientRequest(writer.Written.ToArray(), writer.Count, sink), ActorRefs.NoSender);
-            return sink.Reply.WaitAsync(Patience);
+            return sink.Reply.WaitAsync(Timeout);
         }
 
         /// <summary>Reads a key through the replica actor, as a client session does without a lease.</summary>
@@ -169,7 +169,7 @@ internal sealed class Servers : IAsyncDisposable
         {
             var sink = new ReadSink(Bytes(key));
             KeyValue.Tell(new ClientRead(ReadScope.Key, Bytes(key), sink), ActorRefs.NoSender);
-            return sink.Answer.WaitAsync(Patience);
+            return sink.Result.WaitAsync(Timeout);
         }
 
         /// <summary>Returns options with a newly opened store, for use by one replica.</summary>
@@ -194,12 +194,12 @@ internal sealed class Servers : IAsyncDisposable
             Clock = new BootClock(),
             View = View,
             OnFatal = failure => Fatal = failure,
-            OnLeaderMisplaced = () => Fatal = new InvalidOperationException("The leader unexpectedly asked to step down."),
+            OnLeaderShouldStepDown = () => Fatal = new InvalidOperationException("The leader unexpectedly asked to step down."),
         };
 
-        private StoreOpening Open(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap)
+        private StoreLoader Open(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap)
         {
-            var store = StoreOpening.Begin(
+            var store = StoreLoader.Begin(
                 wrap(new OsFileSystem(Path.Combine(servers._folder, $"{id.Slot}"))),
                 new StoreOptions { Server = owner, NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
             _stores.Add(store);
@@ -217,7 +217,7 @@ internal sealed class Servers : IAsyncDisposable
                 akka.cluster.failure-detector.acceptable-heartbeat-pause = 10s
                 akkakv { servers = [{{seeds}}], down-after = 30s }
                 """)
-                .WithFallback(Shipped);
+                .WithFallback(ShippedConfig);
         }
 
         private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
@@ -234,16 +234,16 @@ internal sealed class Servers : IAsyncDisposable
 
     private sealed class ReadSink(byte[] key) : IClientReadSink
     {
-        private readonly TaskCompletionSource<(ReplyStatus, string?)> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<(ReplyStatus, string?)> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task<(ReplyStatus, string?)> Answer => _answer.Task;
+        public Task<(ReplyStatus, string?)> Result => _result.Task;
 
         public void OnReadable(KeyValueState state)
         {
             var item = state.Find(key);
-            _answer.SetResult((ReplyStatus.Committed, item is null ? null : Encoding.UTF8.GetString(item.Value)));
+            _result.SetResult((ReplyStatus.Committed, item is null ? null : Encoding.UTF8.GetString(item.Value)));
         }
 
-        public void OnRefused(ReplyStatus status) => _answer.SetResult((status, null));
+        public void OnRefused(ReplyStatus status) => _result.SetResult((status, null));
     }
 }

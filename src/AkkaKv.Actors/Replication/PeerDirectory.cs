@@ -14,7 +14,7 @@ namespace AkkaKv.Actors;
 /// <remarks>
 /// Akka.Remote passes each message through five threads. That is acceptable for gossip, but would dominate the cost of a write.
 /// </remarks>
-internal sealed class PeerRefs : IDisposable
+internal sealed class PeerDirectory : IDisposable
 {
     /// <summary>The maximum bytes of broadcasts queued for the local gateway. A single larger broadcast is still accepted.</summary>
     private const long BroadcastBytesMax = 64 * 1024 * 1024;
@@ -24,7 +24,7 @@ internal sealed class PeerRefs : IDisposable
     private readonly OutgoingStream?[] _outgoing;
     private readonly IActorRef[] _replicas;
     private readonly IActorRef[] _leaders;
-    private readonly ActorTurns _turns;
+    private readonly MailboxRunQueue _runQueue;
     private IActorRef _gateway = ActorRefs.Nobody;
 
     /// <summary>The bytes of broadcasts that the local gateway has not processed yet.</summary>
@@ -32,12 +32,12 @@ internal sealed class PeerRefs : IDisposable
 
     /// <param name="system">The actor system of the local actors.</param>
     /// <param name="loop">The event loop that owns the streams.</param>
-    /// <param name="turns">The run queue of the local actors.</param>
+    /// <param name="runQueue">The run queue of the local actors.</param>
     /// <param name="options">The servers' addresses and certificate.</param>
-    public PeerRefs(ActorSystem system, EventLoop loop, ActorTurns turns, ReplicaOptions options)
+    public PeerDirectory(ActorSystem system, EventLoop loop, MailboxRunQueue runQueue, ReplicaOptions options)
     {
         _self = options.Replication.Self;
-        _turns = turns;
+        _runQueue = runQueue;
         _incoming = new IncomingStreams(loop, _self, options.Streams, Deliver, options.Certificate, system.Log);
         _outgoing = new OutgoingStream?[options.Streams.Length];
         _replicas = new IActorRef[options.Streams.Length];
@@ -54,8 +54,9 @@ internal sealed class PeerRefs : IDisposable
             var stream = _outgoing[slot] =
                 new OutgoingStream(loop, _self, new ReplicaId((byte)slot), options.Streams[slot], options.Certificate, system.Log);
             var user = new RootActorPath(options.Servers[slot]) / "user";
-            _replicas[slot] = new Peer(user / ActorPaths.ReplicaName, provider, stream, turns, Part.Replica);
-            _leaders[slot] = new Peer(user / ActorPaths.LeaderName / ActorPaths.LeaderName, provider, stream, turns, Part.Leader);
+            _replicas[slot] = new RemotePeerRef(user / ActorPaths.ReplicaName, provider, stream, runQueue, Part.Replica);
+            _leaders[slot] = new RemotePeerRef(
+                user / ActorPaths.LeaderName / ActorPaths.LeaderName, provider, stream, runQueue, Part.Leader);
         }
     }
 
@@ -69,12 +70,12 @@ internal sealed class PeerRefs : IDisposable
 
     /// <summary>Handles the messages that relay broadcasts between gateways, which bypass the replication protocol.</summary>
     /// <returns>False for any other message.</returns>
-    public bool TryCarry(object message, IActorRef sender)
+    public bool TryRelayBroadcast(object message, IActorRef sender)
     {
         if (message is SubscribeToBroadcasts)
             _gateway = sender;
         else if (message is Broadcast broadcast)
-            Tell(broadcast);
+            SendBroadcast(broadcast);
         else
             return false;
         return true;
@@ -92,14 +93,14 @@ internal sealed class PeerRefs : IDisposable
             stream?.Dispose();
     }
 
-    private void Tell(Broadcast broadcast)
+    private void SendBroadcast(Broadcast broadcast)
     {
         foreach (var stream in _outgoing)
         {
             if (stream is null)
                 continue;
             stream.AddBroadcast(broadcast.Bytes);
-            _turns.FlushAfterwards(stream);
+            _runQueue.FlushAfterRun(stream);
         }
 
         broadcast.OnSent();
@@ -127,7 +128,8 @@ internal sealed class PeerRefs : IDisposable
     private IActorRef[] RefsOf(Part part) => part == Part.Replica ? _replicas : _leaders;
 
     /// <summary>A reference to the replica or leader of another server.</summary>
-    private sealed class Peer(ActorPath path, IActorRefProvider provider, OutgoingStream stream, ActorTurns turns, Part part)
+    private sealed class RemotePeerRef(
+        ActorPath path, IActorRefProvider provider, OutgoingStream stream, MailboxRunQueue runQueue, Part part)
         : MinimalActorRef
     {
         /// <inheritdoc/>
@@ -139,23 +141,23 @@ internal sealed class PeerRefs : IDisposable
         /// <inheritdoc/>
         protected override void TellInternal(object message, IActorRef sender)
         {
-            var mail = (PeerMessage)message;
-            if (turns.Loop.IsCurrent)
-                Write(mail);
+            var peerMessage = (PeerMessage)message;
+            if (runQueue.Loop.IsCurrent)
+                Write(peerMessage);
             else
-                turns.Add(new Writing(this, mail));
+                runQueue.Add(new PostedWrite(this, peerMessage));
         }
 
-        private void Write(PeerMessage mail)
+        private void Write(PeerMessage message)
         {
-            stream.Add(part, mail);
-            turns.FlushAfterwards(stream);
+            stream.Add(part, message);
+            runQueue.FlushAfterRun(stream);
         }
 
         /// <summary>Moves a send from another thread to the loop's thread.</summary>
-        private sealed class Writing(Peer peer, PeerMessage mail) : IRunnable
+        private sealed class PostedWrite(RemotePeerRef peer, PeerMessage message) : IRunnable
         {
-            public void Run() => peer.Write(mail);
+            public void Run() => peer.Write(message);
 
             public void Execute() => Run();
         }

@@ -14,7 +14,7 @@ namespace AkkaKv.Actors.Tests.Wire;
 /// Anyone who can reach the cluster port can use Akka.Remote's protocol. The tests send from an actor system with default settings. A
 /// control system with default settings confirms that the payloads would otherwise take effect.
 /// </summary>
-public sealed class StrangerTests : IAsyncLifetime
+public sealed class UntrustedSenderTests : IAsyncLifetime
 {
     private const string Defaults =
         """
@@ -31,10 +31,10 @@ public sealed class StrangerTests : IAsyncLifetime
 
     private const string RouterPool = "Akka.Cluster.Routing.ClusterRouterPool, Akka.Cluster";
 
-    private static int _sprung;
+    private static int _instantiations;
 
-    private readonly ActorSystem _stranger = ActorSystem.Create("Stranger", ConfigurationFactory.ParseString(Defaults));
-    private readonly ActorSystem _careless = ActorSystem.Create("Careless", ConfigurationFactory.ParseString(Defaults));
+    private readonly ActorSystem _untrusted = ActorSystem.Create("Stranger", ConfigurationFactory.ParseString(Defaults));
+    private readonly ActorSystem _control = ActorSystem.Create("Careless", ConfigurationFactory.ParseString(Defaults));
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -43,8 +43,8 @@ public sealed class StrangerTests : IAsyncLifetime
     /// </summary>
     public Task DisposeAsync()
     {
-        _ = _stranger.Terminate();
-        _ = _careless.Terminate();
+        _ = _untrusted.Terminate();
+        _ = _control.Terminate();
         return Task.CompletedTask;
     }
 
@@ -52,44 +52,44 @@ public sealed class StrangerTests : IAsyncLifetime
     [InlineData("an object")]
     [InlineData("a failure")]
     [InlineData("an actor")]
-    public async Task No_type_that_a_stranger_names_is_made(string what)
+    public async Task Types_named_by_a_remote_sender_are_not_instantiated(string what)
     {
-        await using var nodes = new Nodes(1);
+        await using var nodes = new BareCluster(1);
         var server = nodes.Start(0);
         var refusals = Refusals(server);
-        _sprung = 0;
+        _instantiations = 0;
 
-        Send(what, _careless);
-        await Servers.Eventually(() => _sprung == 1, $"{what} springs the trap");
+        Send(what, _control);
+        await InProcessCluster.Eventually(() => _instantiations == 1, $"{what} springs the trap");
         Send(what, server);
 
         await NextAsync(refusals);
-        Assert.Equal(1, _sprung);
+        Assert.Equal(1, _instantiations);
     }
 
     /// <summary>Akka.NET recurses until the stack overflows, so 100 KB of envelopes would end the test process.</summary>
     [Theory]
     [InlineData(6, "")]
     [InlineData(5, RouterPool)]
-    public async Task Messages_in_messages_are_followed_no_deeper_than_servers_go(int serializer, string manifest)
+    public async Task Deeply_nested_message_is_rejected(int serializer, string manifest)
     {
-        await using var nodes = new Nodes(1);
+        await using var nodes = new BareCluster(1);
         var server = nodes.Start(0);
         var refusals = Refusals(server);
         byte[] content = [];
         for (var i = 0; i < 1000; i++)
             content = serializer == 6 ? EnvelopeOf(content) : PoolOf(content);
 
-        Recipient(server).Tell(new Letter(serializer, manifest, content));
+        Recipient(server).Tell(new RawMessage(serializer, manifest, content));
 
         Assert.Contains("nested too deeply", await NextAsync(refusals), StringComparison.Ordinal);
     }
 
     /// <summary>Fails if a new Akka.NET version adds a serializer, which must then be reviewed.</summary>
     [Fact]
-    public async Task Servers_read_what_the_cluster_and_its_singleton_say_and_plain_bytes()
+    public async Task Only_cluster_singleton_and_byte_array_serializers_are_enabled()
     {
-        await using var nodes = new Nodes(1);
+        await using var nodes = new BareCluster(1);
         var server = nodes.Start(0);
         ClusterSingletonManagerSettings.Create(server);
 
@@ -103,13 +103,13 @@ public sealed class StrangerTests : IAsyncLifetime
     private void Send(string what, ActorSystem to)
     {
         if (what == "an actor")
-            _stranger.ActorOf(Props.Create(() => new TrapActor()).WithDeploy(Deploy.None.WithScope(new RemoteScope(AddressOf(to)))));
+            _untrusted.ActorOf(Props.Create(() => new TrapActor()).WithDeploy(Deploy.None.WithScope(new RemoteScope(AddressOf(to)))));
         else
             Recipient(to).Tell(what == "a failure" ? new Status.Failure(new TrapException()) : new Trap());
     }
 
     private IActorRef Recipient(ActorSystem system) =>
-        ((ExtendedActorSystem)_stranger).Provider.ResolveActorRef($"{AddressOf(system)}/user/anybody");
+        ((ExtendedActorSystem)_untrusted).Provider.ResolveActorRef($"{AddressOf(system)}/user/anybody");
 
     private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
@@ -121,7 +121,8 @@ public sealed class StrangerTests : IAsyncLifetime
         return refusals.Reader;
     }
 
-    private static Task<string> NextAsync(ChannelReader<string> refusals) => refusals.ReadAsync().AsTask().WaitAsync(Servers.Patience);
+    private static Task<string> NextAsync(ChannelReader<string> refusals) =>
+        refusals.ReadAsync().AsTask().WaitAsync(InProcessCluster.Timeout);
 
     /// <summary>Wraps an envelope in another actor selection envelope with an empty path.</summary>
     private static byte[] EnvelopeOf(byte[] envelope) => Protobuf.Field(1, [.. Protobuf.Field(1, envelope), 0x10, 6]);
@@ -130,21 +131,21 @@ public sealed class StrangerTests : IAsyncLifetime
     private static byte[] PoolOf(byte[] pool) => Protobuf.Field(1, [0x08, 5, .. Protobuf.Field(2, RouterPool), .. Protobuf.Field(3, pool)]);
 
     /// <summary>A message in its serialized form.</summary>
-    public sealed record Letter(int Serializer, string Manifest, byte[] Content);
+    public sealed record RawMessage(int Serializer, string Manifest, byte[] Content);
 
-    /// <summary>Sends a <see cref="Letter"/> under the serializer id that it specifies.</summary>
-    public sealed class LetterSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+    /// <summary>Sends a <see cref="RawMessage"/> under the serializer id that it specifies.</summary>
+    public sealed class RawMessageSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
     {
         private int _identifier = 1000;
 
         public override int Identifier => _identifier;
 
-        public override string Manifest(object o) => ((Letter)o).Manifest;
+        public override string Manifest(object o) => ((RawMessage)o).Manifest;
 
         public override byte[] ToBinary(object obj)
         {
-            _identifier = ((Letter)obj).Serializer;
-            return ((Letter)obj).Content;
+            _identifier = ((RawMessage)obj).Serializer;
+            return ((RawMessage)obj).Content;
         }
 
         public override object FromBinary(byte[] bytes, string manifest) => throw new NotSupportedException();
@@ -154,7 +155,7 @@ public sealed class StrangerTests : IAsyncLifetime
     public sealed class Trap
     {
         [OnDeserialized]
-        internal void OnMade(StreamingContext context) => Interlocked.Increment(ref _sprung);
+        internal void OnMade(StreamingContext context) => Interlocked.Increment(ref _instantiations);
     }
 
     public sealed class TrapException : Exception
@@ -163,12 +164,12 @@ public sealed class StrangerTests : IAsyncLifetime
         {
         }
 
-        private TrapException(SerializationInfo info, StreamingContext context) => Interlocked.Increment(ref _sprung);
+        private TrapException(SerializationInfo info, StreamingContext context) => Interlocked.Increment(ref _instantiations);
     }
 
     private sealed class TrapActor : ReceiveActor
     {
-        public TrapActor() => Interlocked.Increment(ref _sprung);
+        public TrapActor() => Interlocked.Increment(ref _instantiations);
     }
 
     private sealed class Listener : ReceiveActor

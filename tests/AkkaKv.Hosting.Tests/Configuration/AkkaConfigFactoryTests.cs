@@ -5,7 +5,7 @@ using AkkaKv.TestSupport;
 namespace AkkaKv.Hosting.Tests.Configuration;
 
 /// <summary>Addresses from akkakv.servers override the user's settings, which override the shipped defaults.</summary>
-public sealed class EngineConfigTests
+public sealed class AkkaConfigFactoryTests
 {
     [Fact]
     public void Host_ports_and_members_come_from_the_servers()
@@ -24,7 +24,7 @@ public sealed class EngineConfigTests
     }
 
     [Fact]
-    public void A_user_may_tune_the_engine()
+    public void User_settings_override_the_Akka_defaults()
     {
         var settings = SettingsReader.Parse(Sample.With("") + "\nakka.cluster.gossip-interval = 7s\nakka.loglevel = DEBUG", "test");
 
@@ -36,7 +36,7 @@ public sealed class EngineConfigTests
     }
 
     [Fact]
-    public void A_user_may_not_move_a_server_away_from_its_configured_address()
+    public void User_settings_cannot_override_the_remoting_port()
     {
         var settings = SettingsReader.Parse(Sample.With("") + "\nakka.remote.dot-netty.tcp.port = 9", "test");
 
@@ -44,7 +44,7 @@ public sealed class EngineConfigTests
     }
 
     [Fact]
-    public void The_split_brain_resolver_of_the_engine_can_be_chosen()
+    public void Akka_split_brain_resolver_can_be_selected()
     {
         const string provider = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster";
         var settings = SettingsReader.Parse(Sample.With("") + $"\nakka.cluster.downing-provider-class = \"{provider}\"", "test");
@@ -56,5 +56,5 @@ public sealed class EngineConfigTests
     }
 
     private static Config ConfigOf(KeyValueStoreOptions options) =>
-        EngineConfig.Fixed(options).WithFallback(EngineConfig.Defaults(options));
+        AkkaConfigFactory.Fixed(options).WithFallback(AkkaConfigFactory.Defaults(options));
 }

@@ -1,7 +1,7 @@
 namespace AkkaKv.Actors;
 
 /// <summary>Runs work items on the thread pool one at a time, in order. Adding is not thread-safe.</summary>
-internal sealed class TaskQueue
+internal sealed class SerialTaskQueue
 {
     private Task _last = Task.CompletedTask;
 

@@ -4,15 +4,15 @@ using System.Net.Sockets;
 namespace AkkaKv.Actors.Tests.Streams;
 
 /// <summary>Listens at a server's stream endpoint, and handles connections as the test specifies.</summary>
-internal sealed class Foreigner : IDisposable
+internal sealed class FakePeer : IDisposable
 {
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
-    /// <param name="place">The endpoint to listen at.</param>
+    /// <param name="endpoint">The endpoint to listen at.</param>
     /// <param name="serve">Called on a new thread for each connection, which is closed when the call returns.</param>
-    public Foreigner(DnsEndPoint place, Action<Socket> serve)
+    public FakePeer(DnsEndPoint endpoint, Action<Socket> serve)
     {
-        _listener.Bind(new IPEndPoint(IPAddress.Parse(place.Host), place.Port));
+        _listener.Bind(new IPEndPoint(IPAddress.Parse(endpoint.Host), endpoint.Port));
         _listener.Listen();
         new Thread(() => Accept(serve)) { IsBackground = true }.Start();
     }

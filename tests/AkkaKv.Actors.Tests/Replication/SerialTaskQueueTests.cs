@@ -1,34 +1,34 @@
 namespace AkkaKv.Actors.Tests.Replication;
 
-public sealed class TaskQueueTests
+public sealed class SerialTaskQueueTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly TaskQueue _queue = new();
+    private readonly SerialTaskQueue _queue = new();
 
     /// <summary>Snapshot chunks that are reported out of order would look lost.</summary>
     [Fact]
-    public async Task Work_begins_when_the_result_before_it_has_been_told()
+    public async Task Work_starts_only_after_the_previous_result_is_reported()
     {
-        var told = new TaskCompletionSource();
+        var reported = new TaskCompletionSource();
         var first = new TaskCompletionSource();
         var second = new TaskCompletionSource<bool>();
         _queue.Add(() => 1, async done =>
         {
             await done;
             first.SetResult();
-            await told.Task;
+            await reported.Task;
         });
-        _queue.Add(() => told.Task.IsCompleted, async done => second.SetResult(await done));
+        _queue.Add(() => reported.Task.IsCompleted, async done => second.SetResult(await done));
 
-        await first.Task.WaitAsync(Patience);
+        await first.Task.WaitAsync(Timeout);
         Assert.False(second.Task.IsCompleted);
-        told.SetResult();
-        Assert.True(await second.Task.WaitAsync(Patience));
+        reported.SetResult();
+        Assert.True(await second.Task.WaitAsync(Timeout));
     }
 
     [Fact]
-    public async Task Work_that_fails_holds_up_nothing()
+    public async Task Failed_work_does_not_block_the_queue()
     {
         var failure = new TaskCompletionSource<Exception?>();
         var next = new TaskCompletionSource<int>();
@@ -39,7 +39,7 @@ public sealed class TaskQueueTests
         });
         _queue.Add(() => 2, async done => next.SetResult(await done));
 
-        Assert.Equal("gone", (await failure.Task.WaitAsync(Patience))?.Message);
-        Assert.Equal(2, await next.Task.WaitAsync(Patience));
+        Assert.Equal("gone", (await failure.Task.WaitAsync(Timeout))?.Message);
+        Assert.Equal(2, await next.Task.WaitAsync(Timeout));
     }
 }

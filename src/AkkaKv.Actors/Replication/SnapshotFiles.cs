@@ -11,33 +11,33 @@ namespace AkkaKv.Actors;
 /// The slow snapshot I/O, which runs in background tasks. Each method returns the result that is passed to the replica. The open files of
 /// each transfer are held here between steps.
 /// </summary>
-internal sealed class SnapshotWork(DurableStore store)
+internal sealed class SnapshotFiles(DurableStore store)
 {
     private readonly ConcurrentDictionary<SnapshotTransfer, SnapshotFileReader> _outgoing = new();
     private readonly ConcurrentDictionary<SnapshotTransfer, SnapshotFileWriter> _incoming = new();
 
     /// <summary>The queue for work on incoming snapshots, which writes their chunks in order.</summary>
-    public TaskQueue Incoming { get; } = new();
+    public SerialTaskQueue Incoming { get; } = new();
 
     /// <summary>
     /// The queue for work on outgoing snapshots. It reads one chunk at a time, in order, and never from a file that has been closed.
     /// </summary>
-    public TaskQueue Outgoing { get; } = new();
+    public SerialTaskQueue Outgoing { get; } = new();
 
     /// <summary>Writes a snapshot of the replica's own state.</summary>
     /// <returns>The snapshot's position and size.</returns>
-    public (LogPosition Position, long Length) Take(PointInTimeView capture, ClusterId cluster)
+    public (LogPosition Position, long Length) Take(PointInTimeView view, ClusterId cluster)
     {
-        using (capture)
+        using (view)
         {
-            using var file = store.Snapshots.Create(cluster, capture.Position);
-            var writer = new SnapshotWriter(capture);
+            using var file = store.Snapshots.Create(cluster, view.Position);
+            var writer = new SnapshotWriter(view);
             while (writer.WriteNext(file))
             {
             }
 
             file.Complete();
-            return (capture.Position, file.Length);
+            return (view.Position, file.Length);
         }
     }
 
@@ -70,19 +70,19 @@ internal sealed class SnapshotWork(DurableStore store)
 
     /// <summary>Writes a chunk of an incoming snapshot. Offset 0 restarts the file.</summary>
     /// <returns>The number of bytes written so far.</returns>
-    public long Write(Effect.WriteSnapshot piece)
+    public long Write(Effect.WriteSnapshot chunk)
     {
-        if (piece.Offset == 0)
+        if (chunk.Offset == 0)
         {
             Abandon();
-            _incoming[piece.Transfer] = store.Snapshots.Receive(piece.Cluster, piece.Position);
+            _incoming[chunk.Transfer] = store.Snapshots.Receive(chunk.Cluster, chunk.Position);
         }
 
         // Ignore a chunk of an abandoned transfer.
-        if (!_incoming.TryGetValue(piece.Transfer, out var file))
+        if (!_incoming.TryGetValue(chunk.Transfer, out var file))
             return 0;
-        if (file.Length == piece.Offset)
-            file.Append(piece.Bytes.Span);
+        if (file.Length == chunk.Offset)
+            file.Append(chunk.Bytes.Span);
         return file.Length;
     }
 
@@ -95,7 +95,7 @@ internal sealed class SnapshotWork(DurableStore store)
         using (file)
             file.Complete();
         using var reader = store.Snapshots.Open(position);
-        return (Read(reader, keepsItems: false), reader.Length);
+        return (Read(reader, includeItems: false), reader.Length);
     }
 
     /// <summary>Loads an installed snapshot, including its items.</summary>
@@ -110,11 +110,11 @@ internal sealed class SnapshotWork(DurableStore store)
         file is null ? new KeyValueState(cluster) : Load(file);
 
     /// <summary>Loads the state from a snapshot file.</summary>
-    public static KeyValueState Load(SnapshotFileReader file) => Read(file, keepsItems: true);
+    public static KeyValueState Load(SnapshotFileReader file) => Read(file, includeItems: true);
 
-    private static KeyValueState Read(SnapshotFileReader file, bool keepsItems)
+    private static KeyValueState Read(SnapshotFileReader file, bool includeItems)
     {
-        var reader = new SnapshotReader(keepsItems);
+        var reader = new SnapshotReader(includeItems);
         var buffer = new byte[1024 * 1024];
         long offset = 0;
         while (file.Read(offset, buffer) is var read and > 0)

@@ -3,63 +3,63 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
-public sealed class HeapCareTests
+public sealed class HeapCompactorTests
 {
     private const long Megabyte = 1024 * 1024;
 
     private readonly KeyValueState _state = new(new ClusterId(Guid.NewGuid()));
     private readonly FakeHeap _heap = new();
-    private readonly HeapCare _care;
+    private readonly HeapCompactor _compactor;
 
-    public HeapCareTests() => _care = new HeapCare(_heap, _heap);
+    public HeapCompactorTests() => _compactor = new HeapCompactor(_heap, _heap);
 
     [Theory]
     [InlineData(10, 0)]
     [InlineData(500, 2)]
-    public void What_is_scattered_is_moved_and_the_room_given_back_once(int megabytes, int collections)
+    public void Items_are_moved_and_memory_is_released_once_when_fragmentation_is_high(int megabytes, int collections)
     {
         _heap.LastCollection = new HeapCollection(1, 0, megabytes * Megabyte);
-        for (var i = 0; i < 1_000 && _heap.Asked < 2; i++) Step();
-        _heap.LastCollection = _heap.LastCollection with { ScatteredBytes = 0 };
+        for (var i = 0; i < 1_000 && _heap.Collections < 2; i++) Step();
+        _heap.LastCollection = _heap.LastCollection with { FragmentedBytes = 0 };
         for (var i = 0; i < 1_000; i++) Step();
-        Assert.Equal(collections, _heap.Asked);
+        Assert.Equal(collections, _heap.Collections);
     }
 
     [Theory]
     [InlineData(100, 150, 0)]
     [InlineData(100, 500, 1)]
     [InlineData(400, 500, 0)]
-    public void Garbage_is_collected_before_it_is_more_than_the_data(int liveMegabytes, int megabytes, int collections)
+    public void Collection_is_forced_when_the_heap_far_exceeds_the_live_data(int liveMegabytes, int megabytes, int collections)
     {
         _heap.LastCollection = new HeapCollection(0, liveMegabytes * Megabyte, 0);
         _heap.Bytes = megabytes * Megabyte;
-        for (var i = 0; i < 1_000 && _heap.Asked == 0; i++) Step();
+        for (var i = 0; i < 1_000 && _heap.Collections == 0; i++) Step();
         _heap.Bytes = liveMegabytes * Megabyte;
         for (var i = 0; i < 1_000; i++) Step();
-        Assert.Equal(collections, _heap.Asked);
+        Assert.Equal(collections, _heap.Collections);
     }
 
     [Fact]
-    public void What_moving_does_not_mend_is_left_alone_until_there_is_more_of_it()
+    public void Residual_fragmentation_is_ignored_until_it_grows()
     {
         _heap.LastCollection = new HeapCollection(1, 0, 500 * Megabyte);
         for (var i = 0; i < 1_000; i++) Step();
-        var tries = _heap.Asked;
+        var tries = _heap.Collections;
         Assert.InRange(tries, 1, 8);
 
         _heap.LastCollection = new HeapCollection(1_000, 0, 510 * Megabyte);
         for (var i = 0; i < 1_000; i++) Step();
-        Assert.Equal(tries, _heap.Asked);
+        Assert.Equal(tries, _heap.Collections);
 
         _heap.LastCollection = new HeapCollection(2_000, 0, 600 * Megabyte);
         for (var i = 0; i < 1_000; i++) Step();
-        Assert.InRange(_heap.Asked, tries + 1, 2 * tries);
+        Assert.InRange(_heap.Collections, tries + 1, 2 * tries);
     }
 
     private void Step()
     {
         _heap.Now += TimeSpan.FromMilliseconds(50);
-        _care.Step(_state);
+        _compactor.Step(_state);
     }
 
     private sealed class FakeHeap : IHeap, IClock
@@ -68,7 +68,7 @@ public sealed class HeapCareTests
 
         public HeapCollection LastCollection { get; set; }
 
-        public int Asked { get; private set; }
+        public int Collections { get; private set; }
 
         public Instant Now { get; set; }
 
@@ -76,7 +76,7 @@ public sealed class HeapCareTests
 
         public void Collect()
         {
-            Asked++;
+            Collections++;
             LastCollection = LastCollection with { Number = LastCollection.Number + 1 };
         }
     }

@@ -9,7 +9,7 @@ namespace AkkaKv.Hosting.Configuration;
 /// Builds a server's Akka.NET configuration. In order of precedence: the addresses from <c>akkakv.servers</c>, the application's settings,
 /// the user's <c>akka</c> section, and <c>hocon/akka.conf</c>.
 /// </summary>
-internal static class EngineConfig
+internal static class AkkaConfigFactory
 {
     /// <summary>Returns the Akka.NET addresses of all servers, in slot order.</summary>
     /// <param name="options">The options that list the servers.</param>
@@ -27,7 +27,7 @@ internal static class EngineConfig
         // "any" is a placeholder. The downing provider substitutes the name of its own actor system.
         var servers = string.Join(", ", AddressesOf(options, "any").Select(address => $"\"{address}\""));
         var self = options.Self;
-        var transport = options.AreServersSecure ? "secure" : "dot-netty.tcp";
+        var transport = options.UsesPeerTls ? "secure" : "dot-netty.tcp";
         return ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
             akka.remote {
               enabled-transports = ["akka.remote.{{transport}}"]
@@ -47,15 +47,15 @@ internal static class EngineConfig
     }
 
     /// <summary>Returns the settings that an application may override.</summary>
-    public static Config Defaults(KeyValueStoreOptions options) => options.AkkaConfig.WithFallback(Shipped("akka.conf"));
+    public static Config Defaults(KeyValueStoreOptions options) => options.AkkaConfig.WithFallback(LoadEmbedded("akka.conf"));
 
     /// <summary>Parses one of the <c>hocon/</c> files that are embedded in this assembly.</summary>
-    public static Config Shipped(string name) => ConfigurationFactory.ParseString(TextOf(name));
+    public static Config LoadEmbedded(string name) => ConfigurationFactory.ParseString(ReadEmbeddedText(name));
 
     /// <summary>Returns the text of an embedded <c>hocon/</c> file.</summary>
-    public static string TextOf(string name)
+    public static string ReadEmbeddedText(string name)
     {
-        using var reader = new StreamReader(typeof(EngineConfig).Assembly.GetManifestResourceStream(name)!);
+        using var reader = new StreamReader(typeof(AkkaConfigFactory).Assembly.GetManifestResourceStream(name)!);
         return reader.ReadToEnd();
     }
 }

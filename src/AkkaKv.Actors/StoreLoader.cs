@@ -9,14 +9,14 @@ namespace AkkaKv.Actors;
 /// Opens and recovers a store in the background. Recovering a large store takes seconds, so it starts before the actor system does. This
 /// object owns the store until it is disposed.
 /// </summary>
-public sealed class StoreOpening : IAsyncDisposable
+public sealed class StoreLoader : IAsyncDisposable
 {
     // The recovered data is as large as the log, so this reference is cleared once the replica has taken it.
-    private Task<Recovered>? _recovered;
+    private Task<RecoveryResult>? _recovered;
     private readonly Task _done;
     private DurableStore? _store;
 
-    private StoreOpening(IFileSystem files, StoreOptions options)
+    private StoreLoader(IFileSystem files, StoreOptions options)
     {
         _recovered = Task.Factory.StartNew(
             () => Open(files, options), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -26,14 +26,14 @@ public sealed class StoreOpening : IAsyncDisposable
     /// <summary>Starts opening the store in a directory. Failures are reported through <see cref="Take"/>.</summary>
     /// <param name="files">The directory.</param>
     /// <param name="options">The store's layout and owner.</param>
-    public static StoreOpening Begin(IFileSystem files, StoreOptions options) => new(files, options);
+    public static StoreLoader Begin(IFileSystem files, StoreOptions options) => new(files, options);
 
     /// <summary>
     /// Hands the store and its recovered state to one replica. The task fails with <see cref="DamagedDataException"/>,
     /// <see cref="StoreRefusedException"/> or <see cref="StorageFailureException"/>.
     /// </summary>
     /// <exception cref="InvalidOperationException">Another replica has taken the store.</exception>
-    internal Task<Recovered> Take() =>
+    internal Task<RecoveryResult> Take() =>
         Interlocked.Exchange(ref _recovered, null) ?? throw new InvalidOperationException("Another replica has already taken this store.");
 
     /// <summary>Waits for recovery to end and closes the store, which must no longer be in use.</summary>
@@ -43,15 +43,15 @@ public sealed class StoreOpening : IAsyncDisposable
         _store?.Dispose();
     }
 
-    private Recovered Open(IFileSystem files, StoreOptions options)
+    private RecoveryResult Open(IFileSystem files, StoreOptions options)
     {
         var start = Stopwatch.GetTimestamp();
-        var store = DurableStore.Open(files, options, SnapshotWork.Load);
+        var store = DurableStore.Open(files, options, SnapshotFiles.Load);
         try
         {
-            var replica = store.Load(file => SnapshotWork.Load(file, store.Identity.ClusterId));
+            var replica = store.Load(file => SnapshotFiles.Load(file, store.Identity.ClusterId));
             _store = store;
-            return new Recovered(store, replica, Stopwatch.GetElapsedTime(start));
+            return new RecoveryResult(store, replica, Stopwatch.GetElapsedTime(start));
         }
         catch
         {
@@ -64,9 +64,9 @@ public sealed class StoreOpening : IAsyncDisposable
 /// <summary>The result of recovery.</summary>
 /// <param name="Store">The open store.</param>
 /// <param name="Replica">The replica's initial state.</param>
-/// <param name="Took">The duration of recovery.</param>
-internal sealed record Recovered(DurableStore Store, RecoveredReplica Replica, TimeSpan Took)
+/// <param name="Duration">The duration of recovery.</param>
+internal sealed record RecoveryResult(DurableStore Store, RecoveredReplica Replica, TimeSpan Duration)
 {
     /// <summary>Starts a writer that appends to the store's log.</summary>
-    public LogWriter BeginWriting(ILogWriterListener listener) => new(Store, listener);
+    public LogWriter StartWriter(ILogWriterListener listener) => new(Store, listener);
 }
