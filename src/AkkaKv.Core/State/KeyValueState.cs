@@ -1,5 +1,4 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Staging;
 
