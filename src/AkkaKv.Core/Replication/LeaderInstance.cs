@@ -85,18 +85,11 @@ public sealed class LeaderInstance
         if (Phase is LeaderPhase.Stopped or LeaderPhase.BackingOff) return;
         switch (message)
         {
-            case Message.Acknowledged acknowledged: _term?.OnAcknowledged(from, acknowledged); break;
-            case Message.Forward forward: _term?.OnForward(from, forward); break;
-            case Message.HeartbeatAcknowledged acknowledged: _term?.OnHeartbeatAcknowledged(from, acknowledged); break;
-            case Message.DeclineLease: _term?.OnDeclineLease(from); break;
-            case Message.MemoryMeasured measured: _term?.OnMemoryMeasured(from, measured); break;
-            case Message.ReadIndex request: _term?.OnReadIndex(from, request); break;
-            case Message.RequestCommit: _term?.OnRequestCommit(from); break;
-            case Message.Diverged diverged: _term?.OnDiverged(from, diverged); break;
-            case Message.Fetched fetched: _term?.OnFetched(fetched); break;
-            case Message.FetchMissed missed: _term?.OnFetchMissed(missed); break;
-            case Message.Revoked revoked: _term?.OnRevoked(from, revoked); break;
-            case Message.Leave leave: _term?.OnLeave(from, leave); break;
+            case Message.Acknowledged or Message.HeartbeatAcknowledged or Message.Forward or Message.Diverged or Message.Fetched
+                or Message.FetchMissed or Message.DeclineLease or Message.Revoked or Message.Leave or Message.MemoryMeasured
+                or Message.ReadIndex or Message.RequestCommit:
+                _term?.Step(from, message);
+                break;
             case Message.Promised promised: OnPromised(from, promised); break;
             case Message.Uninitialized uninitialized: OnUninitialized(from, uninitialized); break;
             case Message.Refused refused: OnRefused(refused); break;

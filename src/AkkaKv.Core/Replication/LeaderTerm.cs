@@ -1,56 +1,50 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// One epoch of a leader, from the time it has a majority of promises: adoption (R3), replication (R4), commits (R5), heartbeats (R6) and
-/// seeding (R12). It retains only the newest entries. Its log is that of its own replica, with which it exchanges messages like with any
-/// other.
+/// One epoch of a leader, from the time it has a majority of promises. It adopts the best log (R3), commits entries (R5) and sends
+/// heartbeats (R6), and routes messages to the parts of the term. Its log is that of its own replica, with which it exchanges messages like
+/// with any other.
 /// </summary>
-internal sealed partial class LeaderTerm
+internal sealed class LeaderTerm
 {
-    /// <summary>The most unacknowledged messages with entries per replica.</summary>
-    private const int MessagesInFlightMax = 8;
-
     private readonly ReplicationSettings _settings;
     private readonly ProtocolRules _rules;
     private readonly IClock _clock;
     private readonly ClusterClock _time;
     private readonly Ready _ready;
     private readonly ClusterId _cluster;
-    private readonly Epoch _epoch;
-    private readonly StoreRegistry _stores;
-    private readonly bool[] _knownUninitialized;
-    private readonly ReplicaLog _log;
-    private readonly Progress[] _progress;
-    private readonly RequestQueue _requests;
+    private readonly TermLog _term;
+    private readonly ProgressTracker _replicas;
+    private readonly EntryBatcher _batcher;
+    private readonly LogReplicator _replicator;
+    private readonly LeaseGranter _leases;
+    private readonly ClockVotes _clockVotes;
     private readonly ReadIndexRounds _reads;
     private readonly ChecksumPoll _checksums;
 
-    /// <summary>The uncommitted entries, with the time at which each was appended.</summary>
-    private readonly Queue<(LogIndex Index, Instant At)> _uncommitted = new();
+    /// <summary>The replica whose promise had the best log.</summary>
+    private readonly ReplicaId _best;
 
-    /// <summary>The arrival of the oldest request that is not in an entry yet.</summary>
-    private Instant _queuedAt;
+    /// <summary>The store of each slot according to the best log.</summary>
+    private readonly StoreRegistry _stores;
 
-    private ReplicaId _best;
-    private StoreRegistry _recorded = StoreRegistry.Empty; // As of this term's barrier.
-    private long _timestamp;
-    private long _transfers;
-    private Instant _notBefore;
-    private LogIndex _commit;
-    private LogIndex _barrier = LogIndex.End;
-    private Instant? _agreedAt;
-    private Message.Replicate? _newest;
+    /// <summary>The store of each slot according to this term's barrier.</summary>
+    private StoreRegistry _recorded = StoreRegistry.Empty;
 
-    /// <summary>
-    /// While a replica is far behind: the earliest time for the next entry of short requests, and (below) of a long request.
-    /// </summary>
-    private Instant _sealFrom = LongAgo;
-    private Instant _sealLongFrom = LongAgo;
+    /// <summary>The number of the last heartbeat that was sent.</summary>
+    private ulong _sequence;
 
-    public LeaderTerm(
-        ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, ClusterId cluster, Takeover takeover)
+    /// <summary>The highest heartbeat that a majority has acknowledged.</summary>
+    private ulong _byMajority;
+
+    /// <summary>The time at which the next heartbeat is due.</summary>
+    private Instant _heartbeatAt = LongAgo;
+
+    public LeaderTerm(ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, ClusterId cluster, Takeover takeover)
     {
         _settings = settings;
         _rules = rules;
@@ -59,50 +53,79 @@ internal sealed partial class LeaderTerm
         _time.Set(takeover.Time);
         _ready = ready;
         _cluster = cluster;
-        _epoch = takeover.Epoch;
-        _knownUninitialized = takeover.KnownUninitialized;
         _stores = takeover.Stores;
         _best = takeover.BestReplica;
-        _timestamp = takeover.Best.LastTimestamp;
-        _notBefore = takeover.LeasesEnd;
-        _log = new ReplicaLog(takeover.Best.Last, []);
-        _requests = new RequestQueue(settings.ReplicaCount, settings.Operations) { Level = takeover.Level };
         _reads = new ReadIndexRounds(rules, ready);
         _checksums = new ChecksumPoll(settings, rules);
-        _progress = [.. settings.Replicas.Select(static id => new Progress(id))];
-        foreach (var progress in _progress)
-        {
-            progress.Next = _log.Last.Index.Next;
-            progress.ReadmitAfter = settings.ReadmitAfter;
-            progress.HasPromised = takeover.HasPromised(progress.Id);
-            progress.IsUninitialized = takeover.IsUninitialized(progress.Id);
-            progress.Store = takeover.StoreOf(progress.Id);
-            progress.AckedAt = progress.HasPromised ? clock.Now : LongAgo;
-        }
+        _term = new TermLog(rules, clock, _time, takeover);
+        _replicas = new ProgressTracker(settings, rules, clock, _term, takeover);
+        _batcher = new EntryBatcher(settings, clock, ready, _term, _replicas, takeover.Level);
+        _replicator = new LogReplicator(settings, rules, clock, ready, _term, _replicas, _checksums, _best);
+        _leases = new LeaseGranter(settings, rules, ready, _term, _replicas, takeover.LeasesEnd);
+        _clockVotes = new ClockVotes(_time, _replicas);
     }
 
     /// <summary>A time before any that a clock reports, and far enough from the minimum for arithmetic.</summary>
     public static Instant LongAgo { get; } = new(long.MinValue / 2);
 
-    /// <summary>Whether the own replica has the best log, and the barrier has been appended to it.</summary>
-    public bool IsAdopted => _barrier != LogIndex.End;
+    public bool IsAdopted => _term.IsAdopted;
 
-    public bool IsBarrierCommitted => _barrier <= _commit;
+    public bool IsBarrierCommitted => _term.IsBarrierCommitted;
 
-    public LogIndex CommitIndex => _commit;
+    public LogIndex CommitIndex => _term.Commit;
 
-    public LogPosition Last => _log.Last;
+    public LogPosition Last => _term.Log.Last;
 
-    public long LastTimestamp => _timestamp;
+    public long LastTimestamp => _term.LastTimestamp;
 
-    private Progress Own => _progress[_settings.Self.Slot];
+    public Progress? RejoinCandidate => _replicas.RejoinCandidate;
+
+    public UninitializedStores UninitializedStores => _replicas.UninitializedStores;
+
+    public Instant LastQuorumContact => _replicas.LastQuorumContact;
+
+    /// <summary>
+    /// Whether another server should lead: the others continue without this server's disk (R19), or its replica stays diverged and
+    /// therefore proposes no expiry or eviction (R25).
+    /// </summary>
+    public bool ShouldStepDown =>
+        (HasLasted(_replicas.Own.DiskFullSince) && !_replicas.AreDisksFull(_clock.Now)) || HasLasted(_checksums.OwnDivergedSince);
+
+    /// <summary>Returns the time at which <see cref="Tick"/> is due.</summary>
+    public Instant NextWake(Instant now)
+    {
+        var wake = IsAdopted ? _heartbeatAt : now + _settings.HeartbeatInterval;
+        wake = Instant.Min(wake, Instant.Min(_batcher.NextWake(now), _replicator.NextWake(now)));
+        return Last.Index <= _term.Commit ? wake : Instant.Min(wake, _leases.NextWake(now));
+    }
 
     /// <summary>Copies the best log to the own replica, or appends the barrier at once if the own log is the best.</summary>
     public void Begin()
     {
         var now = _clock.Now;
         if (_best == _settings.Self) BeginWriting(now);
-        else SendEntries(Own, now);
+        else _replicator.SendEntries(_replicas.Own, now);
+    }
+
+    /// <summary>Processes a message for the term.</summary>
+    public void Step(ReplicaId from, Message message)
+    {
+        switch (message)
+        {
+            case Message.Acknowledged acknowledged: OnAcknowledged(from, acknowledged); break;
+            case Message.HeartbeatAcknowledged acknowledged: OnHeartbeatAcknowledged(from, acknowledged); break;
+            case Message.Forward forward: _batcher.OnForward(from, forward); break;
+            case Message.Diverged diverged: _replicator.OnDiverged(from, diverged); break;
+            case Message.Fetched fetched: _replicator.OnFetched(fetched); break;
+            case Message.FetchMissed missed: _replicator.OnFetchMissed(missed); break;
+            case Message.DeclineLease: _leases.OnDeclineLease(from); break;
+            case Message.Revoked revoked: _leases.OnRevoked(from, revoked); break;
+            case Message.Leave leave: _leases.OnLeave(from, leave); break;
+            case Message.MemoryMeasured measured: _replicas[from].Memory = measured.Memory; break;
+            case Message.ReadIndex request: _reads.Add(from, request.Id, _term.Commit, _term.Barrier, _sequence); break;
+            case Message.RequestCommit: _ready.ToReplica(from, new Message.Advance(_term.Epoch, _term.Commit)); break;
+            default: throw new UnreachableException($"{message.GetType().Name} is not for a leader term.");
+        }
     }
 
     /// <summary>
@@ -110,7 +133,7 @@ internal sealed partial class LeaderTerm
     /// </summary>
     public void OnPromised(ReplicaId from, Message.Promised promised)
     {
-        var progress = _progress[from.Slot];
+        var progress = _replicas[from];
         if (progress.HasPromised) return;
         var known = progress.IsUninitialized ? progress.Store : _stores[from];
         if (known != StoreId.None && known != promised.Store)
@@ -123,38 +146,75 @@ internal sealed partial class LeaderTerm
         progress.IsUninitialized = false;
         progress.Store = promised.Store;
         progress.Transfer = 0;
-        progress.Rewind(_log.Last.Index.Next);
+        progress.Rewind(_term.Log.Last.Index.Next);
         progress.AckedAt = _clock.Now;
-        if (_rules.AllPromised(_progress.Count(HasNoOldLease), _settings.ReplicaCount)) _notBefore = Instant.Min(_notBefore, _clock.Now);
+        if (_replicas.HaveAllPromised) _leases.OnAllPromised(_clock.Now);
     }
 
-    public void OnForward(ReplicaId from, Message.Forward forward)
+    /// <summary>Records that a replica's store is uninitialized, and seeds it if this epoch may (R12).</summary>
+    public void OnUninitialized(ReplicaId from, Message.Uninitialized uninitialized)
     {
-        if (_requests.IsEmpty) _queuedAt = _clock.Now;
-        if (!_requests.TryAdd(from, forward)) _ready.Notices.Add(new Notice.BadRequests(from, forward.Requests.Length));
+        var progress = _replicas[from];
+        if (!_replicas.TryMarkUninitialized(progress, uninitialized.Store)) return;
+        if (progress.Mode != ProgressMode.Snapshot && _replicas.MaySeed(progress))
+            _replicator.OrderSnapshot(progress, uninitialized.Store, _clock.Now);
     }
 
-    public void OnReadIndex(ReplicaId from, Message.ReadIndex request) =>
-        _reads.Add(from, request.Id, _commit, _barrier, _sequence);
-
-    public void OnRequestCommit(ReplicaId from) => _ready.ToReplica(from, new Message.Advance(_epoch, _commit));
+    public void Tick(Instant now)
+    {
+        if (IsAdopted && _heartbeatAt <= now) SendHeartbeats(now);
+        _replicator.Retransmit(now);
+    }
 
     /// <summary>Commits, appends and sends whatever is ready.</summary>
     public void Flush(Instant now)
     {
         AdvanceCommit(now);
-        if (IsAdopted) Seal(now);
-        foreach (var progress in _progress) SendEntries(progress, now);
+        if (IsAdopted) _batcher.Seal(now);
+        foreach (var progress in _replicas.All) _replicator.SendEntries(progress, now);
         if (!IsAdopted) return;
-        foreach (var progress in _progress)
-        {
-            if (!progress.HasPromised || progress.SentCommit >= _commit) continue;
-            progress.SentCommit = _commit;
-            _ready.ToReplica(progress.Id, new Message.Advance(_epoch, _commit));
-        }
-
+        _replicator.AnnounceCommit();
         if (_reads.Awaited > _sequence && (_byMajority == _sequence || _heartbeatAt <= now)) SendHeartbeats(now);
-        RevokeSlowHolders(now);
+        _leases.RevokeSlowHolders(now);
+    }
+
+    /// <summary>Notifies all replicas that the leader stops (R16).</summary>
+    public void StandDown()
+    {
+        foreach (var progress in _replicas.All) _ready.ToReplica(progress.Id, new Message.StandDown(_term.Epoch));
+    }
+
+    private void OnAcknowledged(ReplicaId from, Message.Acknowledged acknowledged)
+    {
+        var progress = _replicas[from];
+        if (!progress.HasPromised) return;
+        UpdateProgress(progress, acknowledged.Match, acknowledged.Received, acknowledged.Incarnation);
+        _replicator.OnAcknowledged(progress, acknowledged.Received);
+    }
+
+    private void OnHeartbeatAcknowledged(ReplicaId from, Message.HeartbeatAcknowledged acknowledged)
+    {
+        var progress = _replicas[from];
+        if (!progress.HasPromised || acknowledged.Sequence > _sequence) return;
+        var now = _clock.Now;
+        progress.AckedAt = now;
+        progress.DiskFullSince = acknowledged.DiskFull ? progress.DiskFullSince ?? now : null;
+        _clockVotes.OnVote(from, acknowledged.Clock);
+        progress.Level = acknowledged.Levels.Known;
+        _checksums.OnReport(from, acknowledged.Sequence, acknowledged.Checksum, now);
+        _batcher.OnLevelAgreed(acknowledged.Levels.Agreed);
+        progress.AckSequence = Math.Max(progress.AckSequence, acknowledged.Sequence);
+        UpdateProgress(progress, acknowledged.Match, acknowledged.Received, acknowledged.Incarnation);
+        _leases.OnHeartbeatAcknowledged(from, acknowledged, _sequence, now);
+        _byMajority = _replicas.AcknowledgedByMajority();
+        _reads.OnAcknowledged(_term.Epoch, _byMajority);
+    }
+
+    /// <summary>Records how much of the log a replica has. Adoption is complete once the own replica has the whole best log.</summary>
+    private void UpdateProgress(Progress progress, LogIndex match, LogIndex received, long incarnation)
+    {
+        _replicator.UpdateProgress(progress, match, received, incarnation);
+        if (!IsAdopted && progress == _replicas.Own && _term.Log.Base.Index <= progress.Match) BeginWriting(_clock.Now);
     }
 
     /// <summary>
@@ -164,113 +224,84 @@ internal sealed partial class LeaderTerm
     {
         var recorded = _recorded[replica];
         if (!IsBarrierCommitted || recorded == StoreId.None || recorded == store) return;
-        _ready.ToReplica(replica, new Message.Replaced(_epoch, store, recorded));
+        _ready.ToReplica(replica, new Message.Replaced(_term.Epoch, store, recorded));
     }
 
     private void BeginWriting(Instant now)
     {
-        _best = _settings.Self;
         var stores = _stores;
-        foreach (var progress in _progress)
+        foreach (var progress in _replicas.All)
         {
             if (progress.Store != StoreId.None) stores = stores.With(progress.Id, progress.Store);
         }
 
         _recorded = stores;
-        AppendEntry(EntryKind.Barrier, stores.Encode());
-        _barrier = _log.Last.Index;
+        _term.AppendBarrier(stores);
         _heartbeatAt = now;
-        _ready.Notices.Add(new Notice.Leading(_epoch, _log.Base));
+        _ready.Notices.Add(new Notice.Leading(_term.Epoch, _term.Log.Base));
     }
 
-    /// <summary>Appends an entry. Timestamps never decrease, even across leaders (R14).</summary>
-    private void AppendEntry(EntryKind kind, ReadOnlyMemory<byte> payload)
-    {
-        _timestamp = Math.Max(_timestamp, _rules.TimestampOf(_time.NowMilliseconds, _clock.UnixMilliseconds));
-        _log.Append(new Entry(new LogPosition(_epoch, _log.Last.Index.Next), _timestamp, kind, payload));
-    }
-
-    private void Seal(Instant now)
-    {
-        var committed = LogIndex.Max(_commit, _barrier.Previous);
-        while (!_requests.IsEmpty && _sealFrom <= now)
-        {
-            var inFlight = _log.Last.Index - committed;
-            if (inFlight >= _settings.EntriesInFlightMax || (inFlight > 0 && _requests.Bytes < _settings.OverlapBytes)) return;
-            var mayBeLong = _sealLongFrom <= now && _log.BytesAfter(committed) <= Limits.BytesBeforeLongRequestMax;
-            var payload = _requests.Take(mayBeLong);
-            if (payload.IsEmpty) return;
-            AppendEntry(EntryKind.Requests, payload);
-            _settings.Times.Queue.Add(_queuedAt, now);
-            _uncommitted.Enqueue((_log.Last.Index, now));
-            _queuedAt = now;
-            if (!IsAnyReplicaFarBehind(now)) continue;
-            var next = now + ReplicationSettings.SlowestTransfer(payload.Length);
-            if (payload.Length > Limits.EntryBytesTarget) _sealLongFrom = next;
-            else _sealFrom = next;
-        }
-    }
-
-    /// <summary>
-    /// Returns true if a responding replica lags by more than half of the log tail. It would soon need a snapshot, so new entries are
-    /// limited to the slowest supported transfer rate. Only long requests wait for the transfer time of a long value.
-    /// </summary>
-    private bool IsAnyReplicaFarBehind(Instant now)
-    {
-        foreach (var progress in _progress)
-        {
-            if (!progress.HasPromised || progress.DiskFull || progress.Match == LogIndex.Zero || !IsAlive(progress, now)) continue;
-            if (_log.BytesAfter(progress.Match) > _settings.LogTailBytes / 2) return true;
-        }
-
-        return false;
-    }
-
-    /// <summary>
-    /// Advances the commit index (R5). Starting from the majority's index, it is lowered to what every possible lease holder has.
-    /// </summary>
+    /// <summary>R5: commits the highest entry of this term that a majority and every possible lease holder have.</summary>
     private void AdvanceCommit(Instant now)
     {
         if (!IsAdopted) return;
-        Span<LogIndex> matched = stackalloc LogIndex[_progress.Length];
-        for (var i = 0; i < _progress.Length; i++) matched[i] = _progress[i].Match;
-        var agreed = Quorum.Committed(matched);
-        NoteAgreement(agreed, now);
-        if (now < _notBefore) return;
+        var agreed = _replicas.MatchedByMajority();
+        var commit = _leases.LimitCommit(agreed, now);
+        if (commit <= _term.Commit || !_rules.MayCount(commit, _term.Barrier)) return;
 
-        foreach (var progress in _progress)
+        Invariant.Holds(commit <= Last.Index);
+        var wasBarrierCommitted = IsBarrierCommitted;
+        _term.Commit = commit;
+        _batcher.OnCommitted(now);
+        _leases.OnCommitted(agreed, now);
+        _term.Log.Trim(commit, _settings.LogTailBytes);
+        if (wasBarrierCommitted || !IsBarrierCommitted) return;
+        _reads.OnBarrierCommitted(commit, _term.Barrier, _sequence);
+        _ready.Notices.Add(new Notice.BarrierCommitted(_term.Epoch, _term.Barrier));
+    }
+
+    private void SendHeartbeats(Instant now)
+    {
+        _sequence++;
+        _heartbeatAt = now + _settings.HeartbeatInterval;
+        _clockVotes.Steer(now);
+        _batcher.RaiseLevel(now);
+        var peers = Describe(now);
+        var full = _replicas.AreDisksFull(now);
+        var memory = _replicas.ClusterMemory(now);
+        var checksums = _checksums.NextRound(_term.Commit, now);
+        foreach (var progress in _replicas.All)
         {
-            if (!_rules.HolderAgrees(agreed, Held(progress), now, progress.LeaseUntil)) agreed = LogIndex.Min(agreed, Held(progress));
+            if (!progress.HasPromised)
+            {
+                _ready.ToReplica(progress.Id, new Message.Prepare(_term.Epoch, _cluster, _settings.Configuration));
+                continue;
+            }
+
+            var grant = _leases.GrantFor(progress, _byMajority, now);
+            progress.SentCommit = LogIndex.Max(progress.SentCommit, _term.Commit);
+            _ready.ToReplica(progress.Id, new Message.Heartbeat(
+                _term.Epoch, _sequence, _term.Commit, grant, _cluster, _settings.Configuration, full, _time.Now, peers)
+            {
+                Checksums = checksums,
+            });
+            if (memory.Max > 0) _ready.ToReplica(progress.Id, new Message.LimitMemory(_term.Epoch, memory));
         }
 
-        if (agreed <= _commit || !_rules.MayCount(agreed, _barrier)) return;
-        Invariant.Holds(agreed <= _log.Last.Index);
-        var first = !IsBarrierCommitted;
-        _commit = agreed;
-        _agreedAt = null;
-        while (_uncommitted.TryPeek(out var entry) && entry.Index <= agreed) _settings.Times.Replicate.Add(_uncommitted.Dequeue().At, now);
-        NoteAgreement(Quorum.Committed(matched), now);
-        _log.Trim(_commit, _settings.LogTailBytes);
-        if (!first || !IsBarrierCommitted) return;
-        _reads.OnBarrierCommitted(_commit, _barrier, _sequence);
-        _ready.Notices.Add(new Notice.BarrierCommitted(_epoch, _barrier));
+        _leases.OnHeartbeatsSent();
     }
 
-    /// <summary>Tracks since when a majority has had the next entry to commit.</summary>
-    private void NoteAgreement(LogIndex agreed, Instant now)
+    private ImmutableArray<PeerStatus> Describe(Instant now)
     {
-        if (agreed < NextToCommit) _agreedAt = null;
-        else _agreedAt ??= now;
+        var peers = ImmutableArray.CreateBuilder<PeerStatus>(_replicas.All.Length);
+        foreach (var progress in _replicas.All)
+        {
+            var reachable = progress.HasPromised && now < progress.AckedAt + _settings.Lease;
+            peers.Add(new PeerStatus(progress.Id, progress.Match, _leases.MayHoldLease(progress.Id, now), reachable));
+        }
+
+        return peers.MoveToImmutable();
     }
 
-    private LogIndex NextToCommit => LogIndex.Max(_commit.Next, _barrier);
-
-    /// <summary>Returns the last entry that counts for a lease holder: on its disk or, with option R, in its memory.</summary>
-    private LogIndex Held(Progress progress) =>
-        _settings.CountReceived ? LogIndex.Max(progress.Match, progress.Received) : progress.Match;
-
-    private int PromisedCount() => _progress.Count(static progress => progress.HasPromised);
-
-    private bool HasNoOldLease(Progress progress) =>
-        progress.HasPromised || (progress.IsUninitialized && _knownUninitialized[progress.Id.Slot]);
+    private bool HasLasted(Instant? since) => since is { } start && start + (_settings.TakeoverTimeout * 5) <= _clock.Now;
 }

@@ -38,9 +38,6 @@ internal sealed class Progress(ReplicaId id)
 
     public long Incarnation { get; set; }
 
-    /// <summary>The last incarnation that has left (R16). It gets no further lease.</summary>
-    public long LeftIncarnation { get; set; }
-
     /// <summary>The time since which the replica has been short of disk space (R19); null if it is not.</summary>
     public Instant? DiskFullSince { get; set; }
 
@@ -88,30 +85,12 @@ internal sealed class Progress(ReplicaId id)
     /// <summary>The bytes of the unacknowledged entries.</summary>
     public long BytesInFlight { get; private set; }
 
-    // Heartbeats and leases (R6, R10).
+    // Heartbeats (R6).
 
     /// <summary>The highest heartbeat that the replica has acknowledged.</summary>
     public ulong AckSequence { get; set; }
 
     public Instant AckedAt { get; set; } = LeaderTerm.LongAgo;
-
-    /// <summary>How far the replica's wall clock was last ahead of cluster time, in microseconds (R14).</summary>
-    public long ClockSkew { get; set; }
-
-    public Candidate? Candidate { get; set; }
-
-    /// <summary>The time on the leader's clock until which the replica may hold a lease.</summary>
-    public Instant LeaseUntil { get; set; } = LeaderTerm.LongAgo;
-
-    public bool IsSuspended { get; set; }
-
-    /// <summary>The number of the unacknowledged revocation; 0 for none.</summary>
-    public long Revocation { get; set; }
-
-    public TimeSpan ReadmitAfter { get; set; }
-
-    /// <summary>The time since which a suspended replica has kept up.</summary>
-    public Instant? CaughtUpSince { get; set; }
 
     /// <summary>Records that the entries up to <paramref name="last"/> were sent.</summary>
     public void OnSent(LogIndex last, int bytes)
@@ -139,10 +118,3 @@ internal sealed class Progress(ReplicaId id)
         BytesInFlight = 0;
     }
 }
-
-/// <summary>An acknowledged heartbeat that may become the start of a lease (R6).</summary>
-/// <param name="Sequence">The heartbeat's number.</param>
-/// <param name="Incarnation">The incarnation that saw it.</param>
-/// <param name="SentSequence">The newest heartbeat that had been sent when the acknowledgement arrived.</param>
-/// <param name="Time">The time at which the acknowledgement arrived.</param>
-internal sealed record Candidate(ulong Sequence, long Incarnation, ulong SentSequence, Instant Time);

@@ -1,0 +1,197 @@
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// The leader's side of leases in one term: grants them (R6), holds back commits that a possible holder lacks (R3, R5), and revokes the
+/// leases of slow holders (R10).
+/// </summary>
+internal sealed class LeaseGranter(
+    ReplicationSettings settings, ProtocolRules rules, Ready ready, TermLog term, ProgressTracker replicas, Instant oldLeasesEnd)
+{
+    private readonly Holder[] _holders = [.. settings.Replicas.Select(_ => new Holder { ReadmitAfter = settings.ReadmitAfter })];
+
+    /// <summary>The time by which the leases of older epochs have expired. Nothing commits before it (R3).</summary>
+    private Instant _notBefore = oldLeasesEnd;
+
+    /// <summary>The time since which a majority has had the next entry to commit; null if it does not have it.</summary>
+    private Instant? _agreedAt;
+
+    /// <summary>The commit index at the previous heartbeat. A replica that has this entry is keeping up.</summary>
+    private LogIndex _commitAtHeartbeat;
+
+    private long _revocations;
+
+    public bool MayHoldLease(ReplicaId replica, Instant now) => now < _holders[replica.Slot].LeaseUntil;
+
+    /// <summary>Returns the next time at which a lease expires or a slow holder is due to be revoked.</summary>
+    public Instant NextWake(Instant now)
+    {
+        var wake = Instant.Never;
+        if (_agreedAt is { } agreed && now < agreed + settings.SlowHolder) wake = agreed + settings.SlowHolder;
+        if (now < _notBefore) wake = Instant.Min(wake, _notBefore);
+        foreach (var holder in _holders)
+        {
+            if (now < holder.LeaseUntil) wake = Instant.Min(wake, holder.LeaseUntil);
+        }
+
+        return wake;
+    }
+
+    /// <summary>Ends the wait for older leases, because every replica has given up its lease with its promise (R3).</summary>
+    public void OnAllPromised(Instant now) => _notBefore = Instant.Min(_notBefore, now);
+
+    /// <summary>
+    /// R5: lowers the majority's index to what every possible lease holder has. Returns zero while older leases may be valid.
+    /// </summary>
+    public LogIndex LimitCommit(LogIndex agreed, Instant now)
+    {
+        TrackAgreement(agreed, now);
+        if (now < _notBefore) return LogIndex.Zero;
+        foreach (var progress in replicas.All)
+        {
+            var held = replicas.Held(progress);
+            if (!rules.HolderAgrees(agreed, held, now, _holders[progress.Id.Slot].LeaseUntil)) agreed = LogIndex.Min(agreed, held);
+        }
+
+        return agreed;
+    }
+
+    /// <summary>Restarts the slow-holder timer for the entry after the new commit index.</summary>
+    public void OnCommitted(LogIndex agreed, Instant now)
+    {
+        _agreedAt = null;
+        TrackAgreement(agreed, now);
+    }
+
+    /// <summary>Makes an acknowledged heartbeat the candidate for the replica's next lease, unless it already has a candidate.</summary>
+    public void OnHeartbeatAcknowledged(ReplicaId from, Message.HeartbeatAcknowledged acknowledged, ulong lastSent, Instant now)
+    {
+        var holder = _holders[from.Slot];
+        if (holder.Candidate is null && !holder.IsSuspended && acknowledged.Incarnation > holder.LeftIncarnation)
+            holder.Candidate = new Candidate(acknowledged.Sequence, acknowledged.Incarnation, lastSent, now);
+    }
+
+    /// <summary>Records that a round of heartbeats, with its grants, has been sent.</summary>
+    public void OnHeartbeatsSent() => _commitAtHeartbeat = term.Commit;
+
+    /// <summary>Cancels the next grant. An earlier grant may still be in flight, so the assumed end of the lease does not change.</summary>
+    public void OnDeclineLease(ReplicaId from) => _holders[from.Slot].Candidate = null;
+
+    public void OnRevoked(ReplicaId from, Message.Revoked revoked)
+    {
+        var holder = _holders[from.Slot];
+
+        // A reply to an earlier revocation proves nothing about leases granted since.
+        if (!holder.IsSuspended || holder.Revocation == 0 || revoked.Revocation != holder.Revocation) return;
+        holder.Revocation = 0;
+        holder.LeaseUntil = LeaderTerm.LongAgo;
+        holder.Candidate = null;
+    }
+
+    public void OnLeave(ReplicaId from, Message.Leave leave)
+    {
+        var holder = _holders[from.Slot];
+        if (leave.Incarnation < replicas[from].Incarnation) return; // The replica has already restarted.
+        holder.LeftIncarnation = leave.Incarnation;
+        holder.LeaseUntil = LeaderTerm.LongAgo;
+        holder.Candidate = null;
+    }
+
+    /// <summary>R6: returns the grant for the heartbeat that is about to be sent. A suspended replica may be readmitted first.</summary>
+    public LeaseGrant GrantFor(Progress progress, ulong acknowledgedByMajority, Instant now)
+    {
+        var holder = _holders[progress.Id.Slot];
+        if (holder.IsSuspended) ConsiderReadmission(progress, holder, now);
+        if (holder.Candidate is not { } candidate || settings.Reads != ReadMode.Lease) return default;
+        if (candidate.Time + settings.Lease <= now)
+        {
+            holder.Candidate = null;
+            return default;
+        }
+
+        if (holder.IsSuspended || !rules.HasEvidence(acknowledgedByMajority, candidate.SentSequence)) return default;
+        var until = Instant.Max(holder.LeaseUntil, rules.AssumeLeaseUntil(candidate.Time, settings.LeaseWait));
+        if (rules.IsCaughtUp(replicas.Held(progress), term.Commit, term.Barrier))
+        {
+            holder.LeaseUntil = until;
+            holder.Candidate = null;
+            return new LeaseGrant(candidate.Sequence, candidate.Incarnation);
+        }
+
+        // Under load a replica may always be slightly behind a majority that does not wait for it. Waiting for it as if it held a lease
+        // lets it catch up, and the next heartbeat grants the lease.
+        if (term.IsBarrierCommitted && _commitAtHeartbeat <= replicas.Held(progress)) holder.LeaseUntil = until;
+        return default;
+    }
+
+    /// <summary>R10: revokes the lease of each possible holder that lacks an entry which a majority has had for too long.</summary>
+    public void RevokeSlowHolders(Instant now)
+    {
+        if (_agreedAt is not { } agreed || now < agreed + settings.SlowHolder || now < _notBefore) return;
+        foreach (var progress in replicas.All)
+        {
+            var holder = _holders[progress.Id.Slot];
+            if (holder.IsSuspended || holder.LeaseUntil <= now || term.NextToCommit <= replicas.Held(progress)) continue;
+            var missingBytes = Math.Min(term.Log.BytesAfter(replicas.Held(progress)), Limits.EntryBytesInFlightMax);
+            if (now < agreed + settings.SlowHolder + ReplicationSettings.SlowestTransfer(missingBytes)) continue;
+            holder.IsSuspended = true;
+            holder.Revocation = ++_revocations;
+            holder.CaughtUpSince = null;
+            holder.Candidate = null;
+            ready.ToReplica(progress.Id, new Message.Revoke(term.Epoch, holder.Revocation));
+            ready.Notices.Add(new Notice.HolderSuspended(progress.Id, holder.ReadmitAfter));
+        }
+    }
+
+    private void ConsiderReadmission(Progress progress, Holder holder, Instant now)
+    {
+        if (holder.Revocation != 0 && now < holder.LeaseUntil)
+            ready.ToReplica(progress.Id, new Message.Revoke(term.Epoch, holder.Revocation));
+
+        if (replicas.Held(progress) < _commitAtHeartbeat || !replicas.IsAlive(progress, now))
+        {
+            holder.CaughtUpSince = null;
+            return;
+        }
+
+        holder.CaughtUpSince ??= now;
+        if (now < holder.CaughtUpSince.Value + holder.ReadmitAfter) return;
+        holder.IsSuspended = false;
+        holder.Revocation = 0;
+        var doubled = holder.ReadmitAfter * 2;
+        holder.ReadmitAfter = doubled < settings.ReadmitAfterMax ? doubled : settings.ReadmitAfterMax;
+        ready.Notices.Add(new Notice.HolderReadmitted(progress.Id));
+    }
+
+    private void TrackAgreement(LogIndex agreed, Instant now) => _agreedAt = agreed < term.NextToCommit ? null : _agreedAt ?? now;
+
+    /// <summary>An acknowledged heartbeat that may become the start of a lease (R6).</summary>
+    /// <param name="Sequence">The heartbeat's number.</param>
+    /// <param name="Incarnation">The incarnation that saw it.</param>
+    /// <param name="SentSequence">The newest heartbeat that had been sent when the acknowledgement arrived.</param>
+    /// <param name="Time">The time at which the acknowledgement arrived.</param>
+    private sealed record Candidate(ulong Sequence, long Incarnation, ulong SentSequence, Instant Time);
+
+    /// <summary>The leader's view of one replica's lease.</summary>
+    private sealed class Holder
+    {
+        public Candidate? Candidate { get; set; }
+
+        /// <summary>The time on the leader's clock until which the replica may hold a lease.</summary>
+        public Instant LeaseUntil { get; set; } = LeaderTerm.LongAgo;
+
+        /// <summary>The last incarnation that has left (R16). It gets no further lease.</summary>
+        public long LeftIncarnation { get; set; }
+
+        /// <summary>Whether the lease was revoked for slowness, and the replica has not been readmitted (R10).</summary>
+        public bool IsSuspended { get; set; }
+
+        /// <summary>The number of the unacknowledged revocation; 0 for none.</summary>
+        public long Revocation { get; set; }
+
+        /// <summary>How long the replica must keep up before it is readmitted.</summary>
+        public TimeSpan ReadmitAfter { get; set; }
+
+        /// <summary>The time since which a suspended replica has kept up.</summary>
+        public Instant? CaughtUpSince { get; set; }
+    }
+}
