@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
@@ -15,36 +14,38 @@ namespace AkkaKv.Core.Replication;
 /// are invoked inside these calls and must not call back. An <see cref="InvariantException"/> ends the process (rule R13).
 /// </para>
 /// </summary>
-public sealed partial class Replica : IReplicaView
+public sealed class Replica : IReplicaView
 {
     private readonly ReplicationSettings _settings;
     private readonly ProtocolRules _rules;
     private readonly IClock _clock;
     private readonly ClusterClock _time;
     private readonly long _incarnation;
-    private readonly StoreId _store;
     private readonly ReplicaLog _log;
     private readonly LeaseHolder _leases;
     private readonly LocalReads _localReads;
     private readonly ReadQueue _reads;
     private readonly EntryTracer _tracer;
     private readonly RequestForwarder _forwarder;
-    private readonly SnapshotSender _sender;
-    private readonly SnapshotReceiver _receiver;
     private readonly MemoryGuard _memory;
     private readonly DivergenceMonitor _divergence;
-    private readonly List<Item> _expired = [];
-    private readonly List<Item> _evicted = [];
+    private readonly PersistQueue _disk;
+    private readonly Acceptor _acceptor;
+    private readonly LeaderView _leader;
+    private readonly LogApplier _applier;
+    private readonly FollowerLog _follower;
+    private readonly FetchResponder _fetches;
+    private readonly SnapshotExchange _snapshots;
+    private readonly RemovalProposer _removals;
+    private readonly ClockSkewMonitor _clockSkew = new();
     private readonly OperationReader _commands = new();
 
-    private KeyValueState _state;
-    private StoreMode _mode;
-    private ClusterId _cluster;
-    private Epoch _promised;
-    private LogIndex _snapshot;
+    /// <summary>The delegate for <see cref="OnEntryApplied"/>, cached so that applying does not allocate.</summary>
+    private readonly Action _onEntryApplied;
 
-    private long _ticket;
-    private long _persisted;
+    /// <summary>Whether any leader has announced a commit index since this replica started.</summary>
+    private bool _hasLearnedCommit;
+
     private int _reachable;
     private Instant? _leavesBy;
     private bool _stopped;
@@ -73,32 +74,32 @@ public sealed partial class Replica : IReplicaView
         _clock = clock;
         _time = new ClusterClock(clock);
         _incarnation = recovered.Incarnation;
-        _store = recovered.StoreId;
-        _mode = recovered.Mode;
-        _cluster = recovered.ClusterId;
-        _promised = recovered.Promised;
-        _snapshot = recovered.Snapshot.Index;
-        _state = recovered.State;
-        _state.Budget = settings.Budget;
-        _state.Operations = settings.Operations;
         _log = new ReplicaLog(recovered.Snapshot, recovered.Entries);
-        foreach (var entry in recovered.Entries) _state.MarkPending(entry);
+        foreach (var entry in recovered.Entries) recovered.State.MarkPending(entry);
 
-        _state.ReplayedUpTo = _log.Last.Index;
-        _verified = _received = _state.AppliedIndex;
-        _lastAck = clock.Now;
+        recovered.State.ReplayedUpTo = _log.Last.Index;
         _leases = new LeaseHolder(rules, settings.Lease, _incarnation);
-        _localReads = new LocalReads(_leases, clock, _state);
+        _localReads = new LocalReads(_leases, clock, recovered.State);
         _reads = new ReadQueue(settings, rules, nonce);
         _tracer = new EntryTracer(settings.Times, clock);
         _forwarder = new RequestForwarder(settings, nonce, _tracer);
         _memory = new MemoryGuard(settings, nonce);
-        _sender = new SnapshotSender(settings, Ready);
-        _receiver = new SnapshotReceiver(settings, Ready);
         _divergence = new DivergenceMonitor(settings, Ready);
-        _divergence.OnState(_state);
+        _disk = new PersistQueue(rules, Ready);
+        _acceptor = new Acceptor(settings, rules, clock, Ready, _disk);
+        _leader = new LeaderView(settings, clock, _acceptor);
+        _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, recovered.State);
+        _follower = new FollowerLog(_log, _applier, _disk, _tracer, Ready);
+        _fetches = new FetchResponder(settings, Ready, _acceptor, _log);
+        _snapshots = new SnapshotExchange(settings, clock, Ready, _acceptor, _follower, _applier, _divergence.Repair);
+        _removals = new RemovalProposer(_time, _memory, _forwarder, Ready);
+        _onEntryApplied = OnEntryApplied;
+
+        _acceptor.Recover(recovered);
+        _snapshots.OnTaken(recovered.Snapshot);
+        _divergence.OnState(State);
         _reachable = settings.ReplicaCount;
-        _status = Describe(_lastAck);
+        _status = Describe(_leader.LastAck);
     }
 
     /// <summary>The work for the host, which clears it afterwards.</summary>
@@ -134,7 +135,7 @@ public sealed partial class Replica : IReplicaView
     public ChangeFeed Changes
     {
         get;
-        init => _state.Feed = field = value;
+        init => State.Feed = field = value;
     } = new();
 
     /// <summary>The time at which <see cref="Tick"/> is due.</summary>
@@ -146,7 +147,7 @@ public sealed partial class Replica : IReplicaView
     /// <summary>
     /// Whether committed entries remain to be applied. The host calls <see cref="Flush"/> again after the input that is queued by then.
     /// </summary>
-    public bool MustFlushAgain => !_stopped && Applied < Committed && !IsApplyPaused;
+    public bool MustFlushAgain => !_stopped && Applied < Committed && !_applier.IsPaused;
 
     /// <summary>
     /// Whether <see cref="Stop"/> has completed. The host processes <see cref="Ready"/> once more and makes no further call.
@@ -157,25 +158,29 @@ public sealed partial class Replica : IReplicaView
     internal bool HoldsLease => _leases.IsValid(_clock.Now);
 
     /// <summary>The last applied entry.</summary>
-    private LogIndex Applied => _state.AppliedIndex;
+    private LogIndex Applied => State.AppliedIndex;
+
+    /// <summary>The last entry that is known to match the log of the leader: on disk or, with option R, in memory.</summary>
+    private LogIndex Matched => _settings.CountReceived ? _follower.Received : _follower.Verified;
 
     /// <summary>The last entry that may be applied now.</summary>
-    private LogIndex Committed => _state.IsMetadataOnly || _divergence.Repair.IsFetching ? Applied
-        : LogIndex.Min(_rules.CommitUpTo(_announced, _settings.CountReceived ? _received : _verified), _log.Last.Index);
+    private LogIndex Committed => State.IsMetadataOnly || _divergence.Repair.IsFetching ? Applied
+        : LogIndex.Min(_rules.CommitUpTo(_leader.Commit, Matched), _log.Last.Index);
 
     /// <summary>R25: whether the state is diverged. Nothing is then served from it or derived from it for other servers.</summary>
     private bool IsDiverged => _divergence.Repair.IsDiverged;
 
-    /// <summary>Whether the catch-up throttle delays applying. A lease holder never pauses, because its clients may be waiting.</summary>
-    private bool IsApplyPaused => _throttle.PausedUntil is not null && _throttle.IsPaused(_clock.Now) && !_leases.IsValid(_clock.Now);
-
-    private bool LeaderHeard => _heardEpoch == _promised && _promised != Epoch.None && _clock.Now < _heardAt + _settings.Lease;
-
     /// <summary>
-    /// Whether the replica hears from a leader that has a quorum. A replica always hears a leader on its own server, even an isolated one.
-    /// Requests are not sent to such a leader, so they are known not to have been executed.
+    /// R19: while a majority continues without this disk, its remaining space is reserved for when it is needed for a quorum.
     /// </summary>
-    private bool HasServingLeader => LeaderHeard && _leaderHasQuorum;
+    private bool AcceptsEntries => DiskSpace >= DiskSpace.Low || (DiskSpace == DiskSpace.Short && _leader.AreDisksFull != false);
+
+    private bool RefusesGrowth => _leader.AreDisksFull == true && _leader.IsHeard;
+
+    private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
+
+    /// <summary>Whether this replica proposes expiry and eviction: it is on the leader's server, and its state can be trusted.</summary>
+    private bool ProposesRemovals => _acceptor.Promised.Leader == _settings.Self && !IsDiverged;
 
     /// <summary>Processes a message. Messages from unknown slots are ignored.</summary>
     public void Step(ReplicaId from, Message message)
@@ -187,16 +192,16 @@ public sealed partial class Replica : IReplicaView
             case Message.Advance advance: OnAdvance(advance); break;
             case Message.Heartbeat heartbeat: OnHeartbeat(heartbeat); break;
             case Message.Prepare prepare: OnPrepare(prepare); break;
-            case Message.Replaced replaced: OnReplaced(replaced); break;
+            case Message.Replaced replaced: _acceptor.OnReplaced(replaced); break;
             case Message.LimitMemory limit: OnLimitMemory(limit); break;
             case Message.Revoke revoke: OnRevoke(revoke); break;
             case Message.StandDown standDown: OnStandDown(standDown); break;
-            case Message.Fetch fetch: OnFetch(fetch); break;
+            case Message.Fetch fetch: _fetches.OnFetch(fetch); break;
             case Message.ReadIndexed indexed: OnReadIndexed(indexed); break;
-            case Message.SendSnapshot send: OnSendSnapshot(send); break;
-            case Message.RequestSnapshot request: OnRequestSnapshot(from, request); break;
+            case Message.SendSnapshot send: _snapshots.OnSendSnapshot(send); break;
+            case Message.RequestSnapshot request: _snapshots.OnRequestSnapshot(from, request); break;
             case Message.SnapshotChunk chunk: OnSnapshotChunk(from, chunk); break;
-            case Message.SnapshotAcknowledged acknowledged: _sender.OnAcknowledged(from, acknowledged, _clock.Now); break;
+            case Message.SnapshotAcknowledged acknowledged: _snapshots.Sender.OnAcknowledged(from, acknowledged, _clock.Now); break;
             case Message.Inspect inspect: OnInspect(inspect); break;
             case Message.Nominate nominate: OnNominate(nominate); break;
             case Message.Promote promote: OnPromote(promote); break;
@@ -227,7 +232,7 @@ public sealed partial class Replica : IReplicaView
     {
         var now = _clock.Now;
         if (CurrentRefusal() is { } refusal) read.Sink.OnRefused(refusal);
-        else _reads.Add(read, _state, _leases.IsValid(now), now);
+        else _reads.Add(read, State, _leases.IsValid(now), now);
     }
 
     /// <summary>Applies entries and sends the accumulated work. The host calls it when no more input is queued.</summary>
@@ -235,14 +240,14 @@ public sealed partial class Replica : IReplicaView
     {
         if (_stopped) return;
         var now = _clock.Now;
-        _state.SetTime(now);
+        State.SetTime(now);
         AdvanceCommit();
-        if (_leases.IsValid(now)) _reads.OnLease(_state, now);
-        if (LeaderHeard)
+        if (_leases.IsValid(now)) _reads.OnLease(State, now);
+        if (_leader.IsHeard)
         {
-            ProposeRemovals(now);
-            if (_leaderHasQuorum) _forwarder.Send(_promised, Ready, now);
-            _reads.SendRequests(_promised, Ready, now);
+            if (ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log.BytesAfter(Applied), now);
+            if (_leader.HasQuorum) _forwarder.Send(_acceptor.Promised, Ready, now);
+            _reads.SendRequests(_acceptor.Promised, Ready, now);
         }
 
         var reachable = _reachable >= _settings.Majority;
@@ -256,18 +261,9 @@ public sealed partial class Replica : IReplicaView
     /// <summary>Processes timeouts, then calls <see cref="Flush"/>.</summary>
     public void Tick()
     {
-        _sender.Tick(_clock.Now);
+        _snapshots.Sender.Tick(_clock.Now);
         Flush();
     }
-
-    /// <summary>Sets the number of reachable servers, including this one. It only selects the error of a request that times out.</summary>
-    public void OnReachable(int servers) => _reachable = servers;
-
-    /// <summary>Records a change in free disk space (rule R19).</summary>
-    public void OnDiskSpace(DiskSpace space) => DiskSpace = space;
-
-    /// <summary>Records that a snapshot of this replica's own state is durable, so the log on disk may now begin after it.</summary>
-    public void OnSnapshotTaken(LogPosition position) => _snapshot = LogIndex.Max(_snapshot, position.Index);
 
     /// <summary>
     /// Begins a clean shutdown (rule R16): the lease ends for good, waiting clients get a reply, and the leader is notified. If the leader
@@ -279,8 +275,8 @@ public sealed partial class Replica : IReplicaView
     {
         if (_leavesBy is not null) return;
         var now = _clock.Now;
-        var isPromiseNeeded = _rules.MayVote(_mode) && _settings.ReplicaCount > 1;
-        _leavesBy = isPromiseNeeded ? _lastAck + _settings.LeaseWait : now;
+        var isPromiseNeeded = _acceptor.MayVote && _settings.ReplicaCount > 1;
+        _leavesBy = isPromiseNeeded ? _leader.LastAck + _settings.LeaseWait : now;
         _leases.Close();
         _forwarder.FailAll(_reachable >= _settings.Majority);
         _reads.RefuseAll(ReplyStatus.TryAgain);
@@ -288,14 +284,341 @@ public sealed partial class Replica : IReplicaView
         TryLeave(now);
     }
 
-    private void TryLeave(Instant now)
+    // Results and reports from the host.
+
+    /// <summary>Records that all records up to <paramref name="ticket"/> are durable, and sends the replies that waited for them.</summary>
+    public void OnPersisted(long ticket)
     {
-        if (_leavesBy is not { } by) return;
-        var hearsAnother = LeaderHeard && _promised.Leader != _settings.Self && _rules.MayVote(_mode);
-        if (!hearsAnother && now < by) return;
-        if (hearsAnother) Ready.ToLeader(_promised.Leader, new Message.Leave(_promised, _incarnation));
-        NextWake = Instant.Never;
-        _stopped = true;
+        if (!_stopped && _disk.TryAdvance(ticket)) Release();
+    }
+
+    /// <summary>Sets the number of reachable servers, including this one. It only selects the error of a request that times out.</summary>
+    public void OnReachable(int servers) => _reachable = servers;
+
+    /// <summary>Records a change in free disk space (rule R19).</summary>
+    public void OnDiskSpace(DiskSpace space) => DiskSpace = space;
+
+    /// <summary>Receives the result of <see cref="Effect.ReadLog"/>.</summary>
+    /// <param name="ticket">The effect's ticket.</param>
+    /// <param name="previous">The position before the first entry; unspecified if there is none.</param>
+    /// <param name="entries">Consecutive entries; empty if the log no longer has them.</param>
+    public void OnLogRead(long ticket, LogPosition previous, ImmutableArray<Entry> entries) =>
+        _fetches.OnLogRead(ticket, previous, entries);
+
+    /// <summary>Records that a snapshot of this replica's own state is durable, so the log on disk may now begin after it.</summary>
+    public void OnSnapshotTaken(LogPosition position) => _snapshots.OnTaken(position);
+
+    /// <summary>Receives the result of <see cref="Effect.OpenSnapshot"/>.</summary>
+    /// <param name="transfer">The effect's transfer.</param>
+    /// <param name="position">The last position that the snapshot covers.</param>
+    /// <param name="length">The size in bytes, at least 1.</param>
+    public void OnSnapshotOpened(SnapshotTransfer transfer, LogPosition position, long length) =>
+        _snapshots.Sender.OnOpened(transfer, position, length, _clock.Now);
+
+    /// <summary>Receives the result of <see cref="Effect.ReadSnapshot"/>. The host must not modify the bytes afterwards.</summary>
+    public void OnSnapshotRead(SnapshotTransfer transfer, long offset, ReadOnlyMemory<byte> bytes) =>
+        _snapshots.Sender.OnRead(transfer, offset, bytes);
+
+    /// <summary>Receives the result of <see cref="Effect.WriteSnapshot"/>.</summary>
+    /// <param name="transfer">The effect's transfer.</param>
+    /// <param name="written">The number of bytes now in the file.</param>
+    public void OnSnapshotWritten(SnapshotTransfer transfer, long written) => _snapshots.Receiver.OnWritten(transfer, written);
+
+    /// <summary>
+    /// Receives the result of <see cref="Effect.InstallSnapshot"/>. A snapshot is a committed prefix of the log, so it may replace the
+    /// state in any epoch. The old state is released before the new one is loaded, because memory may not hold both. Until then entries are
+    /// stored and acknowledged, but nothing is applied or read.
+    /// </summary>
+    /// <param name="transfer">The effect's transfer.</param>
+    /// <param name="position">The effect's position.</param>
+    /// <param name="state">The snapshot's metadata, without its items.</param>
+    public void OnSnapshotInstalled(SnapshotTransfer transfer, LogPosition position, KeyValueState state)
+    {
+        Invariant.Holds(state.Applied == position && state.IsMetadataOnly);
+        if (_stopped || !_snapshots.TryInstall(transfer, position, out var seeded)) return;
+        ReplaceState(state);
+        _divergence.OnSnapshotInstalled(position.Index, _disk.LastTicket);
+        _reads.RefuseAll(ReplyStatus.Loading);
+        Ready.Effects.Add(new Effect.LoadSnapshot(position));
+        if (seeded is { } cluster)
+        {
+            EnterEpoch(transfer.Epoch);
+            _acceptor.BecomeVoter(cluster);
+        }
+
+        _forwarder.OnOutcomesMissed();
+        Verify(position.Index);
+        Ready.Notices.Add(seeded is not null ? new Notice.StoreSeeded(position) : new Notice.SnapshotInstalled(position));
+    }
+
+    /// <summary>Receives the result of <see cref="Effect.LoadSnapshot"/>.</summary>
+    public void OnSnapshotLoaded(KeyValueState state)
+    {
+        if (_stopped || state.Applied != State.Applied) return; // Another snapshot was installed since.
+        for (var index = Applied.Next; index <= _log.Last.Index; index = index.Next) state.MarkPending(_log[index]);
+        ReplaceState(state);
+        StopServingIfDiverged();
+        AdvanceCommit();
+    }
+
+    /// <summary>Records that an incoming snapshot is damaged or does not fit on the disk. The leader will order another.</summary>
+    public void OnSnapshotFailed(SnapshotTransfer transfer) => _snapshots.Receiver.Finish(transfer, done: false);
+
+    // Starting an epoch (R1, R15).
+
+    private void OnPrepare(Message.Prepare prepare)
+    {
+        if (_acceptor.RefuseIdentity(prepare.Epoch, prepare.Cluster, prepare.Configuration)) return;
+        if (_acceptor.RejectIfUninitialized(prepare.Epoch)) return;
+        if (prepare.Epoch < _acceptor.Promised)
+        {
+            ToLeader(new Message.Refused(prepare.Epoch, _acceptor.Promised));
+            return;
+        }
+
+        if (prepare.Epoch == _acceptor.Promised)
+        {
+            if (_acceptor.IsSettled) SendPromised();
+            return;
+        }
+
+        EnterEpoch(prepare.Epoch);
+        Hold(HeldKind.Promised, prepare.Epoch, default);
+        Ready.Notices.Add(new Notice.EpochPromised(prepare.Epoch));
+    }
+
+    /// <summary>Promises an epoch, and discards all volatile state of the previous one (R1).</summary>
+    private void EnterEpoch(Epoch epoch)
+    {
+        _acceptor.Promise(epoch);
+        _leases.Reset();
+        _follower.OnEpoch();
+        _leader.OnEpoch(Applied);
+        _reads.OnEpoch();
+        _snapshots.Sender.CloseAll();
+    }
+
+    private void SendPromised()
+    {
+        var sinceAck = _rules.SinceAck(_clock.Now, _leader.LastAck);
+        var timestamp = Math.Max(_log.LastTimestamp, State.Timestamp);
+        var (epoch, stores) = (_acceptor.Promised, _follower.NewestStores());
+        ToLeader(new Message.Promised(epoch, _acceptor.Store, _log.Last, timestamp, sinceAck, stores, _time.Reading, Levels));
+    }
+
+    private void OnInspect(Message.Inspect inspect)
+    {
+        if (_acceptor.RefuseIdentity(inspect.Epoch, ClusterId.None, inspect.Configuration)) return;
+        if (!_acceptor.IsSettled) return;
+        var hearsLeader = _leader.IsHeard && _acceptor.Promised.Nonce != inspect.Epoch.Nonce;
+        ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, hearsLeader));
+    }
+
+    private void OnNominate(Message.Nominate nominate)
+    {
+        if (_acceptor.TryNominate(nominate)) Hold(HeldKind.Nominated, nominate.Epoch, default);
+    }
+
+    private void OnPromote(Message.Promote promote)
+    {
+        if (promote.Store != _acceptor.Store || _acceptor.Cluster == ClusterId.None) return;
+        if (_acceptor.Mode == StoreMode.Blank && (promote.Proven || promote.Cluster == _acceptor.Cluster))
+        {
+            _acceptor.BecomeVoter(promote.Cluster);
+            ReplaceState(new KeyValueState(_acceptor.Cluster));
+            Ready.Notices.Add(new Notice.ClusterBootstrapped(_acceptor.Cluster));
+        }
+
+        if (_acceptor.Mode == StoreMode.Voter) Hold(HeldKind.Promoted, promote.Epoch, default);
+    }
+
+    // Following the leader (R4, R6, R10, R16).
+
+    private void OnReplicate(Message.Replicate replicate)
+    {
+        if (!_acceptor.Accepts(replicate) || !FollowerLog.IsWellFormed(replicate)) return;
+        _leader.OnContact();
+        var last = replicate.Previous.Index + replicate.Entries.Length;
+        if (_log.Last.Index < last && !AcceptsEntries) return;
+        if (!_follower.Matches(replicate.Previous))
+        {
+            var hint = _follower.HintFor(replicate.Previous);
+            ToLeader(new Message.Diverged(replicate.Epoch, replicate.Previous.Index, hint));
+            return;
+        }
+
+        foreach (var entry in replicate.Entries) _follower.Append(entry);
+        Verify(LogIndex.Max(last, Applied));
+        LearnCommit(replicate.Commit);
+        AdvanceCommit();
+    }
+
+    private void OnAdvance(Message.Advance advance)
+    {
+        if (!_acceptor.Accepts(advance)) return;
+        LearnCommit(advance.Commit);
+        AdvanceCommit();
+    }
+
+    private void OnHeartbeat(Message.Heartbeat heartbeat)
+    {
+        if (_acceptor.RefuseIdentity(heartbeat.Epoch, heartbeat.Cluster, heartbeat.Configuration)) return;
+        _acceptor.ThrowIfStoreRolledBack(heartbeat, _log.Last);
+        if (!_acceptor.Accepts(heartbeat)) return;
+        var now = _clock.Now;
+        LearnCommit(heartbeat.Commit);
+        if (!_leases.Observe(heartbeat.Sequence, now))
+        {
+            AdvanceCommit();
+            return;
+        }
+
+        _time.Follow(heartbeat.Time);
+        _clockSkew.Check(_time, now, Ready.Notices);
+        if (heartbeat.DiskFull && _leader.AreDisksFull != true) _forwarder.RefuseUnsent(CommandFlags.DenyOutOfMemory, ReplyStatus.DiskFull);
+        _leader.OnHeartbeat(heartbeat, now);
+        if (heartbeat.Checksums is { } round) CompareChecksums(round, now);
+        AdvanceCommit();
+        if (_settings.Reads == ReadMode.Lease && !State.IsMetadataOnly && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
+        var isDiskFull = DiskSpace <= DiskSpace.Short;
+        ToLeader(new Message.HeartbeatAcknowledged(
+            heartbeat.Epoch, heartbeat.Sequence, _follower.Verified, _follower.Received, _incarnation, isDiskFull, _time.Wall, Levels)
+        {
+            Checksum = _divergence.Report(heartbeat.Checksums),
+        });
+        if ((_applier.IsFarBehind || IsDiverged) && !_leases.IsValid(now)) ToLeader(new Message.DeclineLease(_acceptor.Promised));
+        if (_memory.MaxAt(now) > 0) ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State)));
+        if (_statusDue <= now) Publish(now);
+    }
+
+    /// <summary>R25: compares the state with the majority's, and drives its repair if it differs.</summary>
+    private void CompareChecksums(ChecksumRound round, Instant now)
+    {
+        _divergence.OnRound(round);
+        StopServingIfDiverged();
+        if (!IsDiverged) return;
+        if (_divergence.TryClearAlarm(_snapshots.Latest, _disk.Persisted)) Publish(now);
+        if (_divergence.Repair.Advance(round, _leader.Peers, _log.BytesAfter(Applied), now) is not { } source) return;
+        Ready.ToReplica(source, new Message.RequestSnapshot(_acceptor.Promised, Applied.Next));
+        if (_log.Last.Index == Applied) _forwarder.ProposeNoOp(_acceptor.Promised, Ready, now);
+    }
+
+    private void OnLimitMemory(Message.LimitMemory limit)
+    {
+        if (_acceptor.Accepts(limit)) _memory.OnLimit(limit.Memory, _clock.Now);
+    }
+
+    private void OnRevoke(Message.Revoke revoke)
+    {
+        if (!_acceptor.Accepts(revoke)) return;
+        _leases.Revoke();
+        ToLeader(new Message.Revoked(_acceptor.Promised, revoke.Revocation));
+    }
+
+    private void OnStandDown(Message.StandDown standDown)
+    {
+        if (!_acceptor.Accepts(standDown)) return;
+        _leases.RevokeForEpoch();
+        _leader.OnStandDown();
+    }
+
+    private void OnReadIndexed(Message.ReadIndexed indexed)
+    {
+        if (_acceptor.Accepts(indexed)) _reads.OnReadIndexed(indexed.Id, indexed.Index, State, _clock.Now);
+    }
+
+    private void OnSnapshotChunk(ReplicaId from, Message.SnapshotChunk chunk)
+    {
+        if (_snapshots.OnChunk(from, chunk)) Verify(LogIndex.Max(chunk.Position.Index, Applied));
+    }
+
+    /// <summary>
+    /// Records that the log matches the leader's up to <paramref name="upTo"/>, and acknowledges that once all pending records are durable.
+    /// </summary>
+    private void Verify(LogIndex upTo)
+    {
+        _follower.OnReceived(upTo);
+        if (_settings.CountReceived && _acceptor.IsSettled && !_disk.IsDurable(_disk.LastTicket)) Acknowledge();
+        Hold(HeldKind.Acknowledged, _acceptor.Promised, upTo);
+    }
+
+    private void Acknowledge() =>
+        ToLeader(new Message.Acknowledged(_acceptor.Promised, _follower.Verified, _follower.Received, _incarnation));
+
+    /// <summary>Sends a message to the leader of the epoch that it names.</summary>
+    private void ToLeader(Message message) => Ready.ToLeader(message.Epoch.Leader, message);
+
+    private void Hold(HeldKind kind, Epoch epoch, LogIndex upTo)
+    {
+        _disk.Hold(kind, epoch, upTo);
+        Release();
+    }
+
+    /// <summary>
+    /// Sends the held replies whose records are durable. A promise or acknowledgement of a past epoch is dropped, because another entry may
+    /// have taken the same index since (hazard H22).
+    /// </summary>
+    private void Release()
+    {
+        var acknowledge = false;
+        while (_disk.TryRelease(out var held))
+        {
+            switch (held.Kind)
+            {
+                case HeldKind.Nominated:
+                    ToLeader(new Message.Nominated(held.Epoch, _acceptor.Store, _acceptor.Cluster));
+                    break;
+                case HeldKind.Promoted:
+                    ToLeader(new Message.Promoted(held.Epoch, _acceptor.Store, _acceptor.Cluster));
+                    break;
+                case HeldKind.Promised when held.Epoch == _acceptor.Promised:
+                    SendPromised();
+                    break;
+                case HeldKind.Acknowledged when held.Epoch == _acceptor.Promised:
+                    _follower.OnDurable(held.UpTo);
+                    acknowledge = true;
+                    break;
+                default:
+                    break;
+            }
+        }
+
+        if (!acknowledge) return;
+        Acknowledge();
+        AdvanceCommit();
+    }
+
+    // Applying entries and serving clients.
+
+    private void LearnCommit(LogIndex commit)
+    {
+        _leader.OnCommit(commit);
+        if (commit == LogIndex.Zero || _hasLearnedCommit) return;
+        State.ReplayedUpTo = LogIndex.Max(State.ReplayedUpTo, commit);
+        _hasLearnedCommit = true;
+    }
+
+    /// <summary>Applies the next batch of committed entries, and serves the reads that waited for them.</summary>
+    private void AdvanceCommit()
+    {
+        if (_applier.TryApply(Committed, _leader.Commit, _onEntryApplied)) _reads.OnApplied(State);
+    }
+
+    private void OnEntryApplied()
+    {
+        _divergence.OnApplied(State);
+        StopServingIfDiverged();
+    }
+
+    private void ReplaceState(KeyValueState state)
+    {
+        _leases.Revoke();
+        _applier.Replace(state);
+        state.Feed = Changes;
+        _localReads.State = state;
+        _divergence.OnState(state);
+        _reads.OnEpoch();
+        Changes?.NotifyReplaced();
     }
 
     /// <summary>R25: stops serving if the state has just been found to differ from the majority's. The log and the vote are kept.</summary>
@@ -305,56 +628,45 @@ public sealed partial class Replica : IReplicaView
         _leases.Revoke();
         _reads.RefuseAll(ReplyStatus.Diverged);
         _forwarder.FailAll(_reachable >= _settings.Majority);
-        _sender.CloseAll();
-        _state.Feed = null;
+        _snapshots.Sender.CloseAll();
+        State.Feed = null;
         Publish(_clock.Now);
         Changes.NotifyReplaced(); // Clients drop what they have cached from this state.
     }
 
     private ReplyStatus? CurrentRefusal() => IsDiverged ? ReplyStatus.Diverged
-        : _leavesBy is not null || !_rules.MayVote(_mode) || _state.IsMetadataOnly ? ReplyStatus.Loading : null;
+        : _leavesBy is not null || !_acceptor.MayVote || State.IsMetadataOnly ? ReplyStatus.Loading : null;
 
     private ReplyStatus RefusalOfRead(bool majorityReachable)
     {
-        if (HasServingLeader) return ReplyStatus.Loading;
+        if (_leader.IsServing) return ReplyStatus.Loading;
         return majorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas;
     }
 
     /// <summary>R23: requests in flight and unapplied entries count as data.</summary>
-    private bool IsOutOfMemory() => _memory.IsExhausted(_state, _log.BytesAfter(Applied), _forwarder.Bytes, _clock.Now);
+    private bool IsOutOfMemory() => _memory.IsExhausted(State, _log.BytesAfter(Applied), _forwarder.Bytes, _clock.Now);
 
     private bool IsStagingOutOfMemory(ClientRequest request) =>
-        _memory.IsFullForStaging(_state, _clock.Now) && _commands.AnyIs(request.Commands.Span, CommandFlags.Staging);
+        _memory.IsFullForStaging(State, _clock.Now) && _commands.AnyIs(request.Commands.Span, CommandFlags.Staging);
 
-    private void ProposeRemovals(Instant now)
+    private void TryLeave(Instant now)
     {
-        if (_promised.Leader != _settings.Self || IsDiverged || !_forwarder.MayPropose(now)) return;
-        _expired.Clear();
-        _evicted.Clear();
-        _forwarder.Remove<ExpireIfUnchanged>(_expired, _state.CollectExpired(_time.NowMilliseconds, Limits.ExpiriesPerRound, _expired));
-        _forwarder.Remove<EvictIfUnchanged>(_evicted, _memory.ChooseEvictions(_state, _log.BytesAfter(Applied), now, _evicted));
-        if (_state.Staging.Deadline <= _time.NowMilliseconds) _forwarder.ExpireStaging();
-        _forwarder.Propose(_promised, Ready, now);
-    }
-
-    private long Persist(DurableRecord record)
-    {
-        Ready.Persist.Add(record);
-        return record.Ticket;
+        if (_leavesBy is not { } by) return;
+        var hearsAnother = _leader.IsHeard && _acceptor.Promised.Leader != _settings.Self && _acceptor.MayVote;
+        if (!hearsAnother && now < by) return;
+        if (hearsAnother) ToLeader(new Message.Leave(_acceptor.Promised, _incarnation));
+        NextWake = Instant.Never;
+        _stopped = true;
     }
 
     private Instant Wake(Instant now)
     {
         if (MustFlushAgain) return now;
-        var wake = Instant.Min(_forwarder.NextWake(HasServingLeader), _reads.NextWake(LeaderHeard));
-        wake = Instant.Min(wake, _sender.NextWake);
+        var wake = Instant.Min(_forwarder.NextWake(_leader.IsServing), _reads.NextWake(_leader.IsHeard));
+        wake = Instant.Min(wake, _snapshots.Sender.NextWake);
         if (_leavesBy is { } by) wake = Instant.Min(wake, by);
-        if (Applied < Committed && _throttle.PausedUntil is { } resumeAt) wake = Instant.Min(wake, resumeAt);
-        if (_promised.Leader == _settings.Self && !IsDiverged && _state.SoonestExpiry != Item.NoExpiry)
-        {
-            var untilExpiry = Math.Clamp(_state.SoonestExpiry - _time.NowMilliseconds, 0, 60_000);
-            wake = Instant.Min(wake, now + TimeSpan.FromMilliseconds(untilExpiry));
-        }
+        if (Applied < Committed && _applier.PausedUntil is { } resumeAt) wake = Instant.Min(wake, resumeAt);
+        if (ProposesRemovals) wake = Instant.Min(wake, _removals.NextWake(State, now));
 
         // Anything that is already due is waiting for another party. The minimum delay keeps the host from spinning.
         return Instant.Max(wake, now + (_settings.HeartbeatInterval / 50));
@@ -368,24 +680,24 @@ public sealed partial class Replica : IReplicaView
 
     private ReplicaStatus Describe(Instant now)
     {
-        var heard = LeaderHeard;
-        var role = heard && _promised.Leader == _settings.Self ? ReplicaRole.Leader : ReplicaRole.Follower;
+        var heard = _leader.IsHeard;
+        var role = heard && _acceptor.Promised.Leader == _settings.Self ? ReplicaRole.Leader : ReplicaRole.Follower;
         return new ReplicaStatus
         {
             AsOf = now,
             Id = _settings.Self,
             Role = heard ? role : ReplicaRole.Searching,
-            Mode = _mode,
-            ClusterId = _cluster,
-            Epoch = _promised,
-            EpochSince = _status is { } before && before.Epoch == _promised ? before.EpochSince : _time.Now,
-            Leader = heard ? _promised.Leader : null,
+            Mode = _acceptor.Mode,
+            ClusterId = _acceptor.Cluster,
+            Epoch = _acceptor.Promised,
+            EpochSince = _status is { } before && before.Epoch == _acceptor.Promised ? before.EpochSince : _time.Now,
+            Leader = heard ? _acceptor.Promised.Leader : null,
             Commit = Applied,
             Last = _log.Last,
-            Snapshot = _snapshot,
+            Snapshot = _snapshots.Latest,
             LeaseValid = _leases.IsValid(now),
-            Ready = HasServingLeader && _isBarrierCommitted && !_state.IsMetadataOnly && !IsDiverged && _mode == StoreMode.Voter
-                && _announced - Applied <= _settings.EntriesInFlightMax,
+            Ready = _leader.IsServing && _leader.IsBarrierCommitted && !State.IsMetadataOnly && !IsDiverged
+                && _acceptor.Mode == StoreMode.Voter && _leader.Commit - Applied <= _settings.EntriesInFlightMax,
             Divergence = _divergence.Repair.Divergence,
             DivergedPeers = _divergence.DivergedPeers,
             IsChecksumDisputed = _divergence.IsDisputed,
@@ -393,11 +705,11 @@ public sealed partial class Replica : IReplicaView
             RefusesGrowth = RefusesGrowth,
             PendingRequests = _forwarder.Count,
             ParkedReads = _reads.Count,
-            Memory = _memory.Measure(_state) with { Max = _memory.MaxAt(now) },
+            Memory = _memory.Measure(State) with { Max = _memory.MaxAt(now) },
             IsOutOfMemory = IsOutOfMemory(),
             MemoryPeak = _memory.Peak,
             EvictionPolicy = _settings.EvictionPolicy,
-            Peers = heard ? _peers : ImmutableArray<PeerStatus>.Empty,
+            Peers = heard ? _leader.Peers : ImmutableArray<PeerStatus>.Empty,
         };
     }
 }

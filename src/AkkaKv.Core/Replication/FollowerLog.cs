@@ -1,0 +1,118 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// A replica's side of log replication (R4): matches its log with the leader's, appends and truncates entries, and tracks how far the two
+/// are known to agree.
+/// </summary>
+internal sealed class FollowerLog(ReplicaLog log, LogApplier applier, PersistQueue disk, EntryTracer tracer, Ready ready)
+{
+    /// <summary>The last durable entry that is known to match the log of this epoch's leader.</summary>
+    public LogIndex Verified { get; private set; } = applier.Applied;
+
+    /// <summary>The last entry in memory that is known to match the log of this epoch's leader.</summary>
+    public LogIndex Received { get; private set; } = applier.Applied;
+
+    private LogIndex Applied => applier.Applied;
+
+    /// <summary>Validates input from the network: indexes are consecutive, and epochs neither decrease nor exceed the leader's.</summary>
+    public static bool IsWellFormed(Message.Replicate replicate)
+    {
+        var previous = replicate.Previous;
+        foreach (var entry in replicate.Entries)
+        {
+            if (entry.Index != previous.Index.Next || entry.Epoch < previous.Epoch || replicate.Epoch < entry.Epoch) return false;
+            previous = entry.Position;
+        }
+
+        return true;
+    }
+
+    /// <summary>Starts over for a new leader, with whose log only the applied entries are known to match.</summary>
+    public void OnEpoch() => Verified = Received = Applied;
+
+    public void OnReceived(LogIndex upTo) => Received = LogIndex.Max(Received, upTo);
+
+    public void OnDurable(LogIndex upTo)
+    {
+        Verified = LogIndex.Max(Verified, upTo);
+        tracer.OnDurable(Verified);
+    }
+
+    /// <summary>
+    /// Returns true if the log matches the leader's at a position. Committed entries always match, even if no longer in memory.
+    /// </summary>
+    public bool Matches(LogPosition previous)
+    {
+        if (log.KnowsPosition(previous.Index))
+        {
+            var matches = log.PositionOf(previous.Index) == previous;
+            Invariant.Holds(matches || Applied < previous.Index);
+            return matches;
+        }
+
+        return previous.Index <= Applied;
+    }
+
+    /// <summary>
+    /// Returns the index to retry after. It skips the whole epoch of the conflicting entry, whose other entries probably conflict too.
+    /// </summary>
+    public LogIndex HintFor(LogPosition previous)
+    {
+        if (log.Last.Index < previous.Index) return log.Last.Index;
+        var index = previous.Index;
+        var epoch = log.PositionOf(index).Epoch;
+        while (Applied < index && log.PositionOf(index).Epoch == epoch) index = index.Previous;
+        return index;
+    }
+
+    /// <summary>Returns true if the entry at a position is applied or is in the log.</summary>
+    public bool HasPosition(LogPosition position) =>
+        position.Index <= Applied || (log.KnowsPosition(position.Index) && log.PositionOf(position.Index) == position);
+
+    /// <summary>Returns the store registry of the newest barrier in the log, committed or not.</summary>
+    public StoreRegistry NewestStores()
+    {
+        for (var index = log.Last.Index; Applied < index; index = index.Previous)
+        {
+            var entry = log[index];
+            if (entry.Kind == EntryKind.Barrier && StoreRegistry.TryDecode(entry.Payload.Span, out var stores)) return stores;
+        }
+
+        return applier.State.Stores;
+    }
+
+    /// <summary>Appends an entry unless the log has it. A conflicting entry and all later ones are removed first.</summary>
+    public void Append(Entry entry)
+    {
+        if (entry.Index <= Applied) return;
+        if (entry.Index <= log.Last.Index)
+        {
+            if (log.PositionOf(entry.Index) == entry.Position) return;
+            Truncate(entry.Index);
+        }
+
+        log.Append(entry);
+        tracer.OnReceived(entry.Index);
+        applier.State.MarkPending(entry);
+        disk.Append(entry);
+    }
+
+    /// <summary>Empties the log, which continues after an installed snapshot.</summary>
+    public void Restart(LogPosition position)
+    {
+        log.Restart(position);
+        disk.Restart(position);
+    }
+
+    private void Truncate(LogIndex from)
+    {
+        Invariant.Holds(Applied < from);
+        Invariant.Holds(Received < from);
+        ready.Notices.Add(new Notice.LogTruncated(from, log.Last.Index));
+        log.TruncateFrom(from);
+        applier.State.TruncateAfter(from.Previous, Math.Max(log.LastTimestamp, applier.State.Timestamp));
+        disk.Truncate(from);
+    }
+}

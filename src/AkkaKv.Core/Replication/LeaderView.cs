@@ -1,0 +1,61 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>What a replica knows about the leader of its promised epoch, from that leader's messages.</summary>
+internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acceptor acceptor)
+{
+    private Epoch _heardEpoch;
+    private Instant _heardAt;
+
+    /// <summary>Whether the leader has sent a heartbeat or entries within the lease duration.</summary>
+    public bool IsHeard => _heardEpoch == acceptor.Promised && _heardEpoch != Epoch.None && clock.Now < _heardAt + settings.Lease;
+
+    /// <summary>
+    /// Whether a majority responds to the leader, according to its heartbeats. Before the first one, its promises imply it.
+    /// </summary>
+    public bool HasQuorum { get; private set; } = true;
+
+    /// <summary>
+    /// Whether the leader is heard and has a quorum. A replica always hears a leader on its own server, even an isolated one. Requests are
+    /// not sent to such a leader, so they are known not to have been executed.
+    /// </summary>
+    public bool IsServing => IsHeard && HasQuorum;
+
+    /// <summary>The highest commit index that the leader has announced.</summary>
+    public LogIndex Commit { get; private set; }
+
+    /// <summary>Whether the leader has committed its barrier, and so can commit client writes.</summary>
+    public bool IsBarrierCommitted { get; private set; }
+
+    /// <summary>R19: whether fewer than a majority of servers have free disk space. Null until the epoch's first heartbeat.</summary>
+    public bool? AreDisksFull { get; private set; }
+
+    public ImmutableArray<PeerStatus> Peers { get; private set; } = [];
+
+    /// <summary>The time at which the replica last acknowledged a heartbeat of any epoch, or started (R1, R11).</summary>
+    public Instant LastAck { get; private set; } = clock.Now;
+
+    /// <summary>Forgets the previous leader. Only the applied entries are known to be committed in the new epoch.</summary>
+    public void OnEpoch(LogIndex applied) =>
+        (Commit, IsBarrierCommitted, HasQuorum, AreDisksFull, Peers) = (applied, false, true, null, []);
+
+    public void OnContact() => (_heardEpoch, _heardAt) = (acceptor.Promised, clock.Now);
+
+    /// <summary>Records a commit index. It is zero until the leader has committed its barrier.</summary>
+    public void OnCommit(LogIndex commit)
+    {
+        Commit = LogIndex.Max(Commit, commit);
+        IsBarrierCommitted |= commit != LogIndex.Zero;
+    }
+
+    /// <summary>Records a heartbeat that the replica is about to acknowledge.</summary>
+    public void OnHeartbeat(Message.Heartbeat heartbeat, Instant now)
+    {
+        (LastAck, AreDisksFull, Peers) = (now, heartbeat.DiskFull, heartbeat.Peers);
+        HasQuorum = Peers.Count(static peer => peer.Reachable) >= settings.Majority;
+        OnContact();
+    }
+
+    public void OnStandDown() => _heardEpoch = Epoch.None;
+}

@@ -1,0 +1,80 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>Owns a replica's state, and applies committed entries to it in bounded batches.</summary>
+internal sealed class LogApplier(
+    ReplicationSettings settings, IClock clock, ReplicaLog log, LeaseHolder leases, EntryTracer tracer, RequestForwarder forwarder,
+    KeyValueState state)
+{
+    /// <summary>
+    /// A replica retains this fraction of the leader's log tail. It is asked for entries only when the leader's tail is too short, mainly
+    /// after a failover, when followers lack what was in flight.
+    /// </summary>
+    private const int TailDivisor = 8;
+
+    private readonly CatchUpThrottle _throttle = new();
+
+    public KeyValueState State { get; private set; } = Configure(state, settings);
+
+    /// <summary>The last applied entry.</summary>
+    public LogIndex Applied => State.AppliedIndex;
+
+    /// <summary>The end of the catch-up throttle's pause; null if there is none.</summary>
+    public Instant? PausedUntil => _throttle.PausedUntil;
+
+    /// <summary>Whether the catch-up throttle delays applying. A lease holder never pauses, because its clients may be waiting.</summary>
+    public bool IsPaused => _throttle.PausedUntil is not null && _throttle.IsPaused(clock.Now) && !leases.IsValid(clock.Now);
+
+    public bool IsFarBehind => State.IsMetadataOnly || settings.IsFarBehind(log, Applied);
+
+    /// <summary>Replaces the state with a new or a loaded one.</summary>
+    public void Replace(KeyValueState next)
+    {
+        next.ReplayedUpTo = State.ReplayedUpTo;
+        State = Configure(next, settings);
+    }
+
+    /// <summary>
+    /// Applies one batch of committed entries, bounded by bytes and by work. A starting replica may have minutes of entries to apply, and
+    /// must acknowledge heartbeats meanwhile. The next batch follows after a pause if the replica is catching up without a lease.
+    /// </summary>
+    /// <param name="commit">The last entry that may be applied.</param>
+    /// <param name="announced">The leader's commit index, which is the target of a catch-up.</param>
+    /// <param name="onApplied">Called after each entry.</param>
+    /// <returns>Whether a batch was applied.</returns>
+    public bool TryApply(LogIndex commit, LogIndex announced, Action onApplied)
+    {
+        var before = Applied;
+        if (commit <= before) return false;
+        var isFarBehind = settings.IsFarBehind(log, before);
+        if (!isFarBehind) _throttle.Reset();
+        else if (IsPaused) return false;
+        else _throttle.BeginBatch(clock.Now, before, announced);
+
+        var bytesMax = settings.BatchBytes(_throttle);
+        var (bytes, workMax, began) = (0L, State.WorkDone + Limits.EntryWorkBytesMax, clock.Now);
+        for (var index = Applied.Next; index <= commit && bytes < bytesMax && State.WorkDone < workMax; index = index.Next)
+        {
+            var entry = log[index];
+            tracer.OnApplying(index, began);
+            State.Apply(entry, forwarder);
+            onApplied();
+            bytes += entry.EncodedLength;
+        }
+
+        var now = clock.Now;
+        settings.Times.Apply.Add(began, now);
+        if (LargeRequestQueue.SlowThreshold <= now - began) forwarder.PauseLargeRequests(now, now - began);
+        log.Trim(Applied, settings.LogTailBytes / TailDivisor);
+        if (isFarBehind) _throttle.EndBatch(clock.Now, Applied, announced);
+        return true;
+    }
+
+    private static KeyValueState Configure(KeyValueState state, ReplicationSettings settings)
+    {
+        state.Budget = settings.Budget;
+        state.Operations = settings.Operations;
+        return state;
+    }
+}

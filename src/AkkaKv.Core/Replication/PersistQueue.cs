@@ -1,0 +1,59 @@
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// Hands a replica's records to the disk under consecutive tickets, and holds back the replies that depend on them (R1, R4).
+/// </summary>
+internal sealed class PersistQueue(ProtocolRules rules, Ready ready)
+{
+    private readonly Queue<HeldReply> _held = new();
+
+    /// <summary>The ticket of the last record that was handed to the disk.</summary>
+    public long LastTicket { get; private set; }
+
+    /// <summary>The ticket of the last record that is durable.</summary>
+    public long Persisted { get; private set; }
+
+    public bool IsDurable(long ticket) => rules.IsDurable(ticket, Persisted);
+
+    public void Append(Entry entry) =>
+        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Append, Ticket = ++LastTicket, Entry = entry });
+
+    public void Truncate(LogIndex from) =>
+        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Truncate, Ticket = ++LastTicket, From = from });
+
+    public void Restart(LogPosition position) =>
+        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Restart, Ticket = ++LastTicket, Base = position });
+
+    public void Promise(Epoch epoch) =>
+        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Promise, Ticket = ++LastTicket, Promised = epoch });
+
+    public void SetIdentity(StoreMode mode, ClusterId cluster) =>
+        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Identity, Ticket = ++LastTicket, Mode = mode, ClusterId = cluster });
+
+    /// <summary>Records that all records up to a ticket are durable. Returns false if that was already known.</summary>
+    public bool TryAdvance(long ticket)
+    {
+        Invariant.Holds(ticket <= LastTicket);
+        if (ticket <= Persisted) return false;
+        Persisted = ticket;
+        return true;
+    }
+
+    /// <summary>Holds a reply until all records written so far are durable.</summary>
+    public void Hold(HeldKind kind, Epoch epoch, LogIndex upTo) => _held.Enqueue(new HeldReply(LastTicket, kind, epoch, upTo));
+
+    /// <summary>Dequeues the oldest held reply if its records are durable.</summary>
+    public bool TryRelease(out HeldReply reply) => _held.TryPeek(out reply) && IsDurable(reply.Ticket) && _held.TryDequeue(out reply);
+}
+
+/// <summary>The message that a <see cref="HeldReply"/> stands for.</summary>
+internal enum HeldKind : byte
+{
+    Promised,
+    Nominated,
+    Promoted,
+    Acknowledged,
+}
+
+/// <summary>A reply to the leader of an epoch that waits for a ticket. An acknowledgement covers the entries up to an index.</summary>
+internal readonly record struct HeldReply(long Ticket, HeldKind Kind, Epoch Epoch, LogIndex UpTo);

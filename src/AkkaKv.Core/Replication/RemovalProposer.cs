@@ -1,0 +1,35 @@
+using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// Proposes the removal of expired keys (R14), evicted keys (R23) and abandoned staging areas (R26). Only the leader's server does so, and
+/// the removals go through the log, so all replicas remove the same keys.
+/// </summary>
+internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, RequestForwarder forwarder, Ready ready)
+{
+    private readonly List<Item> _expired = [];
+    private readonly List<Item> _evicted = [];
+
+    /// <summary>Returns the time at which the next key expires, but at most a minute from now; never if no key has an expiry.</summary>
+    public Instant NextWake(KeyValueState state, Instant now) => state.SoonestExpiry is var expiry && expiry != Item.NoExpiry
+        ? now + TimeSpan.FromMilliseconds(Math.Clamp(expiry - time.NowMilliseconds, 0, 60_000))
+        : Instant.Never;
+
+    /// <summary>Proposes the removals that are due, unless a proposal is in flight.</summary>
+    /// <param name="epoch">The promised epoch.</param>
+    /// <param name="state">The data.</param>
+    /// <param name="logged">The bytes of entries that are not applied yet.</param>
+    /// <param name="now">The current time.</param>
+    public void Propose(Epoch epoch, KeyValueState state, long logged, Instant now)
+    {
+        if (!forwarder.MayPropose(now)) return;
+        _expired.Clear();
+        _evicted.Clear();
+        forwarder.Remove<ExpireIfUnchanged>(_expired, state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired));
+        forwarder.Remove<EvictIfUnchanged>(_evicted, memory.ChooseEvictions(state, logged, now, _evicted));
+        if (state.Staging.Deadline <= time.NowMilliseconds) forwarder.ExpireStaging();
+        forwarder.Propose(epoch, ready, now);
+    }
+}

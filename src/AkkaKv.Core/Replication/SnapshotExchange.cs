@@ -1,0 +1,77 @@
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// Decides which snapshots a replica sends and accepts: to catch up beyond the log (R4), to seed an uninitialized store (R12), or to repair
+/// a diverged state (R25).
+/// </summary>
+internal sealed class SnapshotExchange(
+    ReplicationSettings settings, IClock clock, Ready ready, Acceptor acceptor, FollowerLog log, LogApplier applier, StateRepair repair)
+{
+    public SnapshotSender Sender { get; } = new(settings, ready);
+
+    public SnapshotReceiver Receiver { get; } = new(settings, ready);
+
+    /// <summary>The last entry in the store's newest snapshot.</summary>
+    public LogIndex Latest { get; private set; }
+
+    public void OnTaken(LogPosition position) => Latest = LogIndex.Max(Latest, position.Index);
+
+    public void OnSendSnapshot(Message.SendSnapshot order)
+    {
+        if (acceptor.Accepts(order) && !repair.IsDiverged) Sender.OnOrder(order, acceptor.Cluster, Latest, clock.Now);
+    }
+
+    public void OnRequestSnapshot(ReplicaId from, Message.RequestSnapshot request)
+    {
+        if (request.Epoch != acceptor.Promised || acceptor.Mode != StoreMode.Voter) return;
+        if (repair.IsDiverged || applier.Applied < request.AtLeast) return;
+        Sender.OnRequest(from, acceptor.Promised, acceptor.Cluster, LogIndex.Max(Latest, request.AtLeast), clock.Now);
+    }
+
+    /// <summary>
+    /// Processes a chunk. Returns true if the log already has the snapshot's entries, which the caller then acknowledges.
+    /// </summary>
+    public bool OnChunk(ReplicaId from, Message.SnapshotChunk chunk)
+    {
+        var wanted = acceptor.Mode == StoreMode.Blank
+            ? chunk.Seed == acceptor.Store && acceptor.Store != StoreId.None && acceptor.IsSettled
+            : chunk.Epoch == acceptor.Promised && acceptor.IsSettled;
+        if (!wanted) return false;
+        if (acceptor.Mode == StoreMode.Voter && !Needs(chunk.Position))
+        {
+            ready.ToReplica(from, new Message.SnapshotAcknowledged(chunk.Epoch, chunk.Transfer, 0, Done: true));
+            return true;
+        }
+
+        repair.OnChunk(clock.Now);
+        Receiver.OnChunk(from, chunk, clock.Now);
+        return false;
+    }
+
+    /// <summary>Ends a transfer whose snapshot is durable, and moves the log to it. The caller replaces the state.</summary>
+    /// <param name="transfer">The transfer.</param>
+    /// <param name="position">The last position that the snapshot covers.</param>
+    /// <param name="seeded">The cluster that an uninitialized store joins with this snapshot; null for a voter.</param>
+    /// <returns>False if the snapshot is no longer wanted.</returns>
+    public bool TryInstall(SnapshotTransfer transfer, LogPosition position, out ClusterId? seeded)
+    {
+        var seed = Receiver.Seed;
+        seeded = acceptor.Mode == StoreMode.Blank ? seed.Cluster : null;
+        if (!Receiver.Finish(transfer, done: true) || !Needs(position)) return false;
+        if (seeded is not null && (seed.Store != acceptor.Store || transfer.Epoch <= acceptor.Promised)) return false;
+
+        // R25: a repair replaces only the state. The entries after the snapshot may have been acknowledged, so they stay.
+        if (log.HasPosition(position))
+        {
+            ready.Effects.Add(new Effect.CheckpointSnapshot(position));
+            return true;
+        }
+
+        Latest = position.Index;
+        log.Restart(position);
+        return true;
+    }
+
+    /// <summary>A snapshot is needed if the log lacks its position, or if it can replace a diverged state (R25).</summary>
+    private bool Needs(LogPosition snapshot) => !log.HasPosition(snapshot) || (repair.IsFetching && applier.Applied < snapshot.Index);
+}
