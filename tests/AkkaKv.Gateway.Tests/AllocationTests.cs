@@ -2,12 +2,14 @@ using System.Text;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>They run alone: other tests would take buffers from the pool that the whole process shares.</summary>
+/// <summary>These tests run alone, because other tests would take buffers from the process-wide pool.</summary>
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 [Collection(nameof(AllocationTests))]
 public sealed class AllocationTests
 {
-    /// <summary>From the socket to the socket: parser, command table, lookup, replies, and the loop's waits between the rounds.</summary>
+    /// <summary>
+    /// Covers the whole path between the sockets: parser, command table, lookup, reply writer and the event loop's waits.
+    /// </summary>
     [Fact]
     public void A_pipelined_get_allocates_nothing()
     {
@@ -19,10 +21,10 @@ public sealed class AllocationTests
         Assert.Equal("OK", client.Do("SET", "present", value));
         var requests = Repeat("*2\r\n$3\r\nGET\r\n$7\r\npresent\r\n*2\r\n$3\r\nget\r\n$6\r\nabsent\r\n", Depth / 2);
         var replies = Repeat($"$100\r\n{value}\r\n$-1\r\n", Depth / 2);
-        Run(Rounds); // Buffers find their sizes.
+        Run(Rounds); // Warm up, so that the buffers reach their final sizes.
         Assert.NotEqual(0, fixture.Replica.AllocatedByReader);
 
-        // A collection may just have emptied the pool of buffers: that is seen once, an allocation each time always.
+        // A GC may just have emptied the buffer pool. That affects one run, whereas a per-request allocation affects all of them.
         var allocated = Enumerable.Range(0, 3).Select(_ =>
         {
             var before = fixture.Replica.AllocatedByReader;

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>The log as a stream: <c>akkakv:changes</c>.</summary>
+/// <summary>Tests <c>akkakv:changes</c>, which exposes the log as a stream.</summary>
 public sealed class ChangeLogTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new();
@@ -13,22 +13,22 @@ public sealed class ChangeLogTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Fact]
-    public void Each_change_says_what_was_done_to_which_keys()
+    public void Each_change_names_its_command_and_keys()
     {
         _client.Run("SET a 1 => OK", "SELECT 2 => OK", "MSET b 2 c 3 => OK", "XGROUP CREATE s g $ MKSTREAM => OK");
         var changes = Read("0");
         Assert.Equal(
             ["set 0 a", "mset 2 b c", "xgroup|create 2 s"],
-            changes.Select(change => change.What));
+            changes.Select(change => change.Summary));
         Assert.Equal("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n", changes[0].Fields["request"]);
         Assert.StartsWith("*6\r\n$6\r\nXGROUP\r\n$6\r\nCREATE\r\n", changes[2].Fields["request"], StringComparison.Ordinal);
         var age = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - long.Parse(changes[0].Fields["time"], CultureInfo.InvariantCulture);
         Assert.InRange(age, -1000, 60_000);
     }
 
-    /// <summary>Otherwise who builds a copy would have what nobody else has.</summary>
+    /// <summary>Otherwise a consumer that replays the stream would apply writes that never took effect.</summary>
     [Fact]
-    public void What_changed_nothing_is_no_change()
+    public void Commands_without_effect_are_omitted()
     {
         _client.Run(
             "SET a 1 => OK",
@@ -42,23 +42,23 @@ public sealed class ChangeLogTests : IDisposable
         other.Run("APPEND a 3 => 2");
         _client.Run("MULTI => OK", "SET b 5 => QUEUED", "EXEC => nil", "SETRANGE a 0 x => 2", "GETDEL b => 2");
         Assert.Equal(
-            ["set 0 a", "set 0 b", "incr 0 b", "append 0 a", "setrange 0 a", "getdel 0 b"], Read("0").Select(change => change.What));
+            ["set 0 a", "set 0 b", "incr 0 b", "append 0 a", "setrange 0 a", "getdel 0 b"], Read("0").Select(change => change.Summary));
     }
 
     [Fact]
-    public void A_transaction_that_was_taken_back_is_none()
+    public void Rolled_back_transaction_is_omitted()
     {
         _client.Do("SET", "long", new string('a', 700 * 1024));
         _client.Run("MULTI => OK");
         for (var i = 0; i < 60; i++)
             _client.Run("GETEX long PERSIST => QUEUED", $"SET k{i} a => QUEUED");
-        Assert.StartsWith("ERR the transaction asks for more", _client.Ask("EXEC").Text, StringComparison.Ordinal);
+        Assert.StartsWith("ERR the transaction asks for more", _client.Request("EXEC").Text, StringComparison.Ordinal);
         _client.Run("SET a 1 => OK");
-        Assert.Equal(["set 0 long", "set 0 a"], Read("0").Select(change => change.What));
+        Assert.Equal(["set 0 long", "set 0 a"], Read("0").Select(change => change.Summary));
     }
 
     [Fact]
-    public void Followers_get_each_change_once_wherever_they_go_on()
+    public void Consumers_get_each_change_once_when_they_resume_from_an_id()
     {
         var ids = new List<string>();
         var last = "0";
@@ -79,34 +79,34 @@ public sealed class ChangeLogTests : IDisposable
         Assert.Empty(Read("$"));
         _client.Send($"XRANGE akkakv:changes {ids[3]} {ids[5]}\r\n");
         Assert.Equal(ids[3..6], _client.Read().Items.Select(change => change.Items[0].Text));
-        var about = _client.Ask("XINFO", "STREAM", "akkakv:changes").Items;
+        var about = _client.Request("XINFO", "STREAM", "akkakv:changes").Items;
         Assert.Equal($"last-generated-id, {ids[^1]}", $"{about[0]}, {about[1]}");
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void All_who_wait_get_the_next_change(bool hasLease)
+    public void All_blocked_consumers_get_the_next_change(bool hasLease)
     {
         _client.Run("SET a 1 => OK");
         _fixture.Replica.HasLease = hasLease;
-        var followers = Enumerable.Range(0, 20).Select(i => _fixture.Wait($"XREAD BLOCK 0 STREAMS akkakv:changes $")).ToList();
+        var consumers = Enumerable.Range(0, 20).Select(i => _fixture.SendAndBlock($"XREAD BLOCK 0 STREAMS akkakv:changes $")).ToList();
         _client.Run("SET a 2 NX => nil", "SELECT 1 => OK", "SET b 2 => OK");
-        foreach (var follower in followers)
-            Assert.Equal("set 1 b", Changes(follower.Read()).Single().What);
-        Assert.True(_client.Ask("XREAD", "BLOCK", "10", "STREAMS", "akkakv:changes", "$").IsNull);
+        foreach (var consumer in consumers)
+            Assert.Equal("set 1 b", Changes(consumer.Read()).Single().Summary);
+        Assert.True(_client.Request("XREAD", "BLOCK", "10", "STREAMS", "akkakv:changes", "$").IsNull);
     }
 
-    /// <summary>Who missed something must not go on as if he had not.</summary>
+    /// <summary>A consumer that has missed changes must not continue unaware of the gap.</summary>
     [Fact]
-    public void What_the_log_has_no_more_is_an_error_and_not_a_gap()
+    public void Reading_compacted_changes_returns_an_error()
     {
         for (var i = 0; i < 5; i++)
             _client.Do("SET", $"{i}", "a");
         var ids = Read("0").Select(change => change.Id).ToList();
         lock (_fixture.Replica.Entries)
             _fixture.Replica.Entries.RemoveRange(0, 4);
-        Assert.StartsWith("GONE not all changes behind this id", Ask(ids[0]).Text, StringComparison.Ordinal);
+        Assert.StartsWith("GONE not all changes behind this id", ReadReply(ids[0]).Text, StringComparison.Ordinal);
         Assert.Equal(ids[3..], Read("0").Select(change => change.Id));
         Assert.Equal(ids[4..], Read(ids[3]).Select(change => change.Id));
         Assert.Empty(Read("999999"));
@@ -119,22 +119,22 @@ public sealed class ChangeLogTests : IDisposable
     [InlineData("XREADGROUP GROUP g c STREAMS akkakv:changes >", "nobody else writes to it")]
     [InlineData("XREAD STREAMS akkakv:changes s 0 0", "alone and outside of transactions")]
     [InlineData("XREAD STREAMS s akkakv:changes 0 0", "alone and outside of transactions")]
-    public void It_is_read_alone_and_never_written(string command, string error)
+    public void Change_stream_must_be_read_alone_and_cannot_be_written(string command, string error)
     {
         _client.Send(command + "\r\n");
         Assert.Contains(error, _client.Read().Text, StringComparison.Ordinal);
     }
 
-    private List<(string Id, string What, Dictionary<string, string> Fields)> Read(string after, string options = "") =>
-        Changes(Ask(after, options));
+    private List<(string Id, string Summary, Dictionary<string, string> Fields)> Read(string after, string options = "") =>
+        Changes(ReadReply(after, options));
 
-    private Resp.RespValue Ask(string after, string options = "")
+    private Resp.RespValue ReadReply(string after, string options = "")
     {
         _client.Send($"XREAD {options} STREAMS akkakv:changes {after}\r\n");
         return _client.Read();
     }
 
-    private static List<(string Id, string What, Dictionary<string, string> Fields)> Changes(Resp.RespValue reply)
+    private static List<(string Id, string Summary, Dictionary<string, string> Fields)> Changes(Resp.RespValue reply)
     {
         Assert.False(reply.IsError, reply.Text);
         return reply.IsNull ? [] : [.. reply.Items[0].Items[1].Items.Select(change =>

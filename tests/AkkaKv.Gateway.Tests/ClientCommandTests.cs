@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>What CLIENT says of connections, and does to them.</summary>
+/// <summary>Tests the CLIENT subcommands that describe, kill and pause connections.</summary>
 public sealed class ClientCommandTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new();
@@ -13,7 +13,7 @@ public sealed class ClientCommandTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Fact]
-    public void A_connection_is_described_as_it_is()
+    public void Client_list_describes_the_state_of_a_connection()
     {
         var other = _fixture.Connect();
         other.Do("HELLO", "3", "SETNAME", "other");
@@ -31,7 +31,7 @@ public sealed class ClientCommandTests : IDisposable
         Assert.Contains(" obl=0 oll=0 omem=0 ", line, StringComparison.Ordinal);
         Assert.Contains(" events=r cmd=set user=default redir=-1 resp=3 lib-name=lib lib-ver=1.2 ", line, StringComparison.Ordinal);
         Assert.Matches(@" tot-net-in=[1-9]\d+ tot-net-out=[1-9]\d+ tot-cmds=[67]$", line);
-        Assert.Contains(" cmd=client|info ", _client.Ask("CLIENT", "INFO").Text, StringComparison.Ordinal);
+        Assert.Contains(" cmd=client|info ", _client.Request("CLIENT", "INFO").Text, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -47,11 +47,11 @@ public sealed class ClientCommandTests : IDisposable
     [InlineData("MAXAGE 1000", "")]
     [InlineData("IDLE 0 DB 0 IP 127.0.0.1", "1 2 3")]
     [InlineData("FLAGS P", "3")]
-    public void Clients_can_be_looked_for(string filters, string ids)
+    public void Client_list_applies_filters(string filters, string ids)
     {
         _fixture.Connect().Do("CLIENT", "SETNAME", "two");
         _fixture.Connect().Do("SUBSCRIBE", "c");
-        var lines = _client.Ask($"CLIENT LIST {filters}".TrimEnd().Split(' ')).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var lines = _client.Request($"CLIENT LIST {filters}".TrimEnd().Split(' ')).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(ids, string.Join(' ', lines.Select(static line => line.Split(' ')[0][3..])));
     }
 
@@ -74,18 +74,18 @@ public sealed class ClientCommandTests : IDisposable
     [InlineData("CLIENT REPLY x", "ERR syntax error")]
     [InlineData("CLIENT FOO", "ERR unknown subcommand 'FOO'. Try CLIENT HELP.")]
     [InlineData("CLIENT UNBLOCK x", "ERR value is not an integer or out of range")]
-    public void What_is_wrong_is_said_as_in_Redis(string command, string error) =>
+    public void Errors_match_Redis(string command, string error) =>
         Assert.Equal("-" + error, _client.Do(command.Split(' ')));
 
     [Fact]
-    public void Those_who_are_meant_are_hung_up_on()
+    public void Client_kill_disconnects_matching_clients()
     {
-        var (named, listener, third) = (_fixture.Connect(), _fixture.Connect(), _fixture.Connect());
+        var (named, subscriber, third) = (_fixture.Connect(), _fixture.Connect(), _fixture.Connect());
         named.Do("CLIENT", "SETNAME", "me");
-        listener.Do("SUBSCRIBE", "c");
+        subscriber.Do("SUBSCRIBE", "c");
         third.Do("PING");
         Assert.Equal("1", _client.Do("CLIENT", "KILL", "TYPE", "pubsub"));
-        Assert.Equal("", listener.ReadToEnd());
+        Assert.Equal("", subscriber.ReadToEnd());
         Assert.Equal("1", _client.Do("CLIENT", "KILL", "NAME", "me", "LADDR", _fixture.Endpoint.ToString()));
         Assert.Equal("", named.ReadToEnd());
         Assert.Equal("OK", _client.Do("CLIENT", "KILL", third.Socket.LocalEndPoint!.ToString()!));
@@ -99,7 +99,7 @@ public sealed class ClientCommandTests : IDisposable
     [InlineData("BLPOP l 0", "[l, x]")]
     [InlineData("PUBLISH c m", "0")]
     [InlineData("PFCOUNT h", "0")]
-    public void While_writes_pause_reads_go_on(string write, string reply)
+    public void Reads_continue_while_writes_are_paused(string write, string reply)
     {
         var writer = _fixture.Connect();
         _client.Do("RPUSH", "l", "x");
@@ -117,9 +117,9 @@ public sealed class ClientCommandTests : IDisposable
         Assert.Equal("PONG", writer.Read().ToString());
     }
 
-    /// <summary>In Redis, who has paused all clients for a year cannot take that back.</summary>
+    /// <summary>In Redis, a pause of all clients cannot be ended early, because CLIENT UNPAUSE is paused too.</summary>
     [Fact]
-    public void Everybody_may_pause_and_anybody_can_end_it()
+    public void Any_client_can_end_a_pause_of_all_clients()
     {
         var (reader, late) = (_fixture.Connect(), _fixture.Connect());
         Assert.Equal("OK", reader.Do("CLIENT", "SETNAME", "reader"));
@@ -140,32 +140,32 @@ public sealed class ClientCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_pause_ends_by_itself()
+    public void Pause_ends_after_its_timeout()
     {
         var before = Stopwatch.GetTimestamp();
         Assert.Equal("OK", _client.Do("CLIENT", "PAUSE", "100"));
         Assert.Equal("PONG", _client.Do("PING"));
-        Assert.InRange(Stopwatch.GetElapsedTime(before).TotalMilliseconds, 99, RawClient.Patience.TotalMilliseconds);
+        Assert.InRange(Stopwatch.GetElapsedTime(before).TotalMilliseconds, 99, RawClient.Timeout.TotalMilliseconds);
     }
 
     [Fact]
-    public void Very_many_clients_that_ask_for_all_of_them_hold_up_nobody()
+    public void Many_concurrent_client_list_requests_do_not_block_other_clients()
     {
         const int Clients = 600;
-        const int Questions = 20;
+        const int RequestsPerClient = 20;
 
-        var curious = Enumerable.Range(0, Clients).Select(_ => _fixture.Connect()).ToList();
-        Assert.All(curious, client => Assert.Equal("PONG", client.Do("PING"))); // Until then one may only wait to be accepted.
-        foreach (var client in curious)
-            client.Send(string.Concat(Enumerable.Repeat("CLIENT LIST\r\n", Questions)));
+        var clients = Enumerable.Range(0, Clients).Select(_ => _fixture.Connect()).ToList();
+        Assert.All(clients, client => Assert.Equal("PONG", client.Do("PING"))); // Ensures that every connection has been accepted.
+        foreach (var client in clients)
+            client.Send(string.Concat(Enumerable.Repeat("CLIENT LIST\r\n", RequestsPerClient)));
         Assert.Equal("PONG", _client.Do("PING"));
-        Assert.True(curious[0].Read().Text.Split('\n').Length > Clients);
+        Assert.True(clients[0].Read().Text.Split('\n').Length > Clients);
         Assert.Equal("OK", _client.Do("SET", "a", "1"));
     }
 
-    private string Describe(string who) => _client.Ask("CLIENT", "LIST").Text.Split('\n')
-        .Single(line => line.Contains(who, StringComparison.Ordinal));
+    private string Describe(string marker) => _client.Request("CLIENT", "LIST").Text.Split('\n')
+        .Single(line => line.Contains(marker, StringComparison.Ordinal));
 
-    private void WaitForPause(string who) =>
-        Assert.True(SpinWait.SpinUntil(() => Describe(who).Contains("flags=b", StringComparison.Ordinal), RawClient.Patience));
+    private void WaitForPause(string marker) =>
+        Assert.True(SpinWait.SpinUntil(() => Describe(marker).Contains("flags=b", StringComparison.Ordinal), RawClient.Timeout));
 }

@@ -1,6 +1,6 @@
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>Replies about hashes, sets, lists, sorted sets and places, in both versions of the protocol.</summary>
+/// <summary>Tests the replies of hash, set, list, sorted set and geo commands in RESP2 and RESP3.</summary>
 public sealed class CollectionCommandTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new();
@@ -110,7 +110,7 @@ public sealed class CollectionCommandTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Places_are_searched_and_stored(bool hasLease)
+    public void Geo_members_are_searched_and_stored(bool hasLease)
     {
         _fixture.Replica.HasLease = hasLease;
         Run(

@@ -5,12 +5,12 @@ using AkkaKv.Gateway.Commands;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>What clients may send, compared with Valkey's own description of its commands where that is at hand.</summary>
+/// <summary>Tests the command table, and compares it with Valkey's command descriptions when they are available.</summary>
 public sealed class CommandTableTests
 {
-    private const string NotOfValkey = "(unknown)";
+    private const string UnknownToValkey = "(unknown)";
 
-    /// <summary>Where a command here is declared otherwise, and why.</summary>
+    /// <summary>The known differences from Valkey's descriptions, each with its reason.</summary>
     private static readonly Dictionary<string, string> Deviations = new()
     {
         ["put: (unknown)"] = "an etcd user's name for SET",
@@ -38,26 +38,26 @@ public sealed class CommandTableTests
         ["xdelex: (unknown)"] = "Redis 8.2 has it",
         ["sort: categories Keyspace, Write, Slow, Dangerous"] = "it is one of keys; Valkey lists it with three types, too",
         ["sort_ro: categories Keyspace, Read, Slow, Dangerous"] = "it is one of keys; Valkey lists it with three types, too",
-        ["xreadgroup: rights Both"] = "it changes what the group has had",
-        ["pubsub: flags loading pubsub stale"] = "one declaration stands for all subcommands",
+        ["xreadgroup: rights Both"] = "it updates the consumer group",
+        ["pubsub: flags loading pubsub stale"] = "one spec covers all subcommands",
         ["wait: categories Slow, Connection"] = "it waits for servers, not for keys",
         ["waitaof: categories Slow, Connection"] = "it waits for servers, not for keys",
-        ["spublish: keys 0 0 0"] = "a channel is no key",
-        ["ssubscribe: keys 0 0 0"] = "a channel is no key",
-        ["sunsubscribe: keys 0 0 0"] = "a channel is no key",
-        ["pubsub: categories PubSub, Slow"] = "one declaration stands for all subcommands",
-        ["object: rights None"] = "one declaration stands for all subcommands",
-        ["object: categories Keyspace, Read, Slow"] = "one declaration stands for all subcommands",
-        ["object: flags readonly"] = "one declaration stands for all subcommands",
-        ["object: keys 2 2 1"] = "one declaration stands for all subcommands",
+        ["spublish: keys 0 0 0"] = "a channel is not a key",
+        ["ssubscribe: keys 0 0 0"] = "a channel is not a key",
+        ["sunsubscribe: keys 0 0 0"] = "a channel is not a key",
+        ["pubsub: categories PubSub, Slow"] = "one spec covers all subcommands",
+        ["object: rights None"] = "one spec covers all subcommands",
+        ["object: categories Keyspace, Read, Slow"] = "one spec covers all subcommands",
+        ["object: flags readonly"] = "one spec covers all subcommands",
+        ["object: keys 2 2 1"] = "one spec covers all subcommands",
         ["eval: flags noscript write"] = "it goes through the log",
         ["evalsha: flags noscript write"] = "it goes through the log",
         ["fcall: flags noscript write"] = "it goes through the log",
-        ["eval_ro: flags noscript readonly"] = "never on old data",
-        ["evalsha_ro: flags noscript readonly"] = "never on old data",
-        ["fcall_ro: flags noscript readonly"] = "never on old data",
+        ["eval_ro: flags noscript readonly"] = "it never reads stale data",
+        ["evalsha_ro: flags noscript readonly"] = "it never reads stale data",
+        ["fcall_ro: flags noscript readonly"] = "it never reads stale data",
         ["script|load: flags denyoom noscript write"] = "it goes through the log",
-        [$"script|limit: {NotOfValkey}"] = "scripts end by themselves here",
+        [$"script|limit: {UnknownToValkey}"] = "it sets the work limit of scripts",
         ["script|flush: flags noscript write"] = "it goes through the log",
         ["script|exists: flags noscript readonly"] = "scripts are a part of the data",
         ["script|show: flags noscript readonly"] = "scripts are a part of the data",
@@ -73,7 +73,7 @@ public sealed class CommandTableTests
         ["function|dump: categories Read, Slow, Scripting"] = "scripts are a part of the data",
     };
 
-    /// <summary>What COMMAND says and both know; the others are about modes that only one of them has.</summary>
+    /// <summary>The COMMAND flags that both servers have. The remaining flags concern modes that only one of them supports.</summary>
     private static readonly Dictionary<string, CommandFlags> Flags = new()
     {
         ["WRITE"] = CommandFlags.Write,
@@ -92,7 +92,7 @@ public sealed class CommandTableTests
     public void Commands_are_declared_as_Valkey_declares_them()
     {
         if (FindDescriptions() is not { } folder)
-            return; // They are no part of the repository.
+            return; // Valkey's descriptions are not part of the repository.
 
         var found = CommandTable.AllWithSubcommands.SelectMany(command => Differences(folder, command)).ToArray();
         string[] wrong = [.. found.Except(Deviations.Keys), .. Deviations.Keys.Except(found).Select(static gone => $"no longer: {gone}")];
@@ -105,18 +105,18 @@ public sealed class CommandTableTests
     [InlineData("SET key value [NX|XX] [EX seconds]", -3)]
     [InlineData("AUTH [username] password", -2)]
     [InlineData("HELLO [protover [AUTH username password] [SETNAME clientname]]", -1)]
-    public void The_arity_follows_from_the_line(string line, int arity) =>
+    public void Arity_is_derived_from_the_syntax_line(string line, int arity) =>
         Assert.Equal(arity, new LocalCommand("", line, "", CommandFlags.None, static (_, _) => { }).Arity);
 
     [Fact]
-    public void Everything_that_is_listed_says_what_it_does() =>
+    public void Every_command_has_a_summary() =>
         Assert.All(CommandTable.AllWithSubcommands, command => Assert.NotEmpty(command.Summary));
 
     private static List<string> Differences(string folder, CommandSpec command)
     {
         var file = Path.Combine(folder, $"{command.Name.Replace('|', '-')}.json");
         if (!File.Exists(file))
-            return [$"{command.Name}: {NotOfValkey}"];
+            return [$"{command.Name}: {UnknownToValkey}"];
 
         using var json = JsonDocument.Parse(File.ReadAllBytes(file));
         var theirs = json.RootElement.GetProperty(command.Name.Split('|')[^1].ToUpperInvariant());
@@ -127,9 +127,9 @@ public sealed class CommandTableTests
     [
         $"arity {command.Arity}",
         $"group {command.Group}",
-        $"flags {Words(Flags.Where(flag => command.Is(flag.Value)).Select(flag => flag.Key))}",
+        $"flags {FormatFlags(Flags.Where(flag => command.Is(flag.Value)).Select(flag => flag.Key))}",
         command is LocalCommand { Subcommands.IsEmpty: false } ? "rows" : $"categories {command.Categories}",
-        $"rights {RightsOf(command)}",
+        $"rights {PermissionsOf(command)}",
         command.Keys is { CountAt: > 0 } or { Keyword: not null }
             ? "keys 0 0 0"
             : $"keys {command.Keys.First} {command.Keys.Last} {command.Keys.Step}",
@@ -137,26 +137,26 @@ public sealed class CommandTableTests
 
     private static string[] Describe(JsonElement command)
     {
-        string[] flags = [.. WordsOf(command, "command_flags")];
+        string[] flags = [.. StringsOf(command, "command_flags")];
         return
         [
             $"arity {command.GetProperty("arity").GetInt32()}",
             $"group {command.GetProperty("group").GetString()!.Replace('_', '-')}",
-            $"flags {Words(flags.Where(Flags.ContainsKey))}",
-            "rows", // Each has its own categories.
+            $"flags {FormatFlags(flags.Where(Flags.ContainsKey))}",
+            "rows", // Each subcommand has its own categories.
             $"categories {CategoriesOf(command, flags)}",
-            $"rights {RightsOf(command)}",
+            $"rights {PermissionsOf(command)}",
             $"keys {KeysOf(command)}",
         ];
     }
 
-    private static IEnumerable<string> WordsOf(JsonElement element, string property) =>
-        element.TryGetProperty(property, out var words) ? words.EnumerateArray().Select(static word => word.GetString()!) : [];
+    private static IEnumerable<string> StringsOf(JsonElement element, string property) =>
+        element.TryGetProperty(property, out var array) ? array.EnumerateArray().Select(static item => item.GetString()!) : [];
 
-    /// <summary>What Valkey's users are allowed by: some follow from flags.</summary>
+    /// <summary>Returns the ACL categories of a Valkey command, including those that its flags imply.</summary>
     private static Categories CategoriesOf(JsonElement command, string[] flags)
     {
-        var categories = WordsOf(command, "acl_categories").Aggregate(
+        var categories = StringsOf(command, "acl_categories").Aggregate(
             Categories.None, static (all, name) => all | Enum.Parse<Categories>(name, ignoreCase: true));
         (string Flag, Categories Category)[] implied =
         [
@@ -167,20 +167,20 @@ public sealed class CommandTableTests
         return (categories & Categories.Fast) != 0 ? categories : categories | Categories.Slow;
     }
 
-    /// <summary>What is done with keys, each once.</summary>
-    private static string RightsOf(JsonElement command)
+    /// <summary>Returns the distinct key permissions that a Valkey command requires.</summary>
+    private static string PermissionsOf(JsonElement command)
     {
         if (!command.TryGetProperty("key_specs", out var specifications))
             return "";
-        return Join(specifications.EnumerateArray().Where(static keys => !WordsOf(keys, "flags").Contains("NOT_KEY")).Select(static keys =>
+        return Join(specifications.EnumerateArray().Where(static keys => !StringsOf(keys, "flags").Contains("NOT_KEY")).Select(static keys =>
         {
-            var flags = WordsOf(keys, "flags").ToArray();
+            var flags = StringsOf(keys, "flags").ToArray();
             return (flags.Contains("ACCESS") ? KeyPermissions.Read : 0)
                 | (flags.Intersect(["INSERT", "UPDATE", "DELETE"]).Any() ? KeyPermissions.Write : 0);
         }));
     }
 
-    private static string RightsOf(CommandSpec command)
+    private static string PermissionsOf(CommandSpec command)
     {
         if (command.Keys.First == 0)
             return "";
@@ -190,9 +190,9 @@ public sealed class CommandTableTests
         return Join(hasTarget ? [first, last, KeyPermissions.Write] : [first, last]);
     }
 
-    private static string Join(IEnumerable<KeyPermissions> rights) => string.Join(' ', rights.Distinct().Order());
+    private static string Join(IEnumerable<KeyPermissions> permissions) => string.Join(' ', permissions.Distinct().Order());
 
-    /// <summary>From the first key that any specification names to the last, as COMMAND says it.</summary>
+    /// <summary>Returns the first key, last key and step across all key specifications, as COMMAND reports them.</summary>
     private static string KeysOf(JsonElement command)
     {
         if (!command.TryGetProperty("key_specs", out var specifications))
@@ -202,10 +202,10 @@ public sealed class CommandTableTests
         foreach (var specification in specifications.EnumerateArray())
         {
             if (!specification.GetProperty("begin_search").TryGetProperty("index", out var index))
-                continue; // It stands behind a word.
+                continue; // The key follows a keyword.
             var begin = index.GetProperty("pos").GetInt32();
             if (!specification.GetProperty("find_keys").TryGetProperty("range", out var range))
-                return "0 0 0"; // The client says how many there are.
+                return "0 0 0"; // The number of keys is an argument.
             var end = range.GetProperty("lastkey").GetInt32();
             first = Math.Min(first, begin);
             last = end < 0 ? end : Math.Max(last, begin + end);
@@ -215,7 +215,8 @@ public sealed class CommandTableTests
         return last == 0 ? "0 0 0" : $"{first} {last} {step}";
     }
 
-    private static string Words(IEnumerable<string> flags) => string.Join(' ', flags.Order(StringComparer.Ordinal)).ToLowerInvariant();
+    private static string FormatFlags(IEnumerable<string> flags) =>
+        string.Join(' ', flags.Order(StringComparer.Ordinal)).ToLowerInvariant();
 
     private static string? FindDescriptions()
     {

@@ -45,7 +45,7 @@ public sealed class CommandTests : IDisposable
         "GET x => 199");
 
     [Fact]
-    public void Numbers_are_counted() => Run(
+    public void Counters_are_incremented_and_decremented() => Run(
         "INCR n => 1",
         "INCRBY n 10 => 11",
         "DECR n => 10",
@@ -126,7 +126,7 @@ public sealed class CommandTests : IDisposable
         var cursor = "0";
         do
         {
-            var reply = _client.Ask("SCAN", cursor, "MATCH", "key:*", "COUNT", "50");
+            var reply = _client.Request("SCAN", cursor, "MATCH", "key:*", "COUNT", "50");
             cursor = reply.Items[0].Text;
             seen.AddRange(reply.Items[1].Items.Select(item => item.Text));
         }
@@ -134,8 +134,8 @@ public sealed class CommandTests : IDisposable
 
         Assert.Equal(500, seen.Count);
         Assert.Equal(500, seen.Distinct().Count());
-        Assert.Empty(_client.Ask("SCAN", "0", "TYPE", "hash", "COUNT", "100000").Items[1].Items);
-        Assert.Equal(501, _client.Ask("KEYS", "*").Items.Count);
+        Assert.Empty(_client.Request("SCAN", "0", "TYPE", "hash", "COUNT", "100000").Items[1].Items);
+        Assert.Equal(501, _client.Request("KEYS", "*").Items.Count);
     }
 
     [Theory]
@@ -190,14 +190,14 @@ public sealed class CommandTests : IDisposable
         "CONFIG SET port 1",
         "-ERR CONFIG SET failed (possibly related to argument 'port') - can't set immutable config; "
         + "change the server's configuration file")]
-    public void A_wrong_command_is_told_what_is_wrong(string command, string error) => Run($"{command} => {error}");
+    public void Invalid_command_returns_a_specific_error(string command, string error) => Run($"{command} => {error}");
 
     [Fact]
-    public void A_question_about_one_command_a_hundred_thousand_times_gets_one_answer() => Assert.Equal(
+    public void Command_docs_ignores_repeated_names() => Assert.Equal(
         _client.Do("COMMAND", "DOCS", "set"), _client.Do(["COMMAND", "DOCS", .. Enumerable.Repeat("set", 100_000)]));
 
     [Fact]
-    public void A_key_that_is_too_long_is_refused_and_the_connection_goes_on()
+    public void Oversized_key_is_rejected_and_the_connection_stays_open()
     {
         Assert.Equal("-ERR key is longer than the 65536 bytes allowed", _client.Do("SET", new string('k', 65_537), "v"));
         Assert.Equal("OK", _client.Do("SET", new string('k', 65_536), "v"));
@@ -207,7 +207,7 @@ public sealed class CommandTests : IDisposable
     [Fact]
     public void A_client_can_choose_RESP3()
     {
-        var hello = _client.Ask("HELLO", "3", "SETNAME", "me");
+        var hello = _client.Request("HELLO", "3", "SETNAME", "me");
         Assert.Equal(RespKind.Map, hello.Kind);
         Assert.Equal("[server, redis, version, 8.4.0, proto, 3, id, 1, mode, standalone, role, master, modules, []]", hello.ToString());
         Assert.Equal("me", _client.Do("CLIENT", "GETNAME"));
@@ -215,8 +215,8 @@ public sealed class CommandTests : IDisposable
         _client.Expect("_\r\n");
         _client.Send("CONFIG GET databases\r\n");
         _client.Expect("%1\r\n$9\r\ndatabases\r\n$2\r\n16\r\n");
-        Assert.Equal(RespKind.Verbatim, _client.Ask("INFO", "server").Kind);
-        Assert.Equal(RespKind.Array, _client.Ask("HELLO", "2").Kind);
+        Assert.Equal(RespKind.Verbatim, _client.Request("INFO", "server").Kind);
+        Assert.Equal(RespKind.Array, _client.Request("HELLO", "2").Kind);
         _client.Send("GET none\r\n");
         _client.Expect("$-1\r\n");
     }
@@ -246,36 +246,36 @@ public sealed class CommandTests : IDisposable
             "CLIENT NO-EVICT on => OK",
             "RESET => RESET",
             "COMMAND GETKEYS MSET a 1 b 2 => [a, b]");
-        var info = _client.Ask("INFO").Text;
+        var info = _client.Request("INFO").Text;
         Assert.Contains("\r\nrole:master\r\n", info, StringComparison.Ordinal);
         Assert.Contains("redis_version:8.4.0\r\n", info, StringComparison.Ordinal);
         Assert.Contains("loading:0\r\n", info, StringComparison.Ordinal);
-        Assert.Contains("id=1 addr=127.0.0.1:", _client.Ask("CLIENT", "LIST").Text, StringComparison.Ordinal);
-        var commands = _client.Ask("COMMAND").Items;
-        Assert.Equal(_client.Ask("COMMAND", "COUNT").Integer, commands.Count);
-        Assert.Equal(2 * commands.Count, _client.Ask("COMMAND", "DOCS").Items.Count);
-        Assert.DoesNotContain("sentinel", _client.Ask("COMMAND", "LIST").Items.Select(name => name.Text));
+        Assert.Contains("id=1 addr=127.0.0.1:", _client.Request("CLIENT", "LIST").Text, StringComparison.Ordinal);
+        var commands = _client.Request("COMMAND").Items;
+        Assert.Equal(_client.Request("COMMAND", "COUNT").Integer, commands.Count);
+        Assert.Equal(2 * commands.Count, _client.Request("COMMAND", "DOCS").Items.Count);
+        Assert.DoesNotContain("sentinel", _client.Request("COMMAND", "LIST").Items.Select(name => name.Text));
         Assert.Equal(
             "[get, 2, [readonly, fast], 1, 1, 1, [@read, @string, @fast], [], [], []]",
-            _client.Ask("COMMAND", "INFO", "get").Items[0].ToString());
+            _client.Request("COMMAND", "INFO", "get").Items[0].ToString());
     }
 
     [Fact]
-    public void A_client_that_asks_for_silence_gets_it()
+    public void Client_reply_off_and_skip_suppress_replies()
     {
         _client.Send("CLIENT REPLY OFF\r\nSET a 1\r\nGET a\r\nCLIENT REPLY ON\r\nCLIENT REPLY SKIP\r\nSET a 2\r\nGET a\r\n");
         _client.Expect("+OK\r\n$1\r\n2\r\n");
     }
 
     [Fact]
-    public void That_a_client_listens_is_told_even_where_it_wants_no_answers()
+    public void Subscription_confirmations_are_sent_when_replies_are_off()
     {
         _client.Send("CLIENT REPLY OFF\r\nSUBSCRIBE news\r\nPING\r\nUNSUBSCRIBE\r\nPING\r\nSUBSCRIBE\r\nCLIENT REPLY ON\r\n");
         _client.Expect("*3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n*3\r\n$11\r\nunsubscribe\r\n$4\r\nnews\r\n:0\r\n+OK\r\n");
     }
 
     [Fact]
-    public void What_saves_the_data_elsewhere_says_that_it_is_done() => Run(
+    public void Save_commands_report_success() => Run(
         "SAVE => OK",
         "BGSAVE SCHEDULE => Background saving started",
         "BGREWRITEAOF => Background append only file rewriting started");
@@ -286,7 +286,7 @@ public sealed class CommandTests : IDisposable
         "COMMAND LIST FILTERBY MODULE json => []",
         "COMMAND LIST FILTERBY NAME set => -ERR syntax error");
 
-    /// <summary>As a Redis 7.0 answers the same lines.</summary>
+    /// <summary>The expected replies are those of Redis 7.0.</summary>
     [Theory]
     [InlineData("CLIENT REPLY SKIP|CLIENT SETNAME x|PING 1", "1")]
     [InlineData("CLIENT REPLY SKIP|CLIENT REPLY SKIP|PING 1|PING 2", "2")]
@@ -294,7 +294,7 @@ public sealed class CommandTests : IDisposable
     [InlineData("CLIENT REPLY OFF|PING 1|CLIENT REPLY SKIP|CLIENT REPLY ON|PING 2", "OK 2")]
     [InlineData("CLIENT REPLY SKIP|FOO|PING 1", "1")]
     [InlineData("CLIENT REPLY SKIP|SET a 1|SET a 2|PING 1", "OK 1")]
-    public void Only_the_command_after_a_skip_goes_unanswered(string commands, string expected)
+    public void Client_reply_skip_suppresses_only_the_next_reply(string commands, string expected)
     {
         _client.Send(commands.Replace("|", "\r\n", StringComparison.Ordinal) + "\r\n");
         foreach (var reply in expected.Split(' ')) Assert.Equal(reply, _client.Read().ToString());
@@ -302,7 +302,7 @@ public sealed class CommandTests : IDisposable
     }
 
     [Fact]
-    public void Commands_that_could_wait_take_what_is_there() => Run(
+    public void Blocking_commands_return_available_elements() => Run(
         "RPUSH l a b c d e f => 6",
         "BLPOP none l 1 => [l, a]",
         "BRPOP l 1 => [l, f]",
@@ -332,7 +332,7 @@ public sealed class CommandTests : IDisposable
     public void Keys_that_expire_are_counted()
     {
         Run("MSET a 1 b 2 c 3 => OK", "EXPIRE a 100 => 1", "EXPIRE b 100 => 1", "PERSIST a => 1");
-        Assert.Matches(@"db0:keys=3,expires=1,avg_ttl=\d{5,6}\r\n", _client.Ask("INFO", "keyspace").Text);
+        Assert.Matches(@"db0:keys=3,expires=1,avg_ttl=\d{5,6}\r\n", _client.Request("INFO", "keyspace").Text);
     }
 
     [Fact]
@@ -344,7 +344,7 @@ public sealed class CommandTests : IDisposable
         "CONFIG RESETSTAT => OK");
 
     [Fact]
-    public void Quit_says_goodbye_and_hangs_up()
+    public void Quit_replies_and_closes_the_connection()
     {
         _client.Send("SET a 1\r\nQUIT\r\nSET a 2\r\n");
         Assert.Equal("+OK\r\n+OK\r\n", _client.ReadToEnd());

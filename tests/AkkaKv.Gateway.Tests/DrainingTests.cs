@@ -3,11 +3,11 @@ using Akka.Actor;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>A server that stops: what it carries out is answered, and nobody is kept waiting.</summary>
+/// <summary>Tests graceful shutdown: every executed command gets its reply, and no client is left waiting.</summary>
 public sealed class DrainingTests
 {
     [Fact]
-    public async Task Draining_answers_what_is_under_way_and_closes_every_connection()
+    public async Task Draining_completes_in_flight_requests_and_closes_every_connection()
     {
         using var fixture = new GatewayFixture();
         var idle = fixture.Connect();
@@ -15,9 +15,9 @@ public sealed class DrainingTests
         fixture.Replica.Gate.Reset();
         var busy = fixture.Connect();
         busy.Send("SET a 1\r\nGET a\r\n");
-        Assert.True(SpinWait.SpinUntil(() => idle.Do("CLIENT", "LIST").Contains("id=2 ", StringComparison.Ordinal), RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => idle.Do("CLIENT", "LIST").Contains("id=2 ", StringComparison.Ordinal), RawClient.Timeout));
 
-        var drained = fixture.Gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(RawClient.Patience), RawClient.Patience);
+        var drained = fixture.Gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(RawClient.Timeout), RawClient.Timeout);
         Assert.Equal("", idle.ReadToEnd());
         fixture.Replica.Gate.Set();
         Assert.Equal("+OK\r\n$1\r\n1\r\n", busy.ReadToEnd());
@@ -28,14 +28,14 @@ public sealed class DrainingTests
     [Fact]
     public async Task Draining_finishes_a_request_of_which_only_a_part_has_arrived()
     {
-        using var fixture = new GatewayFixture(settings => settings with { DrainGrace = RawClient.Patience });
+        using var fixture = new GatewayFixture(settings => settings with { DrainGrace = RawClient.Timeout });
         var client = fixture.Connect();
         Assert.Equal("PONG", client.Do("PING"));
         client.Send("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$4\r\nha");
         var idle = fixture.Connect();
         Assert.Equal("PONG", idle.Do("PING"));
 
-        var drained = fixture.Gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(RawClient.Patience), RawClient.Patience);
+        var drained = fixture.Gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(RawClient.Timeout), RawClient.Timeout);
         Assert.Equal("", idle.ReadToEnd());
         client.Send("lf\r\n");
         Assert.Equal("+OK\r\n", client.ReadToEnd());
@@ -44,42 +44,42 @@ public sealed class DrainingTests
     }
 
     [Fact]
-    public async Task Draining_resets_no_busy_connection_and_answers_exactly_what_it_carries_out()
+    public async Task Draining_resets_no_busy_connection_and_replies_to_every_executed_command()
     {
-        using var fixture = new GatewayFixture(settings => settings with { LingerTimeout = RawClient.Patience });
+        using var fixture = new GatewayFixture(settings => settings with { LingerTimeout = RawClient.Timeout });
         var busy = new CountdownEvent(24);
         var clients = Enumerable.Range(0, busy.InitialCount).Select(number => Task.Factory.StartNew(
-            () => IncrementUntilTheEnd(fixture, $"n{number}", busy), TaskCreationOptions.LongRunning)).ToArray();
-        Assert.True(busy.Wait(RawClient.Patience));
+            () => IncrementUntilClosed(fixture, $"n{number}", busy), TaskCreationOptions.LongRunning)).ToArray();
+        Assert.True(busy.Wait(RawClient.Timeout));
 
-        await fixture.Gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(RawClient.Patience), RawClient.Patience);
-        var answered = await Task.WhenAll(clients).WaitAsync(RawClient.Patience);
-        for (var number = 0; number < answered.Length; number++)
+        await fixture.Gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(RawClient.Timeout), RawClient.Timeout);
+        var replyCount = await Task.WhenAll(clients).WaitAsync(RawClient.Timeout);
+        for (var number = 0; number < replyCount.Length; number++)
         {
             var item = fixture.Replica.State.Find(Encoding.UTF8.GetBytes($"n{number}"));
-            Assert.Equal($"{answered[number]}", Encoding.UTF8.GetString(item!.Value));
+            Assert.Equal($"{replyCount[number]}", Encoding.UTF8.GetString(item!.Value));
         }
     }
 
-    /// <summary>One request after the other, until the server hangs up.</summary>
-    /// <returns>How many were answered.</returns>
+    /// <summary>Sends one request at a time until the server closes the connection.</summary>
+    /// <returns>The number of replies received.</returns>
     /// <exception cref="IOException">The connection was reset.</exception>
-    private static int IncrementUntilTheEnd(GatewayFixture fixture, string key, CountdownEvent busy)
+    private static int IncrementUntilClosed(GatewayFixture fixture, string key, CountdownEvent busy)
     {
         using var client = new RawClient(fixture.Endpoint, fixture.Tls());
         var reply = new byte[64];
-        for (var answered = 0; ; answered++)
+        for (var replyCount = 0; ; replyCount++)
         {
-            if (answered == 3)
+            if (replyCount == 3)
                 busy.Signal();
             client.Send($"INCR {key}\r\n");
             if (client.Receive(reply) == 0)
-                return answered;
+                return replyCount;
         }
     }
 
     [Fact]
-    public async Task Draining_without_a_leader_keeps_nobody_waiting()
+    public async Task Draining_without_a_leader_fails_pending_requests_immediately()
     {
         using var fixture = new GatewayFixture();
         fixture.Replica.Leader = null;
@@ -87,11 +87,11 @@ public sealed class DrainingTests
         var busy = fixture.Connect();
         busy.Send("SET a 1\r\n");
         var other = fixture.Connect();
-        Assert.True(SpinWait.SpinUntil(() => other.Do("CLIENT", "LIST").Contains("id=1 ", StringComparison.Ordinal), RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => other.Do("CLIENT", "LIST").Contains("id=1 ", StringComparison.Ordinal), RawClient.Timeout));
 
-        // The replica never answers, and the drain is given more time than the test has patience.
+        // The replica never replies, and the drain timeout is longer than the test's own timeout.
         var drained = fixture.Gateway.Ask<GatewayMessage.Drained>(
-            new GatewayMessage.Drain(2 * RawClient.Patience), RawClient.Patience);
+            new GatewayMessage.Drain(2 * RawClient.Timeout), RawClient.Timeout);
         Assert.StartsWith("-UNCERTAIN ", busy.ReadToEnd(), StringComparison.Ordinal);
         await drained;
     }

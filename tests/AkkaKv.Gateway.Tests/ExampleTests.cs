@@ -7,8 +7,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Tests;
 
 /// <summary>
-/// An example of each command, as redis-cli shows it: in the files of <c>Examples</c> commands stand behind <c>&gt;</c>, and below them
-/// what is answered, where <c>…</c> is different each time. Each example begins with a new connection and no data.
+/// Runs an example of every command. The files in <c>Examples</c> use the format of redis-cli: a command follows <c>&gt;</c>, its reply is
+/// below it, and <c>…</c> matches text that varies. Each example starts with a new connection and no data.
 /// </summary>
 public sealed class ExampleTests
 {
@@ -30,59 +30,59 @@ public sealed class ExampleTests
     }
 
     [Fact]
-    public void Commands_answer_as_in_their_examples()
+    public void Replies_match_the_examples()
     {
         using var fixture = new GatewayFixture();
-        var wrong = new StringBuilder();
+        var mismatches = new StringBuilder();
         foreach (var (command, lines) in Examples)
         {
             using var client = new RawClient(fixture.Endpoint, fixture.Tls());
-            client.Ask("FLUSHALL");
-            var said = new StringBuilder();
+            client.Request("FLUSHALL");
+            var received = new StringBuilder();
             foreach (var line in lines.Where(static line => line.StartsWith("> ", StringComparison.Ordinal)))
             {
                 client.Send(line[2..] + "\r\n");
-                said.Append(line).Append('\n').Append(Shown(client.Read(), 0)).Append('\n');
+                received.Append(line).Append('\n').Append(Format(client.Read(), 0)).Append('\n');
             }
 
             var expected = Regex.Escape(string.Join('\n', lines) + "\n").Replace("…", ".*", StringComparison.Ordinal);
-            if (!Regex.IsMatch(said.ToString(), $"^{expected}$", RegexOptions.Singleline))
-                wrong.Append(CultureInfo.InvariantCulture, $"# {command}\n{said}\n");
+            if (!Regex.IsMatch(received.ToString(), $"^{expected}$", RegexOptions.Singleline))
+                mismatches.Append(CultureInfo.InvariantCulture, $"# {command}\n{received}\n");
         }
 
-        Assert.True(wrong.Length == 0, $"These answer otherwise:\n{wrong}");
+        Assert.True(mismatches.Length == 0, $"These answer otherwise:\n{mismatches}");
     }
 
-    private static string Shown(RespValue reply, int indent) => reply.Kind switch
+    private static string Format(RespValue reply, int indent) => reply.Kind switch
     {
         RespKind.Null => "(nil)",
         RespKind.Integer => $"(integer) {reply.Text}",
         RespKind.Error => $"(error) {reply.Text}",
-        RespKind.BulkString => Quoted(reply.Bytes.Span),
+        RespKind.BulkString => Quote(reply.Bytes.Span),
         RespKind.Array when reply.Items.Count == 0 => "(empty array)",
         RespKind.Array => string.Join('\n' + new string(' ', indent), reply.Items.Select((item, i) =>
         {
             var number = $"{i + 1}".PadLeft($"{reply.Items.Count}".Length) + ") ";
-            return number + Shown(item, indent + number.Length);
+            return number + Format(item, indent + number.Length);
         })),
         _ => reply.Text,
     };
 
-    private static string Quoted(ReadOnlySpan<byte> bytes)
+    private static string Quote(ReadOnlySpan<byte> bytes)
     {
         var text = new StringBuilder("\"");
-        foreach (var letter in Encoding.Latin1.GetString(bytes))
+        foreach (var character in Encoding.Latin1.GetString(bytes))
         {
-            text.Append(letter switch
+            text.Append(character switch
             {
-                '"' or '\\' => $"\\{letter}",
+                '"' or '\\' => $"\\{character}",
                 '\n' => "\\n",
                 '\r' => "\\r",
                 '\t' => "\\t",
                 '\a' => "\\a",
                 '\b' => "\\b",
-                < ' ' or > '~' => $"\\x{(int)letter:x2}",
-                _ => $"{letter}",
+                < ' ' or > '~' => $"\\x{(int)character:x2}",
+                _ => $"{character}",
             });
         }
 

@@ -9,14 +9,14 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Gateway.Tests;
 
 /// <summary>
-/// A replica without replication: it applies each submission at once to a real map. Tests can take its lease, make it refuse, and
-/// hold answers back.
+/// A replica without replication, which applies each submission immediately to a real state machine. Tests can revoke its lease, make it
+/// reject requests, and delay its replies.
 /// </summary>
 internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 {
     private static readonly ClusterId Cluster = new(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11));
 
-    /// <summary>While false, local reads fail and sessions have to ask the actor.</summary>
+    /// <summary>While false, local reads fail and sessions must send their reads to the replica actor.</summary>
     public volatile bool HasLease = true;
 
     private readonly List<ClientRead> _heldReads = [];
@@ -24,30 +24,30 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     private long _allocatedByReader;
     private Action? _afterRead;
 
-    /// <summary>While the data takes more, what needs memory is refused.</summary>
+    /// <summary>The memory limit. While the data exceeds it, commands that need memory are rejected.</summary>
     public long MemoryBytesMax { get; set; } = long.MaxValue;
 
-    /// <summary>Answers everything with this instead of carrying it out.</summary>
-    public ReplyStatus? Refusal { get; set; }
+    /// <summary>If set, every request is rejected with this status instead of being executed.</summary>
+    public ReplyStatus? RejectWith { get; set; }
 
-    /// <summary>While not set, submissions and reads wait for it.</summary>
+    /// <summary>Blocks submissions and reads in the replica actor while it is not set.</summary>
     public ManualResetEventSlim Gate { get; } = new(initialState: true);
 
-    /// <summary>While not set, local reads of several keys wait for it, on the thread they run on.</summary>
+    /// <summary>Blocks local multi-key reads on their calling thread while it is not set.</summary>
     public ManualResetEventSlim StoreGate { get; } = new(initialState: true);
 
-    /// <summary>Set when a read has come to wait there.</summary>
+    /// <summary>Set once a read is blocked at <see cref="StoreGate"/>.</summary>
     public ManualResetEventSlim AtStoreGate { get; } = new();
 
-    /// <summary>Submissions that arrived: the number of commands in each.</summary>
+    /// <summary>The number of commands in each submission received.</summary>
     public List<int> Submissions { get; } = [];
 
-    /// <summary>While there is this, submissions of more than a megabyte come here, and the test answers them.</summary>
-    public BlockingCollection<ClientRequest>? LongSubmissions { get; set; }
+    /// <summary>If not null, receives the submissions larger than a megabyte, and the test must reply to them.</summary>
+    public BlockingCollection<ClientRequest>? LargeSubmissions { get; set; }
 
-    public int ReadsAsked { get; set; }
+    public int ReadsReceived { get; set; }
 
-    /// <summary>Reads that came since <see cref="HoldReads"/>.</summary>
+    /// <summary>The number of reads received since <see cref="HoldReads"/> was called.</summary>
     public int ReadsHeld
     {
         get
@@ -57,13 +57,13 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         }
     }
 
-    /// <summary>What the gateway said to those of other servers.</summary>
+    /// <summary>The messages that the gateway has broadcast to the gateways of other servers.</summary>
     public ConcurrentQueue<ReadOnlyMemory<byte>> Broadcasts { get; } = new();
 
-    /// <summary>Hears what other gateways say.</summary>
+    /// <summary>The gateway that has subscribed to broadcasts.</summary>
     public IActorRef? Gateway { get; set; }
 
-    /// <summary>What the thread that looked up the last key had allocated by then, ever since it began.</summary>
+    /// <summary>The total bytes allocated by the thread that did the latest key lookup, measured at that lookup.</summary>
     public long AllocatedByReader => Volatile.Read(ref _allocatedByReader);
 
     /// <summary>The feature level that the log starts with.</summary>
@@ -71,12 +71,12 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
     public bool AreDisksFull { get; set; }
 
-    /// <summary>What it says of scripts that somebody wants to end.</summary>
+    /// <summary>The result that the replica reports for SCRIPT KILL.</summary>
     public (int Killed, int Left) ScriptsToKill { get; set; }
 
     public ReplicaId? Leader { get; set; } = new ReplicaId(0);
 
-    /// <summary>What the leader says of all servers.</summary>
+    /// <summary>The status of every server, as reported by the leader.</summary>
     public ImmutableArray<PeerStatus> Peers { get; set; } = [];
 
     public KeyValueState State { get; } = new(Cluster);
@@ -87,7 +87,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
     public ILogView Log => this;
 
-    /// <summary>The log; its first entries may be removed, as when a snapshot has taken their place.</summary>
+    /// <summary>The log. A test may remove its first entries to simulate compaction.</summary>
     public List<Entry> Entries { get; } = [];
 
     LogIndex? ILogView.First
@@ -147,15 +147,15 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             return Entries.Count == 0 || from < Entries[0].Index ? [] : [.. Entries.SkipWhile(entry => entry.Index < from).Take(3)];
     }
 
-    /// <summary>From now on reads are not answered.</summary>
+    /// <summary>Holds all further reads without replying.</summary>
     public void HoldReads()
     {
         lock (_heldReads)
             _holdsReads = true;
     }
 
-    /// <summary>Answers all of them, and those that come.</summary>
-    public void AnswerReads()
+    /// <summary>Replies to the held reads and stops holding new ones.</summary>
+    public void ReleaseReads()
     {
         lock (_heldReads)
         {
@@ -164,7 +164,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         }
     }
 
-    private bool Holds(ClientRead read)
+    private bool TryHold(ClientRead read)
     {
         lock (_heldReads)
         {
@@ -174,10 +174,10 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         }
     }
 
-    /// <summary>Speaks as the gateway of another server.</summary>
-    public void SayToGateway(byte[] bytes) => Gateway!.Tell(new Broadcast(bytes, static () => { }), ActorRefs.NoSender);
+    /// <summary>Delivers a broadcast as if it came from the gateway of another server.</summary>
+    public void BroadcastToGateway(byte[] bytes) => Gateway!.Tell(new Broadcast(bytes, static () => { }), ActorRefs.NoSender);
 
-    /// <summary>Has something happen between the next read of one key and its reply.</summary>
+    /// <summary>Runs an action between the next single-key read and its reply.</summary>
     public void AfterRead(Action action) => Volatile.Write(ref _afterRead, action);
 
     public Props Props() => Akka.Actor.Props.Create(() => new FakeReplicaActor(this));
@@ -220,7 +220,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         private void OnRequest(ClientRequest request)
         {
             _replica.Gate.Wait(TimeSpan.FromSeconds(30));
-            if (request.Commands.Length > Limits.EntryBytesTarget && _replica.LongSubmissions is { } held)
+            if (request.Commands.Length > Limits.EntryBytesTarget && _replica.LargeSubmissions is { } held)
             {
                 held.Add(request);
                 return;
@@ -228,7 +228,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
             lock (_replica.Submissions)
                 _replica.Submissions.Add(request.Count);
-            if (_replica.Refusal is { } status)
+            if (_replica.RejectWith is { } status)
             {
                 request.Sink.OnReply(new ClientReply(status, default));
                 return;
@@ -242,10 +242,10 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         private void OnRead(ClientRead read)
         {
             _replica.Gate.Wait(TimeSpan.FromSeconds(30));
-            _replica.ReadsAsked++;
-            if (_replica.Holds(read))
+            _replica.ReadsReceived++;
+            if (_replica.TryHold(read))
                 return;
-            if (_replica.Refusal is { } status)
+            if (_replica.RejectWith is { } status)
                 read.Sink.OnRefused(status);
             else
                 read.Sink.OnReadable(_replica.State);

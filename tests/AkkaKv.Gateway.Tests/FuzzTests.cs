@@ -3,13 +3,15 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>Whatever strangers send, the others are served. <c>AkkaKv.Benchmarks -- fuzz</c> does the same to real servers.</summary>
+/// <summary>
+/// Tests that malformed input does not affect other clients. <c>AkkaKv.Benchmarks -- fuzz</c> runs the same fuzzer against real servers.
+/// </summary>
 public sealed class FuzzTests
 {
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, true)]
-    public async Task Nearly_right_requests_harm_nobody_else(int seed, bool isSecure)
+    public async Task Malformed_requests_do_not_affect_other_clients(int seed, bool isSecure)
     {
         using var certificates = isSecure ? new CertificateFolder() : null;
         using var fixture = new GatewayFixture(settings => settings with { ValueBytesMax = 64 * 1024 }, certificates);
@@ -20,10 +22,10 @@ public sealed class FuzzTests
         while (!fuzzing.IsCompleted)
         {
             Assert.Equal("PONG", other.Do("PING"));
-            Assert.True(Stopwatch.GetElapsedTime(began) < RawClient.Patience * 4, "It does not end.");
+            Assert.True(Stopwatch.GetElapsedTime(began) < RawClient.Timeout * 4, "The fuzzing run timed out.");
         }
 
         await fuzzing;
-        Assert.True(SpinWait.SpinUntil(() => other.Do("CLIENT", "LIST").Count(letter => letter == '\n') == 1, RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => other.Do("CLIENT", "LIST").Count(character => character == '\n') == 1, RawClient.Timeout));
     }
 }

@@ -13,23 +13,23 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>A gateway on a free port in front of a fake replica, and clients of it.</summary>
+/// <summary>Runs a gateway on a free port, backed by a fake replica, and owns the clients that connect to it.</summary>
 internal sealed class GatewayFixture : IDisposable
 {
     private readonly ActorSystem _system = ActorSystem.Create("gateway");
     private readonly List<RawClient> _clients = [];
-    private readonly CertificateFolder? _own;
+    private readonly CertificateFolder? _ownedCertificates;
     private readonly CertificateFolder? _certificates;
 
-    /// <param name="change">What is not as usual.</param>
-    /// <param name="certificates">Of who signs certificates: then clients speak TLS. Null for what <see cref="IsSecure"/> says.</param>
+    /// <param name="change">Overrides the default settings.</param>
+    /// <param name="certificates">The certificate authority, which enables TLS. If null, <see cref="IsSecure"/> decides.</param>
     /// <param name="level">The feature level of the cluster.</param>
     public GatewayFixture(
         Func<GatewaySettings, GatewaySettings>? change = null, CertificateFolder? certificates = null, int level = FeatureLevel.Current)
     {
         Replica.Level = level;
-        _own = certificates is null && IsSecure ? new CertificateFolder() : null;
-        _certificates = certificates ??= _own;
+        _ownedCertificates = certificates is null && IsSecure ? new CertificateFolder() : null;
+        _certificates = certificates ??= _ownedCertificates;
         var settings = new GatewaySettings
         {
             Endpoint = new IPEndPoint(IPAddress.Loopback, 0),
@@ -40,12 +40,12 @@ internal sealed class GatewayFixture : IDisposable
         settings = change?.Invoke(settings) ?? settings;
         var keyValue = _system.ActorOf(Replica.Props(), "key-value");
         Gateway = _system.ActorOf(TcpGatewayActor.Props(settings, Replica, keyValue), "gateway");
-        var bound = Gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), RawClient.Patience).GetAwaiter().GetResult();
+        var bound = Gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), RawClient.Timeout).GetAwaiter().GetResult();
         Endpoint = Assert.IsType<GatewayMessage.Bound>(bound).Endpoint;
         Context = settings.Statistics.Gateway!;
     }
 
-    /// <summary>These tests are built twice; the second time all clients speak TLS.</summary>
+    /// <summary>Whether all clients use TLS. These tests are built twice, with and without it.</summary>
     public static bool IsSecure { get; } = typeof(GatewayFixture).Assembly.GetName().Name == "AkkaKv.Gateway.Tls.Tests";
 
     public FakeReplica Replica { get; } = new();
@@ -56,7 +56,7 @@ internal sealed class GatewayFixture : IDisposable
 
     public GatewayContext Context { get; }
 
-    /// <summary>How a client speaks TLS with it; null for plain TCP.</summary>
+    /// <summary>Returns the TLS options for a client, or null for plain TCP.</summary>
     public SslClientAuthenticationOptions? Tls() => _certificates?.ClientOptions();
 
     public RawClient Connect()
@@ -66,14 +66,14 @@ internal sealed class GatewayFixture : IDisposable
         return client;
     }
 
-    /// <summary>Sends a command, and comes back when the client waits.</summary>
-    public RawClient Wait(string command, RawClient? client = null)
+    /// <summary>Sends a blocking command and returns once the client is blocked.</summary>
+    public RawClient SendAndBlock(string command, RawClient? client = null)
     {
         client ??= Connect();
         using var other = new RawClient(Endpoint, Tls());
-        var waiting = Waiting(other);
+        var waiting = BlockedClientCount(other);
         client.Send(command + "\r\n");
-        Assert.True(SpinWait.SpinUntil(() => Waiting(other) > waiting, RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => BlockedClientCount(other) > waiting, RawClient.Timeout));
         return client;
     }
 
@@ -84,24 +84,24 @@ internal sealed class GatewayFixture : IDisposable
             Assert.All(Replica.Entries.Skip(1), entry => Assert.True(RequestCodec.Validate(entry.Payload.Span, new(), level)));
     }
 
-    /// <summary>How many clients wait for keys.</summary>
-    public static int Waiting(RawClient client) => int.Parse(
-        client.Ask("INFO", "clients").Text.Split("blocked_clients:")[1].Split('\r')[0], CultureInfo.InvariantCulture);
+    /// <summary>Returns the number of blocked clients that INFO reports.</summary>
+    public static int BlockedClientCount(RawClient client) => int.Parse(
+        client.Request("INFO", "clients").Text.Split("blocked_clients:")[1].Split('\r')[0], CultureInfo.InvariantCulture);
 
     public void Dispose()
     {
         Replica.Gate.Set();
         Replica.StoreGate.Set();
         _clients.ForEach(client => client.Dispose());
-        _system.Terminate().Wait(RawClient.Patience);
-        _own?.Dispose();
+        _system.Terminate().Wait(RawClient.Timeout);
+        _ownedCertificates?.Dispose();
     }
 }
 
-/// <summary>A client that sees the bytes. Everything it waits for has a generous limit.</summary>
+/// <summary>A client that exposes the raw bytes of the protocol. Every wait has a generous timeout.</summary>
 internal sealed class RawClient : IDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly ReplyReader _reader = new();
     private byte[] _input = new byte[64 * 1024];
@@ -110,16 +110,16 @@ internal sealed class RawClient : IDisposable
 
     private readonly Stream _stream;
 
-    /// <param name="endpoint">Of the gateway.</param>
-    /// <param name="tls">How to speak TLS; null for plain TCP.</param>
-    /// <param name="from">Its own address; null for any.</param>
+    /// <param name="endpoint">The endpoint of the gateway.</param>
+    /// <param name="tls">The TLS options, or null for plain TCP.</param>
+    /// <param name="from">The local address to bind, or null for any.</param>
     public RawClient(IPEndPoint endpoint, SslClientAuthenticationOptions? tls = null, IPAddress? from = null)
     {
         Socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
         {
             NoDelay = true,
-            ReceiveTimeout = (int)Patience.TotalMilliseconds,
-            SendTimeout = (int)Patience.TotalMilliseconds,
+            ReceiveTimeout = (int)Timeout.TotalMilliseconds,
+            SendTimeout = (int)Timeout.TotalMilliseconds,
         };
         if (from is not null)
             Socket.Bind(new IPEndPoint(from, 0));
@@ -136,25 +136,25 @@ internal sealed class RawClient : IDisposable
 
     private ReadOnlySpan<byte> Unread => _input.AsSpan(_start, _end - _start);
 
-    /// <summary>Sends these characters as they are, a byte each.</summary>
+    /// <summary>Sends the text unchanged, one byte per character.</summary>
     public void Send(string wire) => Send(Encoding.Latin1.GetBytes(wire));
 
     public void Send(ReadOnlySpan<byte> bytes) => _stream.Write(bytes);
 
-    /// <summary>Says that it will send no more.</summary>
+    /// <summary>Shuts down the sending side of the connection.</summary>
     public void EndSending()
     {
         (_stream as SslStream)?.ShutdownAsync().GetAwaiter().GetResult();
         Socket.Shutdown(SocketShutdown.Send);
     }
 
-    /// <returns>How many bytes; 0 when the server has hung up.</returns>
-    public int Receive(byte[] room) => _stream.Read(room);
+    /// <returns>The number of bytes received, or 0 if the server has closed the connection.</returns>
+    public int Receive(byte[] buffer) => _stream.Read(buffer);
 
     /// <summary>Sends a command and returns its reply as a short text: see <see cref="RespValue.ToString"/>.</summary>
-    public string Do(params ReadOnlySpan<string> arguments) => Ask(arguments).ToString();
+    public string Do(params ReadOnlySpan<string> arguments) => Request(arguments).ToString();
 
-    /// <summary>Runs a script: commands and, behind an arrow, their replies.</summary>
+    /// <summary>Runs lines of the form <c>command =&gt; reply</c> and asserts each reply.</summary>
     public void Run(params string[] lines)
     {
         foreach (var line in lines)
@@ -164,7 +164,7 @@ internal sealed class RawClient : IDisposable
         }
     }
 
-    public RespValue Ask(params ReadOnlySpan<string> arguments)
+    public RespValue Request(params ReadOnlySpan<string> arguments)
     {
         var request = new ArrayBufferWriter<byte>();
         RequestWriter.Write(request, arguments);
@@ -184,11 +184,11 @@ internal sealed class RawClient : IDisposable
                 return value!;
             }
 
-            Assert.True(Receive(), "The server hung up.");
+            Assert.True(Receive(), "The server closed the connection.");
         }
     }
 
-    /// <summary>Reads exactly these bytes.</summary>
+    /// <summary>Asserts that exactly these bytes arrive next.</summary>
     public void Expect(string wire)
     {
         while (Unread.Length < wire.Length)
@@ -197,7 +197,7 @@ internal sealed class RawClient : IDisposable
         _start += wire.Length;
     }
 
-    /// <summary>Reads until the server hangs up, and returns what it said before.</summary>
+    /// <summary>Reads until the server closes the connection, and returns what was received.</summary>
     public string ReadToEnd()
     {
         while (Receive())
@@ -216,7 +216,7 @@ internal sealed class RawClient : IDisposable
         try
         {
             if (_end == _input.Length)
-                MakeRoom();
+                EnsureCapacity();
             var received = _stream.Read(_input.AsSpan(_end));
             _end += received;
             return received > 0;
@@ -227,7 +227,7 @@ internal sealed class RawClient : IDisposable
         }
     }
 
-    private void MakeRoom()
+    private void EnsureCapacity()
     {
         var input = Unread.Length > _input.Length / 2 ? new byte[2 * _input.Length] : _input;
         Unread.CopyTo(input);

@@ -17,7 +17,7 @@ public sealed class HistogramTests
     }
 
     [Fact]
-    public void It_counts_what_took_up_to_so_long_from_nothing_to_for_ever()
+    public void Buckets_cover_all_durations_from_zero_to_the_maximum()
     {
         var histogram = new Histogram();
         histogram.Add(0, 1);

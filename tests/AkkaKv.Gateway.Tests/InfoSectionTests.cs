@@ -19,5 +19,5 @@ public sealed class InfoSectionTests
     }
 
     private static IEnumerable<string> HeadingsOf(RawClient client, string section) =>
-        client.Ask("INFO", section).Text.Split("\r\n").Where(static line => line.StartsWith('#')).Select(static line => line[2..]);
+        client.Request("INFO", section).Text.Split("\r\n").Where(static line => line.StartsWith('#')).Select(static line => line[2..]);
 }

@@ -22,11 +22,11 @@ public sealed class LargeReadTests : IDisposable
         client.Do("SET", "k", value);
         _fixture.Replica.HasLease = hasLease;
         client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", reads)]);
-        Assert.Equal(Enumerable.Repeat(value, reads), client.Ask("EXEC").Items.Select(static item => item.Text));
+        Assert.Equal(Enumerable.Repeat(value, reads), client.Request("EXEC").Items.Select(static item => item.Text));
         Assert.Single(_fixture.Replica.Submissions);
 
         client.Do("SCRIPT", "LOAD", ReadAll);
-        var reply = client.Ask("EVAL_RO", ReadAll, "0", $"{reads}");
+        var reply = client.Request("EVAL_RO", ReadAll, "0", $"{reads}");
         Assert.Equal(Enumerable.Repeat(value, reads), reply.Items.Select(static item => item.Text));
     }
 
@@ -36,7 +36,7 @@ public sealed class LargeReadTests : IDisposable
         var client = _fixture.Connect();
         client.Do(["RPUSH", "k", .. Enumerable.Repeat(new string('v', 30), 30_000)]);
         client.Run("MULTI => OK", "LRANGE k 0 -1 => QUEUED", "LPOS k none => QUEUED");
-        Assert.Equal(30_000, client.Ask("EXEC").Items[0].Items.Count);
+        Assert.Equal(30_000, client.Request("EXEC").Items[0].Items.Count);
         client.Do("SCRIPT", "LOAD", "return #redis.call('lrange', 'k', 0, -1)");
         Assert.Equal("30000", client.Do("EVAL_RO", "return #redis.call('lrange', 'k', 0, -1)", "0"));
     }

@@ -12,7 +12,7 @@ public sealed class LeaderChangeTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Fact]
-    public void Subscribers_hear_of_another_leader_and_nobody_else_does()
+    public void Only_subscribers_are_notified_of_a_leader_change()
     {
         var subscriber = _fixture.Connect();
         var former = _fixture.Connect();
@@ -34,9 +34,9 @@ public sealed class LeaderChangeTests : IDisposable
         Assert.Equal("PONG", other.Do("PING"));
     }
 
-    /// <summary>With RESP3 one connection carries everything.</summary>
+    /// <summary>With RESP3, one connection carries both replies and messages.</summary>
     [Fact]
-    public void A_message_stands_between_two_replies()
+    public void Notification_arrives_between_replies()
     {
         var client = _fixture.Connect();
         client.Do("HELLO", "3");

@@ -1,6 +1,6 @@
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>What holds for sessions holds where there is no epoll, which is tried here as far as it can be on Linux.</summary>
+/// <summary>Runs the session tests on the portable transport, which is used where epoll is unavailable.</summary>
 public sealed class PortableSessionTests : SessionTests
 {
     private protected override GatewayFixture Open(Func<GatewaySettings, GatewaySettings>? change = null) =>

@@ -4,7 +4,7 @@ using AkkaKv.Gateway.Commands;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>Scripts as clients call them.</summary>
+/// <summary>Tests scripts and functions through the gateway.</summary>
 public sealed class ScriptCommandTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new();
@@ -33,22 +33,22 @@ public sealed class ScriptCommandTests : IDisposable
     [InlineData(0, 0, "-NOTBUSY No scripts in execution right now.")]
     [InlineData(2, 1, "OK")]
     [InlineData(0, 1, "-UNKILLABLE the script is already being replicated and cannot be stopped; it will finish shortly")]
-    public void Scripts_can_be_withdrawn_as_long_as_they_wait(int killed, int left, string reply)
+    public void Scripts_can_be_killed_until_they_are_replicated(int killed, int left, string reply)
     {
         _fixture.Replica.ScriptsToKill = (killed, left);
         Assert.Equal(reply, _client.Do("SCRIPT", "KILL"));
         Assert.Equal(reply, _client.Do("FUNCTION", "KILL"));
-        _fixture.Replica.Refusal = ReplyStatus.Killed;
+        _fixture.Replica.RejectWith = ReplyStatus.Killed;
         Assert.Equal("-ERR Script killed by user with SCRIPT KILL.", _client.Do("EVAL", "return 1", "0"));
     }
 
     [Fact]
-    public void A_script_is_told_of_every_command_that_it_may_not_say()
+    public void Connection_commands_in_a_script_are_not_reported_as_unknown()
     {
         foreach (var command in CommandTable.All.OfType<LocalCommand>())
         {
             if (!command.Subcommands.All(static row => row is LocalCommand))
-                continue; // Some of it is about data.
+                continue; // Some of its subcommands are data commands.
             var reply = _client.Do("EVAL", "return redis.pcall(ARGV[1])", "0", command.Name);
             Assert.False(reply.Contains("Unknown", StringComparison.Ordinal), $"{command.Name}: {reply}");
         }
@@ -77,7 +77,7 @@ public sealed class ScriptCommandTests : IDisposable
     }
 
     [Fact]
-    public void When_memory_is_short_scripts_can_still_make_room()
+    public void Scripts_can_delete_keys_when_space_is_exhausted()
     {
         _client.Do("SET", "k", "v");
         _fixture.Replica.AreDisksFull = true;
@@ -86,7 +86,7 @@ public sealed class ScriptCommandTests : IDisposable
     }
 
     [Fact]
-    public void Scripts_that_only_read_leave_nothing_in_the_log_once_they_are_known()
+    public void Cached_read_only_scripts_bypass_the_log()
     {
         const string Script = "return redis.call('get', 'a')";
         _client.Do("SET", "a", "1");
@@ -100,7 +100,7 @@ public sealed class ScriptCommandTests : IDisposable
         Assert.Equal("1", _client.Do("EVALSHA_RO", hash, "0"));
         Assert.Equal(submissions, _fixture.Replica.Submissions.Count);
 
-        // What takes long does so there: once for each server, and others are not kept waiting.
+        // A long-running script goes through the log, so that it does not block other clients.
         const string Long = "for i = 1, 1000000 do end return redis.call('get', 'a')";
         foreach (var hasLease in new[] { true, false })
         {
@@ -120,6 +120,6 @@ public sealed class ScriptCommandTests : IDisposable
         Assert.Contains("library_name, lib", _client.Do("FUNCTION", "LIST"), StringComparison.Ordinal);
     }
 
-    private static string Request(params string[] words) =>
-        $"*{words.Length}\r\n{string.Concat(words.Select(static word => $"${word.Length}\r\n{word}\r\n"))}";
+    private static string Request(params string[] arguments) =>
+        $"*{arguments.Length}\r\n{string.Concat(arguments.Select(static argument => $"${argument.Length}\r\n{argument}\r\n"))}";
 }

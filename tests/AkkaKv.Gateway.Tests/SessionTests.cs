@@ -7,7 +7,7 @@ namespace AkkaKv.Gateway.Tests;
 
 public class SessionTests
 {
-    /// <summary>A gateway that is spoken with by the transport of these tests.</summary>
+    /// <summary>Opens a gateway with the transport under test.</summary>
     private protected virtual GatewayFixture Open(Func<GatewaySettings, GatewaySettings>? change = null) => new(change);
 
     [Fact]
@@ -40,14 +40,14 @@ public class SessionTests
         lock (fixture.Replica.Submissions)
         {
             Assert.Equal(50, fixture.Replica.Submissions.Sum());
-            Assert.InRange(fixture.Replica.Submissions.Count, 1, 10); // One, unless the kernel cut the bytes.
+            Assert.InRange(fixture.Replica.Submissions.Count, 1, 10); // One, unless the kernel split the data.
         }
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Requests_can_be_cut_anywhere(int seed)
+    public void Requests_can_be_split_at_any_byte(int seed)
     {
         const string Wire = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\na\r\nbc\r\nGET k\r\n\r\n"
             + "*2\r\n$4\r\nECHO\r\n$2\r\n\r\n\r\n*1\r\n$4\r\nPING\r\n";
@@ -68,7 +68,7 @@ public class SessionTests
     }
 
     [Fact]
-    public void Without_a_lease_the_replica_is_asked_and_answers_the_same()
+    public void Reads_without_a_lease_go_to_the_replica_and_return_the_same_replies()
     {
         using var fixture = Open();
         var client = fixture.Connect();
@@ -78,11 +78,11 @@ public class SessionTests
         client.Expect("$1\r\n1\r\n*2\r\n$1\r\n1\r\n$1\r\n2\r\n:2\r\n:2\r\n");
         Assert.Equal(2, client.Read().Items[1].Items.Count);
         client.Expect("$-1\r\n");
-        Assert.Equal(6, fixture.Replica.ReadsAsked);
+        Assert.Equal(6, fixture.Replica.ReadsReceived);
     }
 
     [Fact]
-    public void A_request_that_is_no_request_is_told_why_and_hung_up_on()
+    public void Protocol_error_is_reported_and_closes_the_connection()
     {
         using var fixture = Open();
         var client = fixture.Connect();
@@ -157,7 +157,7 @@ public class SessionTests
     }
 
     [Fact]
-    public void One_client_too_many_is_told_so()
+    public void Client_beyond_maxclients_is_rejected()
     {
         using var fixture = Open(settings => settings with { MaxClients = 2 });
         var first = fixture.Connect();
@@ -168,24 +168,26 @@ public class SessionTests
 
         second.Send("QUIT\r\n");
         Assert.Equal("+OK\r\n", second.ReadToEnd());
-        Assert.True(SpinWait.SpinUntil(() => IsServed(fixture), RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => IsServed(fixture), RawClient.Timeout));
     }
 
-    /// <summary>What is said to one client too many.</summary>
-    private const string Refusal = "-ERR max number of clients reached\r\n";
+    /// <summary>The error that a client beyond the limit receives.</summary>
+    private const string MaxClientsError = "-ERR max number of clients reached\r\n";
 
     private static bool IsServed(GatewayFixture fixture)
     {
         using var next = fixture.Connect();
         next.Send("PING\r\nQUIT\r\n");
-        var said = next.ReadToEnd();
-        Assert.Contains(said, (string[])["+PONG\r\n+OK\r\n", Refusal]);
-        return said != Refusal;
+        var received = next.ReadToEnd();
+        Assert.Contains(received, (string[])["+PONG\r\n+OK\r\n", MaxClientsError]);
+        return received != MaxClientsError;
     }
 
-    /// <summary>Its end is behind all that, and it would be taken for somebody who still waits.</summary>
+    /// <summary>
+    /// The end of the stream comes after the pipelined requests. Unless the server reads that far, the client appears to be still waiting.
+    /// </summary>
     [Fact]
-    public void A_client_that_hangs_up_while_it_waits_is_let_go_however_much_it_has_said_behind()
+    public void Disconnect_of_a_blocked_client_is_detected_after_a_long_pipeline()
     {
         using var fixture = Open();
         var client = fixture.Connect();
@@ -196,7 +198,7 @@ public class SessionTests
     }
 
     [Fact]
-    public void Who_does_not_finish_a_request_is_hung_up_on()
+    public void Client_with_an_incomplete_request_is_disconnected_after_the_deadline()
     {
         using var fixture = Open(settings => settings with { RequestDeadline = TimeSpan.FromMilliseconds(200) });
         var slow = fixture.Connect();
@@ -206,19 +208,19 @@ public class SessionTests
     }
 
     [Fact]
-    public void Who_never_reads_is_hung_up_on_and_costs_bounded_memory()
+    public void Client_that_never_reads_is_disconnected_after_the_deadline()
     {
         using var fixture = Open(settings => settings with { OutputDeadline = TimeSpan.FromMilliseconds(300) });
         var reader = fixture.Connect();
         Assert.Equal("OK", reader.Do("SET", "a", new string('v', 1_000_000)));
 
-        var deaf = fixture.Connect();
-        deaf.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 100)));
-        Assert.True(SpinWait.SpinUntil(() => !reader.Do("CLIENT", "LIST").Contains("id=2 ", StringComparison.Ordinal), RawClient.Patience));
+        var stalled = fixture.Connect();
+        stalled.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 100)));
+        Assert.True(SpinWait.SpinUntil(() => !reader.Do("CLIENT", "LIST").Contains("id=2 ", StringComparison.Ordinal), RawClient.Timeout));
         Assert.Equal("1000000", reader.Do("STRLEN", "a"));
     }
 
-    /// <summary>As redis-py does it. Requests and replies are each more than the buffers of the connection hold.</summary>
+    /// <summary>redis-py pipelines work this way. The requests and the replies each exceed the socket buffers.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -237,7 +239,7 @@ public class SessionTests
     }
 
     [Fact]
-    public async Task A_pipeline_beyond_the_bound_is_held_back_until_replies_are_read()
+    public async Task Pipeline_beyond_the_buffer_limit_is_throttled_until_replies_are_read()
     {
         const int Half = 4 * 1024 * 1024;
         using var fixture = Open(settings => settings with { OutputBytesMax = 2 * Half });
@@ -245,18 +247,19 @@ public class SessionTests
         var (id, text) = (client.Do("CLIENT", "ID"), new string('v', 10_000));
         var wire = string.Concat(Enumerable.Repeat($"*2\r\n$4\r\nECHO\r\n$10000\r\n{text}\r\n", 3_000));
         var sending = Task.Factory.StartNew(() => client.Send(wire), TaskCreationOptions.LongRunning);
-        Assert.True(SpinWait.SpinUntil(() => Gathered() > Half * 3 / 4, RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => BufferedBytes() > Half * 3 / 4, RawClient.Timeout));
         for (var i = 0; i < 300; i++)
-            Assert.InRange(Gathered(), 0, Half * 9 / 8);
+            Assert.InRange(BufferedBytes(), 0, Half * 9 / 8);
 
         for (var i = 0; i < 3_000; i++)
             client.Expect($"$10000\r\n{text}\r\n");
-        await sending.WaitAsync(RawClient.Patience);
+        await sending.WaitAsync(RawClient.Timeout);
 
-        int Gathered() => int.Parse(other.Do("CLIENT", "LIST", "ID", id).Split(" qbuf=")[1].Split(' ')[0], CultureInfo.InvariantCulture);
+        int BufferedBytes() =>
+            int.Parse(other.Do("CLIENT", "LIST", "ID", id).Split(" qbuf=")[1].Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
-    /// <summary>The whole takes longer than the deadline, each quarter of a megabyte far less.</summary>
+    /// <summary>The whole reply takes longer than the deadline, but each 256 KiB chunk takes far less.</summary>
     [Fact]
     public void A_long_reply_gets_through_a_slow_link()
     {
@@ -267,9 +270,9 @@ public class SessionTests
         Assert.Equal($"{length}", slow.Do("SETRANGE", "a", $"{length - 1}", "x"));
         slow.Send("GET a\r\n");
 
-        var (began, piece, taken) = (Stopwatch.GetTimestamp(), new byte[256 * 1024], 0);
+        var (began, chunk, taken) = (Stopwatch.GetTimestamp(), new byte[256 * 1024], 0);
         var all = "$32000000\r\n".Length + length + 2;
-        while (taken < all && slow.Receive(piece) is > 0 and var count)
+        while (taken < all && slow.Receive(chunk) is > 0 and var count)
         {
             taken += count;
             var ahead = (2.5 * deadline * taken / all) - Stopwatch.GetElapsedTime(began);
@@ -280,64 +283,64 @@ public class SessionTests
         Assert.Equal(all, taken);
     }
 
-    /// <summary>The reader needs longer than the writer between two changes, and gets one value all the same.</summary>
+    /// <summary>The value changes while it is being sent, and the reader still receives a single version of it.</summary>
     [Fact]
-    public async Task A_long_value_is_read_as_it_was_at_one_moment()
+    public async Task Large_value_is_read_atomically()
     {
         const int length = 1_000_000;
         using var fixture = Open();
         var (reader, writer) = (fixture.Connect(), fixture.Connect());
         Assert.Equal("OK", writer.Do("SET", "k", new string('a', length)));
-        using var over = new CancellationTokenSource();
+        using var stop = new CancellationTokenSource();
         var writing = Task.Run(() =>
         {
-            for (var letter = 'a'; !over.IsCancellationRequested; letter = letter == 'z' ? 'a' : (char)(letter + 1))
-                Assert.Equal($"{length}", writer.Do("SETRANGE", "k", "0", new string(letter, length)));
+            for (var character = 'a'; !stop.IsCancellationRequested; character = character == 'z' ? 'a' : (char)(character + 1))
+                Assert.Equal($"{length}", writer.Do("SETRANGE", "k", "0", new string(character, length)));
         });
         for (var i = 0; i < 50; i++)
         {
-            var value = reader.Ask("GET", "k").Bytes;
+            var value = reader.Request("GET", "k").Bytes;
             Assert.Equal(length, value.Length);
             Assert.Equal(-1, value.Span.IndexOfAnyExcept(value.Span[0]));
         }
 
-        await over.CancelAsync();
-        await writing.WaitAsync(RawClient.Patience);
+        await stop.CancelAsync();
+        await writing.WaitAsync(RawClient.Timeout);
     }
 
-    /// <param name="values">Of 8 MB, for which each of those who never read asks. Those who read ask for one.</param>
+    /// <param name="values">The number of 8 MB values that each stalled client requests. The reading client requests one.</param>
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void Many_who_never_read_cost_bounded_memory_together_and_others_are_served(int values)
+    public void Clients_that_never_read_use_bounded_total_memory_and_others_are_served(int values)
     {
         const int Megabytes = 64;
         using var fixture = Open(settings => settings with { OutputBytesMax = Megabytes * 1024 * 1024 });
         var reader = fixture.Connect();
         Assert.Equal("OK", reader.Do("SET", "a", new string('v', 8_000_000)));
 
-        var deaf = Enumerable.Range(0, 40).Select(_ => fixture.Connect()).ToList();
-        Assert.All(deaf, client => Assert.Equal("PONG", client.Do("PING")));
-        deaf.ForEach(client => client.Send($"MGET{string.Concat(Enumerable.Repeat(" a", values))}\r\n"));
+        var stalled = Enumerable.Range(0, 40).Select(_ => fixture.Connect()).ToList();
+        Assert.All(stalled, client => Assert.Equal("PONG", client.Do("PING")));
+        stalled.ForEach(client => client.Send($"MGET{string.Concat(Enumerable.Repeat(" a", values))}\r\n"));
 
-        // Some still hold their replies, and the rest were hung up on.
+        // Some clients still have pending replies, and the others have been disconnected.
         Assert.True(SpinWait.SpinUntil(
             () => reader.Do("CLIENT", "LIST") is var list && !list.Contains("cmd=ping", StringComparison.Ordinal)
                 && list.Split("id=").Length - 2 <= 2 * Megabytes / (8 * values),
-            RawClient.Patience));
+            RawClient.Timeout));
         for (var i = 0; i < 5; i++)
             Assert.Equal(8_000_000, reader.Do("GET", "a").Length);
     }
 
     [Fact]
-    public void An_idle_client_is_hung_up_on_when_the_operator_wants_it()
+    public void Idle_client_is_disconnected_after_the_idle_timeout()
     {
         using var fixture = Open(settings => settings with { IdleTimeout = TimeSpan.FromMilliseconds(200) });
         Assert.Equal("", fixture.Connect().ReadToEnd());
     }
 
     [Fact]
-    public void Who_waits_for_an_answer_is_not_idle()
+    public void Client_waiting_for_a_reply_is_not_idle()
     {
         using var fixture = Open(settings => settings with { IdleTimeout = TimeSpan.FromMilliseconds(200) });
         fixture.Replica.Gate.Reset();
@@ -349,19 +352,19 @@ public class SessionTests
     }
 
     [Fact]
-    public void A_replica_that_never_answers_leaves_the_outcome_open_and_ends_the_connection()
+    public void Replica_timeout_returns_UNCERTAIN_and_closes_the_connection()
     {
         using var fixture = Open(settings => settings with { ReplicaReplyDeadline = TimeSpan.FromMilliseconds(200) });
         fixture.Replica.Gate.Reset();
         var client = fixture.Connect();
         client.Send("SET a 1\r\nSET a 2\r\n");
-        var said = client.ReadToEnd();
-        Assert.StartsWith("-UNCERTAIN ", said, StringComparison.Ordinal);
-        Assert.Equal(2, said.Split("UNCERTAIN").Length - 1);
+        var received = client.ReadToEnd();
+        Assert.StartsWith("-UNCERTAIN ", received, StringComparison.Ordinal);
+        Assert.Equal(2, received.Split("UNCERTAIN").Length - 1);
     }
 
     [Fact]
-    public void With_a_password_nothing_but_the_password_is_heard()
+    public void Commands_require_authentication_when_a_password_is_set()
     {
         using var fixture = Open(settings => settings with { Users = UserList.WithPassword("secret") });
         var client = fixture.Connect();

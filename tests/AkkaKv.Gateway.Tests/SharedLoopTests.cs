@@ -5,13 +5,13 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>All connections of these tests are served by one thread: none may take it away from the others.</summary>
+/// <summary>Tests that no connection can monopolize an event loop. All connections here share one thread.</summary>
 public sealed class SharedLoopTests
 {
-    private const int KeysWalked = 100;
+    private const int KeysScanned = 100;
 
     [Fact]
-    public void Sessions_that_are_answered_all_at_once_all_go_on()
+    public void Sessions_that_get_replies_simultaneously_all_continue()
     {
         using var fixture = OnOneThread();
         var clients = Enumerable.Range(0, 300).Select(_ => fixture.Connect()).ToArray();
@@ -28,12 +28,12 @@ public sealed class SharedLoopTests
         Assert.Equal("1500", clients[0].Do("GET", "n"));
     }
 
-    /// <summary>The thread is held up while they speak, so it finds all of them in one round.</summary>
+    /// <summary>The thread is blocked while the clients send, so it finds all their requests in one iteration.</summary>
     [Fact]
-    public void Clients_that_speak_at_once_each_get_their_own_replies_whatever_the_others_do()
+    public void Clients_served_in_one_batch_each_get_their_own_replies()
     {
         var value = new string('v', 20_000);
-        (string Said, Action<RawClient> Then)[] kinds =
+        (string Request, Action<RawClient> Then)[] kinds =
         [
             ("GET short\r\n", client => client.Expect("$1\r\nv\r\n")),
             ("HGET h f\r\nHGET h\r\nZRANK h f\r\n", client => Assert.Equal(["v", "-ERR", "-WRONGTYPE"], FirstWords(client, 3))),
@@ -43,7 +43,7 @@ public sealed class SharedLoopTests
             ("GET short\r\nQUIT\r\n", client => Assert.Equal("$1\r\nv\r\n+OK\r\n", client.ReadToEnd())),
             ("GET short\r\n*1\r\n!", client => Assert.StartsWith("$1\r\nv\r\n-ERR Protocol", client.ReadToEnd(), StringComparison.Ordinal)),
             ("GET short\r\nBLPOP none 0\r\n", client => client.Expect("$1\r\nv\r\n")),
-            ("GET short\r\n", _ => { }), // It has hung up by then.
+            ("GET short\r\n", _ => { }), // This client has disconnected by then.
         ];
         using var fixture = OnOneThread();
         var first = fixture.Connect();
@@ -54,10 +54,10 @@ public sealed class SharedLoopTests
 
         fixture.Replica.StoreGate.Reset();
         first.Send("MGET short short\r\n");
-        Assert.True(fixture.Replica.AtStoreGate.Wait(RawClient.Patience));
+        Assert.True(fixture.Replica.AtStoreGate.Wait(RawClient.Timeout));
         for (var i = 0; i < clients.Length; i++)
         {
-            clients[i].Send(kinds[i % kinds.Length].Said);
+            clients[i].Send(kinds[i % kinds.Length].Request);
             if (i % kinds.Length == kinds.Length - 1)
                 clients[i].Dispose();
         }
@@ -77,49 +77,49 @@ public sealed class SharedLoopTests
     }
 
     [Fact]
-    public void Who_does_not_read_keeps_nobody_else_waiting()
+    public void Client_that_does_not_read_does_not_block_others()
     {
         using var fixture = OnOneThread();
         var other = fixture.Connect();
         Assert.Equal("OK", other.Do("SET", "a", new string('v', 1_000_000)));
-        var deaf = fixture.Connect();
-        deaf.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 50)));
+        var stalled = fixture.Connect();
+        stalled.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 50)));
         for (var i = 0; i < 1000; i++)
             Assert.Equal("1000000", other.Do("STRLEN", "a"));
 
         for (var i = 0; i < 50; i++)
-            Assert.Equal(1_000_000, deaf.Read().Bytes.Length);
+            Assert.Equal(1_000_000, stalled.Read().Bytes.Length);
     }
 
     [Fact]
-    public async Task Who_never_stops_sending_keeps_nobody_else_waiting()
+    public async Task Client_that_sends_continuously_does_not_starve_others()
     {
         using var fixture = OnOneThread();
         var greedy = fixture.Connect();
         var requests = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("GET none\r\n", 10_000)));
-        using var over = new CancellationTokenSource();
-        var sending = Task.Factory.StartNew(() => Flood(greedy, requests, over.Token), TaskCreationOptions.LongRunning);
-        var receiving = Task.Factory.StartNew(() => Drown(greedy), TaskCreationOptions.LongRunning);
+        using var stop = new CancellationTokenSource();
+        var sending = Task.Factory.StartNew(() => Flood(greedy, requests, stop.Token), TaskCreationOptions.LongRunning);
+        var receiving = Task.Factory.StartNew(() => Drain(greedy), TaskCreationOptions.LongRunning);
 
         var other = fixture.Connect();
         for (var i = 0; i < 300; i++)
             Assert.Equal("PONG", other.Do("PING"));
 
-        await over.CancelAsync();
-        await sending.WaitAsync(RawClient.Patience);
+        await stop.CancelAsync();
+        await sending.WaitAsync(RawClient.Timeout);
         greedy.EndSending();
-        Assert.Equal(await sending * "$-1\r\n".Length / "GET none\r\n".Length, await receiving.WaitAsync(RawClient.Patience));
+        Assert.Equal(await sending * "$-1\r\n".Length / "GET none\r\n".Length, await receiving.WaitAsync(RawClient.Timeout));
     }
 
-    /// <summary>The read is held up in the middle, on whatever thread it runs.</summary>
+    /// <summary>The read is blocked midway, on whichever thread runs it.</summary>
     [Fact]
-    public void A_read_of_many_keys_holds_up_no_other()
+    public void Multi_key_read_does_not_block_others()
     {
         using var fixture = OnOneThread();
         var other = fixture.Connect();
         Assert.Equal("OK", other.Do("SET", "k", "v"));
         var slow = fixture.Connect();
-        Assert.Equal("PONG", slow.Do("PING")); // With it comes the rest of what TLS has to say.
+        Assert.Equal("PONG", slow.Do("PING")); // Also consumes the remaining TLS handshake messages.
         fixture.Replica.StoreGate.Reset();
         slow.Send("MGET" + string.Concat(Enumerable.Repeat(" k", 100)) + "\r\nPING\r\n");
         for (var i = 0; i < 100; i++)
@@ -131,32 +131,32 @@ public sealed class SharedLoopTests
         Assert.Equal("PONG", slow.Read().ToString());
     }
 
-    /// <summary>Without a lease every read has to ask the replica, whose thread must not be the one that walks either.</summary>
+    /// <summary>Without a lease every read goes to the replica actor, whose thread must not run the scan either.</summary>
     [Theory]
     [InlineData("KEYS *", true)]
     [InlineData("SCAN 0 COUNT 10000 MATCH *", true)]
     [InlineData("SCAN 0 COUNT 10000 MATCH *", false)]
-    public void A_walk_over_all_keys_holds_up_no_other(string command, bool hasLease)
+    public void Key_scan_does_not_block_others(string command, bool hasLease)
     {
         using var fixture = OnOneThread();
         var other = fixture.Connect();
         var name = new string('a', 4000);
-        for (var i = 0; i < KeysWalked; i++)
+        for (var i = 0; i < KeysScanned; i++)
             Assert.Equal("OK", other.Do("SET", name + i, "v"));
 
-        // A pattern that has to be tried at every place of every key.
-        var walker = fixture.Connect();
+        // The pattern must be tried at every offset of every key.
+        var scanner = fixture.Connect();
         fixture.Replica.HasLease = hasLease;
         var reply = DoWhileServing(
-            walker, $"{command}{new string('a', 800)}x\r\n", () => Assert.Equal($"{KeysWalked}", other.Do("DBSIZE")));
+            scanner, $"{command}{new string('a', 800)}x\r\n", () => Assert.Equal($"{KeysScanned}", other.Do("DBSIZE")));
         Assert.Equal(command.StartsWith("KEYS", StringComparison.Ordinal) ? "[]" : "[0, []]", reply.ToString());
     }
 
-    /// <summary>Neither the thread of sessions nor that of the replica writes the reply.</summary>
+    /// <summary>Neither the event loop nor the replica's thread writes the reply.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_read_of_a_large_hash_holds_up_no_other(bool hasLease)
+    public void Large_hash_read_does_not_block_others(bool hasLease)
     {
         const int Fields = 200_000;
 
@@ -170,11 +170,11 @@ public sealed class SharedLoopTests
         Assert.Equal(2 * Fields, reply.Items.Count);
     }
 
-    /// <summary>Small collections are read on the thread that others are served on, but a pattern can make much of little.</summary>
+    /// <summary>Small collections are normally read on the event loop, but a pattern can make such a read expensive.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_small_set_that_takes_long_to_read_holds_up_no_other(bool hasLease)
+    public void Expensive_read_of_a_small_set_does_not_block_others(bool hasLease)
     {
         using var fixture = OnOneThread();
         var other = fixture.Connect();
@@ -188,7 +188,7 @@ public sealed class SharedLoopTests
     }
 
     [Fact]
-    public void A_client_that_is_killed_during_a_long_read_is_gone()
+    public void Client_killed_during_a_long_read_is_removed()
     {
         using var fixture = OnOneThread();
         var slow = fixture.Connect();
@@ -204,8 +204,8 @@ public sealed class SharedLoopTests
     }
 
     /// <summary>
-    /// Sends a request that takes long, again until others were served many times before its reply came. On a busy machine that may take a
-    /// few tries; if others had to wait for it, it would never happen.
+    /// Repeats a slow request until other requests are served many times before its reply arrives. A busy machine may need several
+    /// attempts. If the slow request blocked the others, no attempt would succeed.
     /// </summary>
     private static RespValue DoWhileServing(RawClient slow, string request, Action serveAnother)
     {
@@ -227,13 +227,13 @@ public sealed class SharedLoopTests
     private static GatewayFixture OnOneThread() => new(settings => settings with { Threads = 1 });
 
     private static void WaitUntilAlone(RawClient client) =>
-        Assert.True(SpinWait.SpinUntil(() => client.Do("CLIENT", "LIST").Count(letter => letter == '\n') == 1, RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => client.Do("CLIENT", "LIST").Count(character => character == '\n') == 1, RawClient.Timeout));
 
-    /// <returns>How many bytes were sent, always whole pieces.</returns>
-    private static long Flood(RawClient client, byte[] requests, CancellationToken over)
+    /// <returns>The number of bytes sent, which is a multiple of the length of the requests.</returns>
+    private static long Flood(RawClient client, byte[] requests, CancellationToken stop)
     {
         var sent = 0L;
-        while (!over.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             client.Send(requests);
             sent += requests.Length;
@@ -242,8 +242,8 @@ public sealed class SharedLoopTests
         return sent;
     }
 
-    /// <returns>How many bytes were received until the end.</returns>
-    private static long Drown(RawClient client)
+    /// <returns>The number of bytes received until the connection closed.</returns>
+    private static long Drain(RawClient client)
     {
         var received = 0L;
         var chunk = new byte[256 * 1024];

@@ -89,7 +89,7 @@ public sealed class WatchTests : IDisposable
     {
         var (watcher, other) = (_fixture.Connect(), _fixture.Connect());
         Run(other, "SET k 1 PX 1");
-        Assert.True(SpinWait.SpinUntil(() => other.Do("SET", "clock", "1") == "OK" && other.Do("EXISTS", "k") == "0", RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => other.Do("SET", "clock", "1") == "OK" && other.Do("EXISTS", "k") == "0", RawClient.Timeout));
         watcher.Run("WATCH k => OK");
         other.Run("DEL k => 0");
         Assert.False(Aborts(watcher));
@@ -108,7 +108,7 @@ public sealed class WatchTests : IDisposable
                 watcher.Do(command);
             if (end == "QUIT")
                 watcher.Dispose();
-            Assert.True(SpinWait.SpinUntil(() => !monitor.IsListening, RawClient.Patience), end);
+            Assert.True(SpinWait.SpinUntil(() => !monitor.IsListening, RawClient.Timeout), end);
         }
     }
 

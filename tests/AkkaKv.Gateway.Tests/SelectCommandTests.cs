@@ -1,12 +1,12 @@
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>SELECT and what follows from it.</summary>
-public sealed class DatabaseTests : IDisposable
+/// <summary>Tests SELECT and the commands that depend on the selected database.</summary>
+public sealed class SelectCommandTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new();
     private readonly RawClient _client;
 
-    public DatabaseTests() => _client = _fixture.Connect();
+    public SelectCommandTests() => _client = _fixture.Connect();
 
     public void Dispose() => _fixture.Dispose();
 
@@ -22,7 +22,7 @@ public sealed class DatabaseTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_client_works_in_the_database_that_it_has_chosen(bool hasLease)
+    public void Commands_use_the_selected_database(bool hasLease)
     {
         _fixture.Replica.HasLease = hasLease;
         Run(
@@ -47,20 +47,21 @@ public sealed class DatabaseTests : IDisposable
             "SELECT x => -ERR value is not an integer or out of range",
             "SELECT 2 => OK",
             "GET b => 1");
-        Assert.Contains(" db=2 ", _client.Ask("CLIENT", "INFO").Text, StringComparison.Ordinal);
-        Assert.Contains("db1:keys=1,expires=0,avg_ttl=0\r\ndb2:keys=1,", _client.Ask("INFO", "keyspace").Text, StringComparison.Ordinal);
+        Assert.Contains(" db=2 ", _client.Request("CLIENT", "INFO").Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "db1:keys=1,expires=0,avg_ttl=0\r\ndb2:keys=1,", _client.Request("INFO", "keyspace").Text, StringComparison.Ordinal);
         Run("RESET => RESET", "GET b => nil");
     }
 
     [Fact]
-    public void Writes_that_are_sent_together_each_have_their_database()
+    public void Pipelined_writes_each_use_their_own_selected_database()
     {
         _client.Send("SET a 0\r\nSELECT 1\r\nSET a 1\r\nSELECT 2\r\nSET a 2\r\nSELECT 1\r\nGET a\r\n");
         _client.Expect("+OK\r\n+OK\r\n+OK\r\n+OK\r\n+OK\r\n+OK\r\n$1\r\n1\r\n");
     }
 
     [Fact]
-    public void A_database_can_be_chosen_inside_a_transaction()
+    public void Select_works_inside_a_transaction()
     {
         _client.Send("MULTI\r\nSET a 0\r\nSELECT 1\r\nSET a 1\r\nEXEC\r\nGET a\r\nAPPEND a x\r\n");
         Assert.Equal("OK QUEUED QUEUED QUEUED [OK, OK, OK] 1 2", string.Join(' ', Enumerable.Range(0, 7).Select(_ => _client.Read())));

@@ -1,16 +1,16 @@
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>Streams as clients see them; what the commands do is tested in the core.</summary>
-public sealed class StreamTests : IDisposable
+/// <summary>Tests stream replies through the gateway. The core tests cover the semantics of the commands.</summary>
+public sealed class StreamCommandTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new();
     private readonly RawClient _client;
 
-    public StreamTests() => _client = _fixture.Connect();
+    public StreamCommandTests() => _client = _fixture.Connect();
 
     public void Dispose() => _fixture.Dispose();
 
-    /// <summary>What XREAD found is an array of pairs in RESP2 and a map in RESP3, whether it was read here or in the log.</summary>
+    /// <summary>The XREAD reply is an array of pairs in RESP2 and a map in RESP3, whether it is read locally or through the log.</summary>
     [Theory]
     [InlineData("2", "[[s, [[1-1, [a, 1]]]]]")]
     [InlineData("3", "[s, [[1-1, [a, 1]]]]")]
@@ -39,13 +39,13 @@ public sealed class StreamTests : IDisposable
             "XADD s * b 2 => QUEUED",
             "XGROUP NONE => -ERR unknown subcommand 'NONE'. Try XGROUP HELP.",
             "EXEC => -EXECABORT Transaction discarded because of previous errors.");
-        Assert.Contains("XGROUP DESTROY key group", _client.Ask("XGROUP", "HELP").Items.Select(line => line.Text));
-        Assert.Contains("xgroup|create", _client.Ask("COMMAND", "LIST").Items.Select(name => name.Text));
-        var length = _client.Ask("XINFO", "STREAM", "s").Items;
+        Assert.Contains("XGROUP DESTROY key group", _client.Request("XGROUP", "HELP").Items.Select(line => line.Text));
+        Assert.Contains("xgroup|create", _client.Request("COMMAND", "LIST").Items.Select(name => name.Text));
+        var length = _client.Request("XINFO", "STREAM", "s").Items;
         Assert.Equal("length, 1", $"{length[0]}, {length[1]}");
     }
 
-    /// <summary>Commands and, behind an arrow, their replies.</summary>
+    /// <summary>Runs lines of the form <c>command =&gt; reply</c> and asserts each reply.</summary>
     private void Run(params string[] lines)
     {
         foreach (var line in lines) Assert.Equal(line, $"{line.Split(" => ")[0]} => {_client.Do(line.Split(" => ")[0].Split(' '))}");

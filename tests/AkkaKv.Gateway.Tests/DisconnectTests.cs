@@ -2,14 +2,14 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>Clients end connections in every way there is, at every moment there is, and leave nothing behind.</summary>
-public sealed class HangUpTests
+/// <summary>Tests that no resources leak, however and whenever a client disconnects.</summary>
+public sealed class DisconnectTests
 {
-    /// <summary>How many connections come and go.</summary>
-    private static int Thousands => GatewayFixture.IsSecure ? 400 : 3000;
+    /// <summary>The number of connections to open and close.</summary>
+    private static int ConnectionCount => GatewayFixture.IsSecure ? 400 : 3000;
 
     [Fact]
-    public void A_client_that_will_send_no_more_gets_all_its_replies()
+    public void Half_closed_client_receives_all_its_replies()
     {
         using var fixture = new GatewayFixture();
         fixture.Replica.Gate.Reset();
@@ -23,7 +23,7 @@ public sealed class HangUpTests
     }
 
     [Fact]
-    public void A_client_that_will_send_no_more_gets_replies_that_do_not_fit_the_connection_at_once()
+    public void Half_closed_client_receives_replies_larger_than_the_socket_buffer()
     {
         using var fixture = new GatewayFixture();
         var client = fixture.Connect();
@@ -50,7 +50,7 @@ public sealed class HangUpTests
         WaitUntilAlone(fixture);
     }
 
-    /// <summary>The write itself is out and takes effect; only its answer has nobody to go to.</summary>
+    /// <summary>The write has been submitted and takes effect. Only its reply is dropped.</summary>
     [Fact]
     public void A_reset_ends_a_session_that_waits_for_the_replica_at_once()
     {
@@ -71,32 +71,32 @@ public sealed class HangUpTests
     }
 
     [Fact]
-    public void A_reset_ends_a_session_whose_replies_are_not_taken()
+    public void A_reset_ends_a_session_with_unread_replies()
     {
         using var fixture = new GatewayFixture();
         var client = fixture.Connect();
         Assert.Equal("OK", client.Do("SET", "a", new string('v', 1_000_000)));
         client.Send(string.Concat(Enumerable.Repeat("GET a\r\n", 50)));
-        Assert.True(SpinWait.SpinUntil(() => client.Socket.Available > 0, RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => client.Socket.Available > 0, RawClient.Timeout));
         Reset(client);
         WaitUntilAlone(fixture);
     }
 
     [Fact]
-    public void Thousands_of_connections_leave_no_descriptor_behind()
+    public void Thousands_of_connections_leak_no_file_descriptors()
     {
         using var fixture = new GatewayFixture(settings => settings with { Threads = 2 });
         for (var i = 0; i < 100; i++)
-            ComeAndGo(fixture, i);
+            ConnectAndDisconnect(fixture, i);
         WaitUntilAlone(fixture);
         var before = Descriptors();
-        for (var i = 0; i < Thousands; i++)
-            ComeAndGo(fixture, i);
+        for (var i = 0; i < ConnectionCount; i++)
+            ConnectAndDisconnect(fixture, i);
         WaitUntilAlone(fixture);
-        Assert.True(SpinWait.SpinUntil(() => Descriptors() <= before + 20, RawClient.Patience), $"{before} became {Descriptors()}");
+        Assert.True(SpinWait.SpinUntil(() => Descriptors() <= before + 20, RawClient.Timeout), $"{before} became {Descriptors()}");
     }
 
-    private static void ComeAndGo(GatewayFixture fixture, int number)
+    private static void ConnectAndDisconnect(GatewayFixture fixture, int number)
     {
         using var client = fixture.Connect();
         switch (number % 4)
@@ -113,11 +113,11 @@ public sealed class HangUpTests
                 Reset(client);
                 break;
             default:
-                break; // It only looks in.
+                break; // Disconnect without sending anything.
         }
     }
 
-    /// <summary>Hangs up so that the server gets a reset instead of an end.</summary>
+    /// <summary>Closes the connection with a TCP reset instead of a FIN.</summary>
     private static void Reset(RawClient client)
     {
         client.Socket.LingerState = new LingerOption(enable: true, seconds: 0);
@@ -133,15 +133,15 @@ public sealed class HangUpTests
         Assert.True(SpinWait.SpinUntil(
             () => observer.Do("CLIENT", "LIST").Split('\n').Any(line => line.Contains(last, StringComparison.Ordinal)
                 && !line.Contains("cmd=NULL", StringComparison.Ordinal)),
-            RawClient.Patience));
+            RawClient.Timeout));
         observer.Dispose();
     }
 
-    /// <summary>Waits until the server knows of no client but the one that asks it.</summary>
+    /// <summary>Waits until the observing client is the only one connected.</summary>
     private static void WaitUntilAlone(GatewayFixture fixture)
     {
         using var observer = fixture.Connect();
         Assert.True(SpinWait.SpinUntil(
-            () => observer.Do("CLIENT", "LIST").Count(letter => letter == '\n') == 1, RawClient.Patience));
+            () => observer.Do("CLIENT", "LIST").Count(character => character == '\n') == 1, RawClient.Timeout));
     }
 }

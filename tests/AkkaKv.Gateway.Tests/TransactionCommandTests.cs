@@ -2,13 +2,13 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>MULTI, EXEC, DISCARD, WATCH and UNWATCH as clients of Redis know them.</summary>
-public sealed class TransactionTests : IDisposable
+/// <summary>Tests that MULTI, EXEC, DISCARD, WATCH and UNWATCH behave as in Redis.</summary>
+public sealed class TransactionCommandTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new();
     private readonly RawClient _client;
 
-    public TransactionTests() => _client = _fixture.Connect();
+    public TransactionCommandTests() => _client = _fixture.Connect();
 
     public void Dispose() => _fixture.Dispose();
 
@@ -34,7 +34,7 @@ public sealed class TransactionTests : IDisposable
         "EXEC => []");
 
     [Fact]
-    public void Nothing_is_left_of_a_transaction_that_was_discarded() => Run(
+    public void Discard_drops_queued_commands_and_watches() => Run(
         "DISCARD => -ERR DISCARD without MULTI",
         "WATCH a => OK",
         "SET a 1 => OK",
@@ -52,7 +52,7 @@ public sealed class TransactionTests : IDisposable
     [InlineData("MULTI", "ERR Command not allowed inside a transaction")]
     [InlineData("WATCH a", "ERR Command not allowed inside a transaction")]
     [InlineData("CLIENT LIST", "ERR Command not allowed inside a transaction")]
-    public void A_command_that_is_refused_while_queueing_ends_all(string command, string error) => Run(
+    public void Error_while_queueing_aborts_the_transaction(string command, string error) => Run(
         "MULTI => OK",
         "SET a 1 => QUEUED",
         $"{command} => -{error}",
@@ -64,7 +64,7 @@ public sealed class TransactionTests : IDisposable
         "EXEC => [OK]");
 
     [Fact]
-    public void A_command_that_fails_does_not_keep_the_others_from_going_on() => Run(
+    public void Failing_command_does_not_stop_the_other_commands() => Run(
         "MULTI => OK",
         "SET a x => QUEUED",
         "INCR a => QUEUED",
@@ -120,7 +120,7 @@ public sealed class TransactionTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Reads_alone_are_answered_as_of_one_moment_and_not_logged(bool hasLease)
+    public void Read_only_transaction_is_atomic_and_bypasses_the_log(bool hasLease)
     {
         Run("MSET a 1 b 2 => OK");
         _fixture.Replica.HasLease = hasLease;
@@ -146,7 +146,7 @@ public sealed class TransactionTests : IDisposable
     }
 
     [Fact]
-    public void Commands_about_the_connection_have_their_place_in_the_reply()
+    public void Connection_commands_keep_their_position_in_the_exec_reply()
     {
         Run(
             "MULTI => OK",
@@ -173,28 +173,28 @@ public sealed class TransactionTests : IDisposable
     }
 
     [Fact]
-    public void A_transaction_that_was_aborted_is_told_in_the_words_of_the_protocol()
+    public void Aborted_transaction_returns_the_null_of_its_protocol_version()
     {
         const string Aborted = "WATCH a\r\nINCR a\r\nMULTI\r\nINCR b\r\nEXEC\r\n";
         _client.Send(Aborted);
         _client.Expect("+OK\r\n:1\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
-        Assert.Equal(3, _client.Ask("HELLO", "3").Items[5].Integer);
+        Assert.Equal(3, _client.Request("HELLO", "3").Items[5].Integer);
         _client.Send(Aborted);
         _client.Expect("+OK\r\n:2\r\n+OK\r\n+QUEUED\r\n_\r\n");
     }
 
     [Fact]
-    public void A_transaction_that_is_not_carried_out_says_whether_it_may_have_been()
+    public void Transaction_with_an_unknown_outcome_returns_UNCERTAIN()
     {
         Run("MULTI => OK", "SET a 1 => QUEUED", "PING => QUEUED");
-        _fixture.Replica.Refusal = ReplyStatus.Uncertain;
+        _fixture.Replica.RejectWith = ReplyStatus.Uncertain;
         Assert.StartsWith("-UNCERTAIN", _client.Do("EXEC"), StringComparison.Ordinal);
-        _fixture.Replica.Refusal = null;
+        _fixture.Replica.RejectWith = null;
         Run("EXEC => -ERR EXEC without MULTI", "GET a => nil");
     }
 
     [Fact]
-    public void A_transaction_that_needs_room_on_full_disks_is_refused_as_a_whole()
+    public void Growing_transaction_is_rejected_entirely_on_full_disks()
     {
         _fixture.Replica.AreDisksFull = true;
         Run("MULTI => OK", "DEL a => QUEUED", "SET a 1 => QUEUED");
@@ -203,14 +203,14 @@ public sealed class TransactionTests : IDisposable
     }
 
     [Fact]
-    public void Silence_holds_for_transactions_too()
+    public void Client_reply_off_applies_to_transactions()
     {
         _client.Send("CLIENT REPLY OFF\r\nMULTI\r\nSET a 1\r\nPING\r\nEXEC\r\nCLIENT REPLY ON\r\nGET a\r\n");
         _client.Expect("+OK\r\n$1\r\n1\r\n");
     }
 
     [Fact]
-    public void Who_never_says_exec_holds_bounded_memory()
+    public void Queued_commands_use_bounded_memory()
     {
         using var fixture = new GatewayFixture(settings => settings with { OutputBytesMax = 20 * 1024 * 1024 });
         var value = new string('v', 1024 * 1024);
@@ -219,7 +219,7 @@ public sealed class TransactionTests : IDisposable
         for (var i = 0; i < 8; i++)
             Assert.Equal("QUEUED", hoarder.Do("SET", "a", value));
         Assert.Equal("-ERR a transaction cannot have more than 9502720 bytes", hoarder.Do(["MSET", "a", value, "b", value]));
-        Assert.Contains(" multi=8 ", fixture.Connect().Ask("CLIENT", "LIST").Text, StringComparison.Ordinal);
+        Assert.Contains(" multi=8 ", fixture.Connect().Request("CLIENT", "LIST").Text, StringComparison.Ordinal);
 
         var others = Enumerable.Range(0, 3).Select(_ => fixture.Connect()).ToList();
         foreach (var other in others)
@@ -234,7 +234,7 @@ public sealed class TransactionTests : IDisposable
     }
 
     [Fact]
-    public void What_is_queued_is_bounded_in_number()
+    public void Queued_connection_commands_and_watched_keys_are_limited()
     {
         Run(["MULTI => OK", .. Enumerable.Repeat("PING => QUEUED", 512)]);
         Run("PING => -ERR a transaction cannot have more than 512 connection or server commands", "DISCARD => OK");

@@ -2,20 +2,20 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>Who writes megabytes stands in line with his like: none of them is refused for that, and nobody else waits.</summary>
-public sealed class LongWriteTests
+/// <summary>Tests that multi-megabyte writes are queued rather than rejected, and that they do not delay other clients.</summary>
+public sealed class LargeWriteTests
 {
-    private const int TurnsMax = 4;
+    private const int ConcurrencyMax = 4;
 
     private static readonly string Value = new('v', 1_500_000);
     private static readonly string Set = $"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${Value.Length}\r\n{Value}\r\n";
 
     [Fact]
-    public void A_few_are_under_way_at_a_time_and_all_have_their_turn()
+    public void Large_writes_run_with_limited_concurrency_and_all_complete()
     {
         using var fixture = new GatewayFixture(settings => settings with { Threads = 1 });
-        using var held = fixture.Replica.LongSubmissions = [];
-        var writers = Enumerable.Range(0, 3 * TurnsMax).Select(_ => fixture.Connect()).ToArray();
+        using var held = fixture.Replica.LargeSubmissions = [];
+        var writers = Enumerable.Range(0, 3 * ConcurrencyMax).Select(_ => fixture.Connect()).ToArray();
         foreach (var writer in writers)
             writer.Send(Set);
 
@@ -23,8 +23,8 @@ public sealed class LongWriteTests
         for (var i = 1; i <= writers.Length; i++)
         {
             Assert.Equal($"{i}", other.Do("INCR", "n"));
-            Assert.True(held.TryTake(out var request, RawClient.Patience));
-            Assert.InRange(held.Count, 0, TurnsMax - 1);
+            Assert.True(held.TryTake(out var request, RawClient.Timeout));
+            Assert.InRange(held.Count, 0, ConcurrencyMax - 1);
             Assert.True(request.Frame.Span.Overlaps(request.Commands.Span), "The replica would have to copy it.");
             request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, "+OK\r\n"u8.ToArray()));
         }
@@ -33,17 +33,17 @@ public sealed class LongWriteTests
     }
 
     [Fact]
-    public void Who_is_hung_up_on_keeps_no_turn_wherever_he_stands()
+    public void Killed_client_releases_its_permit_or_queue_position()
     {
         using var fixture = new GatewayFixture();
-        using var held = fixture.Replica.LongSubmissions = [];
-        for (var i = 0; i < 3 * TurnsMax; i++)
+        using var held = fixture.Replica.LargeSubmissions = [];
+        for (var i = 0; i < 3 * ConcurrencyMax; i++)
             fixture.Connect().Send(Set);
-        Assert.True(SpinWait.SpinUntil(() => held.Count == TurnsMax, RawClient.Patience));
-        fixture.Replica.LongSubmissions = null;
+        Assert.True(SpinWait.SpinUntil(() => held.Count == ConcurrencyMax, RawClient.Timeout));
+        fixture.Replica.LargeSubmissions = null;
 
         var other = fixture.Connect();
-        Assert.Equal($"{3 * TurnsMax}", other.Do("CLIENT", "KILL", "TYPE", "normal"));
+        Assert.Equal($"{3 * ConcurrencyMax}", other.Do("CLIENT", "KILL", "TYPE", "normal"));
         Assert.Equal("OK", other.Do("SET", "k", Value));
     }
 
@@ -52,10 +52,10 @@ public sealed class LongWriteTests
     [InlineData("", "SET # v", "ERR key")]
     [InlineData("MULTI", "SET k #", "QUEUED")]
     [InlineData("MULTI", "SET # v", "ERR key")]
-    public void Who_is_answered_without_the_log_keeps_no_turn(string before, string command, string reply)
+    public void Command_that_does_not_reach_the_log_releases_its_permit(string before, string command, string reply)
     {
         using var fixture = new GatewayFixture();
-        for (var i = 0; i <= TurnsMax; i++)
+        for (var i = 0; i <= ConcurrencyMax; i++)
         {
             var client = fixture.Connect();
             if (before.Length > 0)
@@ -65,17 +65,17 @@ public sealed class LongWriteTests
     }
 
     [Fact]
-    public void Who_takes_no_replies_keeps_no_turn()
+    public void Client_that_does_not_read_releases_its_permit()
     {
         using var fixture = new GatewayFixture();
         var other = fixture.Connect();
         Assert.Equal("OK", other.Do("SET", "k", new string('o', 8_000_000)));
-        for (var i = 0; i <= TurnsMax; i++)
+        for (var i = 0; i <= ConcurrencyMax; i++)
         {
-            var deaf = fixture.Connect();
+            var stalled = fixture.Connect();
             Assert.Equal("1", other.Do("COPY", "k", "d", "REPLACE"));
-            deaf.Send($"*3\r\n$6\r\nGETSET\r\n$1\r\nd\r\n${Value.Length}\r\n{Value}\r\n");
-            deaf.Expect("$8000000\r\n");
+            stalled.Send($"*3\r\n$6\r\nGETSET\r\n$1\r\nd\r\n${Value.Length}\r\n{Value}\r\n");
+            stalled.Expect("$8000000\r\n");
         }
 
         Assert.Equal("OK", other.Do("SET", "k", Value));

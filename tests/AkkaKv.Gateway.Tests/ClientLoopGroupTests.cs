@@ -2,10 +2,10 @@ using AkkaKv.Gateway.Connections;
 
 namespace AkkaKv.Gateway.Tests;
 
-public sealed class ClientLoopsTests
+public sealed class ClientLoopGroupTests
 {
     [Fact]
-    public void New_members_go_where_the_fewest_are()
+    public void New_connections_go_to_the_least_loaded_loop()
     {
         var loops = new ClientLoopGroup(3, isPortable: false);
         var chosen = new List<ClientLoop>();

@@ -6,84 +6,84 @@ using AkkaKv.Core.Access;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>What those can do who have not said who they are, or come in great numbers: next to nothing.</summary>
-public sealed class StrangerTests
+/// <summary>Tests the limits on unauthenticated clients, on connections per address and on buffered input.</summary>
+public sealed class ConnectionLimitTests
 {
     private static readonly UserList Users = UserList.WithPassword("secret");
 
     [Theory]
     [InlineData("*11\r\n", "-ERR Protocol error: invalid multibulk length\r\n")]
     [InlineData("*2\r\n$4\r\nAUTH\r\n$16385\r\n", "-ERR Protocol error: argument longer than the 16384 bytes allowed\r\n")]
-    public void A_stranger_may_send_what_a_password_takes_and_no_more(string wire, string reply)
+    public void Unauthenticated_client_is_limited_to_small_requests(string wire, string reply)
     {
         using var fixture = new GatewayFixture(settings => settings with { Users = Users });
-        var stranger = fixture.Connect();
-        stranger.Send(wire);
-        Assert.Equal(reply, stranger.ReadToEnd());
+        var unauthenticated = fixture.Connect();
+        unauthenticated.Send(wire);
+        Assert.Equal(reply, unauthenticated.ReadToEnd());
 
-        var known = fixture.Connect();
-        Assert.Equal("OK", known.Do("AUTH", "secret"));
-        Assert.Equal("OK", known.Do("SET", "a", new string('x', 100_000)));
-        Assert.Equal("RESET", known.Do("RESET"));
-        known.Send(wire);
-        Assert.Equal(reply, known.ReadToEnd());
+        var authenticated = fixture.Connect();
+        Assert.Equal("OK", authenticated.Do("AUTH", "secret"));
+        Assert.Equal("OK", authenticated.Do("SET", "a", new string('x', 100_000)));
+        Assert.Equal("RESET", authenticated.Do("RESET"));
+        authenticated.Send(wire);
+        Assert.Equal(reply, authenticated.ReadToEnd());
     }
 
-    /// <summary>Neither the beginning of a request nor replies that nobody takes give him more time.</summary>
+    /// <summary>Neither a partial request nor unread replies extend the login timeout.</summary>
     [Theory]
     [InlineData("PING\r\nPIN", "G\r\nPIN", true)]
     [InlineData("PING\r\n", "PING\r\n", false)]
     [InlineData("RESET\r\n", "RESET\r\n", true)]
-    public void A_stranger_cannot_stay(string first, string next, bool reads)
+    public void Activity_does_not_extend_the_login_timeout(string first, string next, bool reads)
     {
         using var fixture = new GatewayFixture(
             settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromMilliseconds(300) });
-        var stranger = fixture.Connect();
-        stranger.Send(first);
+        var unauthenticated = fixture.Connect();
+        unauthenticated.Send(first);
         var since = Stopwatch.StartNew();
-        while (IsConnected(stranger, next, reads))
-            Assert.InRange(since.Elapsed, TimeSpan.Zero, RawClient.Patience);
+        while (IsConnected(unauthenticated, next, reads))
+            Assert.InRange(since.Elapsed, TimeSpan.Zero, RawClient.Timeout);
     }
 
     [Fact]
-    public async Task A_stranger_who_never_stops_talking_cannot_stay()
+    public async Task Unauthenticated_client_that_sends_continuously_is_disconnected()
     {
         using var fixture = new GatewayFixture(
             settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromMilliseconds(300) });
-        var stranger = fixture.Connect();
+        var unauthenticated = fixture.Connect();
         var wire = string.Concat(Enumerable.Repeat("GET a\r\n", 10_000));
-        var talking = Task.Run(() =>
+        var sending = Task.Run(() =>
         {
             while (true)
-                stranger.Send(wire);
+                unauthenticated.Send(wire);
         });
-        Assert.StartsWith("-NOAUTH", await Task.Run(stranger.ReadToEnd).WaitAsync(RawClient.Patience), StringComparison.Ordinal);
-        await Assert.ThrowsAsync<IOException>(() => talking);
+        Assert.StartsWith("-NOAUTH", await Task.Run(unauthenticated.ReadToEnd).WaitAsync(RawClient.Timeout), StringComparison.Ordinal);
+        await Assert.ThrowsAsync<IOException>(() => sending);
     }
 
     [Fact]
-    public void Replies_that_a_stranger_does_not_take_hold_no_memory()
+    public void Unread_replies_of_an_unauthenticated_client_use_little_memory()
     {
         using var fixture = new GatewayFixture(settings => settings with { Users = Users });
-        var (stranger, admin) = (fixture.Connect(), fixture.Connect());
+        var (unauthenticated, admin) = (fixture.Connect(), fixture.Connect());
         Assert.Equal("OK", admin.Do("AUTH", "secret"));
-        (stranger.Socket.SendTimeout, stranger.Socket.ReceiveBufferSize) = (300, 4096);
+        (unauthenticated.Socket.SendTimeout, unauthenticated.Socket.ReceiveBufferSize) = (300, 4096);
         var wire = string.Concat(Enumerable.Repeat("PING\r\n", 2000));
         Assert.Throws<IOException>(() =>
         {
             for (var i = 0; i < 5_000; i++)
-                stranger.Send(wire);
+                unauthenticated.Send(wire);
         });
-        Assert.InRange(Figure(admin, stranger, "obl"), 1, 2000);
-        Assert.InRange(Figure(admin, stranger, "tot-mem"), 1, 100_000);
+        Assert.InRange(ClientField(admin, unauthenticated, "obl"), 1, 2000);
+        Assert.InRange(ClientField(admin, unauthenticated, "tot-mem"), 1, 100_000);
     }
 
     [Fact]
     public void An_unauthenticated_client_does_not_keep_later_sessions_in_memory()
     {
         using var fixture = new GatewayFixture(settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromHours(1) });
-        var stranger = fixture.Connect();
-        stranger.Run("RESET => RESET");
+        var unauthenticated = fixture.Connect();
+        unauthenticated.Run("RESET => RESET");
         var ended = ConnectAndQuit(fixture);
         Assert.True(SpinWait.SpinUntil(
             () =>
@@ -93,35 +93,35 @@ public sealed class StrangerTests
                 GC.Collect();
                 return !ended.IsAlive;
             },
-            RawClient.Patience));
-        stranger.Run("AUTH secret => OK");
+            RawClient.Timeout));
+        unauthenticated.Run("AUTH secret => OK");
     }
 
     [Fact]
-    public void Who_has_logged_in_once_has_time_to_do_it_again()
+    public void Reset_restarts_the_login_timeout()
     {
         using var fixture = new GatewayFixture(
             settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromSeconds(2) });
         var client = fixture.Connect();
         Assert.Equal("OK", client.Do("AUTH", "secret"));
-        Thread.Sleep(TimeSpan.FromSeconds(2.1)); // The time of a stranger is over.
+        Thread.Sleep(TimeSpan.FromSeconds(2.1)); // The initial login timeout has expired.
         Assert.Equal("RESET", client.Do("RESET"));
-        Thread.Sleep(TimeSpan.FromSeconds(0.6)); // Somebody has looked whose time it is.
+        Thread.Sleep(TimeSpan.FromSeconds(0.6)); // The server has checked its timeouts at least once.
         Assert.Equal("OK", client.Do("AUTH", "secret"));
     }
 
     [Fact]
-    public void Strangers_in_any_number_keep_nobody_out_who_knows_a_password()
+    public void Unauthenticated_clients_cannot_lock_out_clients_with_a_password()
     {
         using var fixture = new GatewayFixture(settings => settings with { Users = Users, MaxClients = 10 });
-        var known = fixture.Connect();
-        Assert.Equal("OK", known.Do("AUTH", "secret"));
+        var authenticated = fixture.Connect();
+        Assert.Equal("OK", authenticated.Do("AUTH", "secret"));
         for (var i = 0; i < 50; i++)
             fixture.Connect();
         var another = fixture.Connect();
         Assert.Equal("OK", another.Do("AUTH", "secret"));
         Assert.Equal("PONG", another.Do("PING"));
-        Assert.Equal("PONG", known.Do("PING"));
+        Assert.Equal("PONG", authenticated.Do("PING"));
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public sealed class StrangerTests
     }
 
     [Fact]
-    public void Who_leaves_makes_room_for_another_one_of_his_address()
+    public void Disconnect_frees_a_connection_for_the_same_address()
     {
         using var fixture = new GatewayFixture(settings => settings with { MaxClientsPerAddress = 1 });
         Assert.True(SpinWait.SpinUntil(
@@ -147,7 +147,7 @@ public sealed class StrangerTests
                 client.Send("PING\r\nQUIT\r\n");
                 return client.ReadToEnd().StartsWith("+PONG", StringComparison.Ordinal);
             },
-            RawClient.Patience));
+            RawClient.Timeout));
         Assert.True(SpinWait.SpinUntil(
             () =>
             {
@@ -155,11 +155,11 @@ public sealed class StrangerTests
                 client.Send("PING\r\nQUIT\r\n");
                 return client.ReadToEnd().StartsWith("+PONG", StringComparison.Ordinal);
             },
-            RawClient.Patience));
+            RawClient.Timeout));
     }
 
     [Fact]
-    public void A_long_request_is_not_paid_for_when_it_is_over()
+    public void Buffers_of_a_large_request_are_released_afterwards()
     {
         using var fixture = new GatewayFixture();
         var (client, observer) = (fixture.Connect(), fixture.Connect());
@@ -167,13 +167,13 @@ public sealed class StrangerTests
         client.Expect(":0\r\n");
         client.Send(new string('x', 50_000) + "\r\n");
         Assert.StartsWith("-ERR unknown command", client.Read().ToString(), StringComparison.Ordinal);
-        Assert.True(SpinWait.SpinUntil(() => Figure(observer, client, "tot-mem") < 10_000, RawClient.Patience));
-        Assert.Equal(0, Figure(observer, client, "argv-mem"));
+        Assert.True(SpinWait.SpinUntil(() => ClientField(observer, client, "tot-mem") < 10_000, RawClient.Timeout));
+        Assert.Equal(0, ClientField(observer, client, "argv-mem"));
     }
 
-    /// <summary>A hundred of them would otherwise take 6 MB that nobody counts, and ten thousand all memory.</summary>
+    /// <summary>Unless small buffers count toward the limit, a hundred such clients hold 6 MB, and ten thousand exhaust memory.</summary>
     [Fact]
-    public void Who_has_begun_many_small_requests_holds_no_more_than_all_may_hold()
+    public void Small_incomplete_requests_count_toward_the_total_buffer_limit()
     {
         using var fixture = new GatewayFixture(settings => settings with { OutputBytesMax = 1024 * 1024 });
         var begun = "*2\r\n$4\r\nECHO\r\n$60000\r\n" + new string('x', 50_000);
@@ -181,18 +181,18 @@ public sealed class StrangerTests
         foreach (var client in clients)
             client.Send(begun);
         var observer = fixture.Connect();
-        Assert.True(SpinWait.SpinUntil(() => Connected(observer) < 40, RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => Connected(observer) < 40, RawClient.Timeout));
         Assert.Equal("OK", observer.Do("SET", "a", "1"));
     }
 
-    private static int Connected(RawClient observer) => observer.Do("CLIENT", "LIST").Count(static letter => letter == '\n');
+    private static int Connected(RawClient observer) => observer.Do("CLIENT", "LIST").Count(static character => character == '\n');
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference ConnectAndQuit(GatewayFixture fixture)
     {
         using var client = fixture.Connect();
         client.Run("AUTH secret => OK");
-        var session = new WeakReference(fixture.Context.Sessions[client.Ask("CLIENT", "ID").Integer]);
+        var session = new WeakReference(fixture.Context.Sessions[client.Request("CLIENT", "ID").Integer]);
         client.Run("QUIT => OK");
         return session;
     }
@@ -212,7 +212,7 @@ public sealed class StrangerTests
         }
     }
 
-    private static long Figure(RawClient observer, RawClient of, string name)
+    private static long ClientField(RawClient observer, RawClient of, string name)
     {
         var address = $" addr={of.Socket.LocalEndPoint} ";
         var line = observer.Do("CLIENT", "LIST").Split('\n').Single(line => line.Contains(address, StringComparison.Ordinal));

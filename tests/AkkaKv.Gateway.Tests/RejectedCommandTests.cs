@@ -2,8 +2,8 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>What clients are told when a command is not carried out.</summary>
-public sealed class RefusalTests
+/// <summary>Tests the errors that clients receive when the replica rejects a command.</summary>
+public sealed class RejectedCommandTests
 {
     [Theory]
     [InlineData(ReplyStatus.Loading, "-LOADING ", "not executed")]
@@ -12,17 +12,17 @@ public sealed class RefusalTests
     [InlineData(ReplyStatus.Uncertain, "-UNCERTAIN ", "may or may not")]
     [InlineData(ReplyStatus.Busy, "-TRYAGAIN ", "not executed")]
     [InlineData(ReplyStatus.DiskFull, "-MISCONF ", "not executed")]
-    public void A_refusal_says_whether_the_command_was_executed(ReplyStatus status, string prefix, string words)
+    public void Error_states_whether_the_command_was_executed(ReplyStatus status, string prefix, string phrase)
     {
         using var fixture = new GatewayFixture();
-        fixture.Replica.Refusal = status;
+        fixture.Replica.RejectWith = status;
         fixture.Replica.HasLease = false;
         var client = fixture.Connect();
         foreach (var command in new[] { "SET k v", "GET k", "MGET a b", "KEYS *" })
         {
             var reply = client.Do(command.Split(' '));
             Assert.StartsWith(prefix, reply, StringComparison.Ordinal);
-            Assert.Contains(words, reply, StringComparison.Ordinal);
+            Assert.Contains(phrase, reply, StringComparison.Ordinal);
         }
 
         client.Send("SET a 1\r\nSET b x EX\r\nINCR c\r\n");
@@ -32,7 +32,7 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public void On_full_disks_whatever_needs_no_room_goes_on_even_in_one_pipeline_with_the_rest()
+    public void Full_disks_reject_only_growing_commands_of_a_pipeline()
     {
         using var fixture = new GatewayFixture();
         var client = fixture.Connect();

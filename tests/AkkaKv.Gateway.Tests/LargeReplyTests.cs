@@ -2,43 +2,43 @@ using System.Net.Sockets;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>Who asks for very much takes no memory for it as long as he does not read, and stands in line with his like.</summary>
-public sealed class LongReplyTests
+/// <summary>Tests that large requests and replies use bounded memory, and that expensive reads are queued.</summary>
+public sealed class LargeReplyTests
 {
-    private static readonly int TurnsMax = Math.Max(1, Environment.ProcessorCount / 2);
+    private static readonly int ConcurrencyMax = Math.Max(1, Environment.ProcessorCount / 2);
 
     [Fact]
-    public void Walks_wait_for_their_turn_before_they_begin_and_nobody_waits_for_them()
+    public void Key_scans_are_queued_and_do_not_block_other_commands()
     {
         using var fixture = new GatewayFixture(settings => settings with { Threads = 1 });
         var other = fixture.Connect();
         Assert.Equal("OK", other.Do("SET", "k", "0"));
         fixture.Replica.HoldReads();
-        var walkers = Enumerable.Range(0, TurnsMax + 10).Select(_ => fixture.Connect()).ToArray();
-        foreach (var walker in walkers)
-            walker.Send("KEYS *\r\nPING\r\n");
+        var scanners = Enumerable.Range(0, ConcurrencyMax + 10).Select(_ => fixture.Connect()).ToArray();
+        foreach (var scanner in scanners)
+            scanner.Send("KEYS *\r\nPING\r\n");
 
-        // Each of these comes to the replica behind all that the walkers have sent there so far.
+        // Each of these writes reaches the replica after every read that the scanning clients have submitted so far.
         for (var i = 1; i <= 10; i++)
             Assert.Equal($"{i}", other.Do("INCR", "k"));
-        Assert.Equal(TurnsMax, fixture.Replica.ReadsHeld);
+        Assert.Equal(ConcurrencyMax, fixture.Replica.ReadsHeld);
 
-        // Some are tired of waiting, wherever they stand.
-        var patient = walkers.Where((_, i) => i % 3 == 1).ToArray();
-        foreach (var walker in walkers.Except(patient))
-            walker.Dispose();
-        fixture.Replica.AnswerReads();
-        foreach (var walker in patient)
+        // Disconnect some clients, at various positions in the queue.
+        var remaining = scanners.Where((_, i) => i % 3 == 1).ToArray();
+        foreach (var scanner in scanners.Except(remaining))
+            scanner.Dispose();
+        fixture.Replica.ReleaseReads();
+        foreach (var scanner in remaining)
         {
-            Assert.Equal("[k]", walker.Read().ToString());
-            Assert.Equal("PONG", walker.Read().ToString());
+            Assert.Equal("[k]", scanner.Read().ToString());
+            Assert.Equal("PONG", scanner.Read().ToString());
         }
 
         Assert.Equal("[k]", other.Do("KEYS", "*"));
     }
 
     [Fact]
-    public void Many_who_never_finish_a_request_cost_bounded_memory_together_and_others_are_served()
+    public void Incomplete_requests_use_bounded_total_memory_and_other_clients_are_served()
     {
         const int Megabytes = 64;
         using var fixture = new GatewayFixture(settings => settings with { OutputBytesMax = Megabytes * 1024 * 1024 });
@@ -51,12 +51,12 @@ public sealed class LongReplyTests
             }
             catch (SocketException)
             {
-                // It was hung up on already.
+                // The server has already closed the connection.
             }
         }
 
         var other = fixture.Connect();
-        Assert.True(SpinWait.SpinUntil(() => other.Do("CLIENT", "LIST").Split("id=").Length - 2 <= Megabytes / 4, RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => other.Do("CLIENT", "LIST").Split("id=").Length - 2 <= Megabytes / 4, RawClient.Timeout));
         Assert.Equal("OK", other.Do("SET", "k", "v"));
     }
 
@@ -65,7 +65,7 @@ public sealed class LongReplyTests
     [InlineData("CLIENT", "SETINFO", "LIB-NAME")]
     [InlineData("CLIENT", "SETINFO", "LIB-VER")]
     [InlineData("HELLO", "3", "SETNAME")]
-    public void The_name_of_a_client_is_no_place_for_megabytes(params string[] command)
+    public void Oversized_client_names_are_rejected(params string[] command)
     {
         using var fixture = new GatewayFixture();
         var client = fixture.Connect();
@@ -81,14 +81,14 @@ public sealed class LongReplyTests
     [InlineData("OBJECT")]
     [InlineData("SENTINEL")]
     [InlineData("EXPIRE", "k", "1")]
-    public void An_error_repeats_no_megabytes(params string[] command)
+    public void Errors_truncate_large_arguments(params string[] command)
     {
         using var fixture = new GatewayFixture();
         Assert.InRange(fixture.Connect().Do([.. command, new string('x', 1_000_000)]).Length, 10, 2_000);
     }
 
     [Fact]
-    public void The_long_results_of_a_transaction_come_whole_and_in_order()
+    public void Large_transaction_results_arrive_complete_and_in_order()
     {
         using var fixture = new GatewayFixture();
         var client = fixture.Connect();

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>What operators watch a server by: figures, slow commands, and what clients say.</summary>
-public sealed class WatchingTests : IDisposable
+/// <summary>Tests the monitoring features: INFO statistics, SLOWLOG, LATENCY and MONITOR.</summary>
+public sealed class MonitoringTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new(static settings => settings with { MessageBytesMax = 256 * 1024 });
     private readonly RawClient _client;
 
-    public WatchingTests() => _client = _fixture.Connect();
+    public MonitoringTests() => _client = _fixture.Connect();
 
     public void Dispose() => _fixture.Dispose();
 
@@ -35,7 +35,7 @@ public sealed class WatchingTests : IDisposable
 
         Assert.Equal("OK", _client.Do("CONFIG", "RESETSTAT"));
         Assert.Equal("0", Field("total_error_replies"));
-        Assert.DoesNotContain("cmdstat_get", _client.Ask("INFO", "commandstats").Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("cmdstat_get", _client.Request("INFO", "commandstats").Text, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -45,19 +45,19 @@ public sealed class WatchingTests : IDisposable
     [InlineData("everything", "server commandstats", "nothing")]
     [InlineData("CPU Memory", "cpu memory", "server")]
     [InlineData("foo", "", "server")]
-    public void Sections_can_be_chosen(string wanted, string there, string absent)
+    public void Sections_can_be_chosen(string wanted, string present, string absent)
     {
-        var info = _client.Ask($"INFO {wanted}".TrimEnd().Split(' ')).Text;
-        Assert.All(there.Split(' ', StringSplitOptions.RemoveEmptyEntries), section =>
+        var info = _client.Request($"INFO {wanted}".TrimEnd().Split(' ')).Text;
+        Assert.All(present.Split(' ', StringSplitOptions.RemoveEmptyEntries), section =>
             Assert.Contains("# " + section, info, StringComparison.OrdinalIgnoreCase));
         Assert.DoesNotContain("# " + absent, info, StringComparison.OrdinalIgnoreCase);
     }
 
     [Fact]
-    public void It_is_told_when_keys_expire()
+    public void Info_reports_key_expiry()
     {
         _client.Run("SET a 1 EX 100 => OK", "SET b 1 EX 300 => OK", "SET c 1 => OK", "SET d 1 PX 1 => OK");
-        Assert.True(SpinWait.SpinUntil(() => _client.Do("INCR", "d") == "1", RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => _client.Do("INCR", "d") == "1", RawClient.Timeout));
         Assert.Equal("1", Field("expired_keys"));
         var keys = Field("db0").Split(',');
         Assert.Equal(["keys=4", "expires=2"], keys[..2]);
@@ -65,49 +65,49 @@ public sealed class WatchingTests : IDisposable
     }
 
     [Fact]
-    public void Fields_that_expire_and_what_is_denied_are_counted()
+    public void Expired_fields_and_ACL_denials_are_counted()
     {
         Assert.Equal("1", _client.Do("HSETEX", "h", "PX", "1", "FIELDS", "1", "f", "1"));
-        Assert.True(SpinWait.SpinUntil(() => _client.Do("HSETNX", "h", "f", "2") == "1", RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => _client.Do("HSETNX", "h", "f", "2") == "1", RawClient.Timeout));
         Assert.Equal("1", Field("expired_subkeys"));
         Assert.StartsWith("-WRONGPASS", _client.Do("AUTH", "nobody", "x"), StringComparison.Ordinal);
         Assert.Equal(["1", "0"], new[] { Field("acl_access_denied_auth"), Field("acl_access_denied_cmd") });
     }
 
     [Fact]
-    public void What_took_long_is_remembered()
+    public void Slow_commands_are_recorded()
     {
         _client.Run("CONFIG SET latency-monitor-threshold 5 slowlog-max-len 3 => OK", "LATENCY LATEST => []");
         _fixture.Replica.Gate.Reset();
         _client.Send($"SET a {new string('v', 200)}\r\n");
-        Thread.Sleep(20); // What is slow takes its time.
+        Thread.Sleep(20); // Make the command slow.
         _fixture.Replica.Gate.Set();
         Assert.Equal("OK", _client.Read().ToString());
-        var slow = _client.Ask("SLOWLOG", "GET").Items[0].Items;
+        var slow = _client.Request("SLOWLOG", "GET").Items[0].Items;
         Assert.InRange(slow[2].Integer, 10_000, 60_000_000);
         Assert.Equal($"[SET, a, {new string('v', 128)}... (72 more bytes)]", slow[3].ToString());
         Assert.Equal(_client.Socket.LocalEndPoint!.ToString(), slow[4].Text);
-        Assert.InRange(_client.Ask("LATENCY", "LATEST").Items[0].Items[3].Integer, 10, 60_000);
+        Assert.InRange(_client.Request("LATENCY", "LATEST").Items[0].Items[3].Integer, 10, 60_000);
         Assert.Equal("1", _client.Do("LATENCY", "RESET"));
 
         _client.Run("CONFIG SET slowlog-log-slower-than 0 => OK", "GET none => nil", "MULTI => OK", "SET b 1 => QUEUED", "EXEC => [OK]");
-        Assert.Equal("[EXEC]", _client.Ask("SLOWLOG", "GET", "1").Items[0].Items[3].ToString(), ignoreCase: true);
+        Assert.Equal("[EXEC]", _client.Request("SLOWLOG", "GET", "1").Items[0].Items[3].ToString(), ignoreCase: true);
         _client.Run("SLOWLOG LEN => 3", "CONFIG SET slowlog-log-slower-than -1 => OK");
         _client.Run("SLOWLOG RESET => OK", "GET none => nil", "SLOWLOG LEN => 0");
     }
 
     [Fact]
-    public void A_histogram_tells_how_long_commands_took()
+    public void Latency_histogram_reports_command_durations()
     {
         _client.Run("GET none => nil", "GET none => nil");
-        var reply = _client.Ask("LATENCY", "HISTOGRAM", "get", "nothing");
+        var reply = _client.Request("LATENCY", "HISTOGRAM", "get", "nothing");
         Assert.Equal("get", reply.Items[0].Text);
         Assert.Equal(2, reply.Items[1].Items[1].Integer);
         Assert.Equal(2, reply.Items[1].Items[3].Items[^1].Integer);
     }
 
     [Fact]
-    public void Who_monitors_sees_what_others_say_but_no_passwords()
+    public void Monitor_shows_commands_with_passwords_redacted()
     {
         var monitor = _fixture.Connect();
         Assert.Equal("OK", monitor.Do("MONITOR"));
@@ -127,24 +127,24 @@ public sealed class WatchingTests : IDisposable
                 $"[2 {address}] \"AUTH\" \"(redacted)\" \"(redacted)\"",
             ],
             lines.Select(static line => line[(line.IndexOf(' ', StringComparison.Ordinal) + 1)..]));
-        Assert.Contains("flags=O ", _client.Ask("CLIENT", "LIST", "NOT-NAME", "me").Text, StringComparison.Ordinal);
+        Assert.Contains("flags=O ", _client.Request("CLIENT", "LIST", "NOT-NAME", "me").Text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Who_may_watch_learns_nothing_of_other_users()
+    public void Monitor_and_slowlog_hide_ACL_changes()
     {
         _client.Run("CONFIG SET slowlog-log-slower-than 0 => OK", "ACL SETUSER joe on >secret +@admin => OK");
         var monitor = _fixture.Connect();
         monitor.Run("AUTH joe secret => OK", "MONITOR => OK");
         _client.Run("ACL SETUSER ann on >secret => OK", "CONFIG SET requirepass secret => OK", "ACL DELUSER ann => 1", "PING => PONG");
         Assert.EndsWith("] \"PING\"", monitor.Read().Text, StringComparison.Ordinal);
-        var slow = _client.Ask("SLOWLOG", "GET").ToString();
+        var slow = _client.Request("SLOWLOG", "GET").ToString();
         Assert.Contains("[ACL, SETUSER, (redacted)", slow, StringComparison.OrdinalIgnoreCase);
         Assert.DoesNotMatch("secret|#|ann", slow);
     }
 
     [Fact]
-    public void Who_monitors_and_never_reads_is_hung_up_on()
+    public void Monitor_that_never_reads_is_disconnected()
     {
         var monitor = _fixture.Connect();
         Assert.Equal("OK", monitor.Do("MONITOR"));
@@ -158,12 +158,12 @@ public sealed class WatchingTests : IDisposable
                 _client.Expect(replies);
                 return _client.Do("CLIENT", "LIST", "FLAGS", "O").Length == 0;
             },
-            RawClient.Patience));
+            RawClient.Timeout));
         Assert.Equal("1", Field("client_output_buffer_limit_disconnections"));
     }
 
     [Fact]
-    public void Monitors_are_few_and_can_stop()
+    public void Monitor_count_is_limited_and_reset_stops_monitoring()
     {
         var monitors = Enumerable.Range(0, 33).Select(_ => _fixture.Connect()).ToList();
         Assert.All(monitors[..32], static monitor => Assert.Equal("OK", monitor.Do("MONITOR")));
@@ -173,7 +173,7 @@ public sealed class WatchingTests : IDisposable
     }
 
     [Fact]
-    public void Who_sleeps_keeps_nobody_waiting()
+    public void Debug_sleep_does_not_block_other_clients()
     {
         var sleeper = _fixture.Connect();
         sleeper.Send("DEBUG SLEEP 0.2\r\nPING\r\n");
@@ -186,7 +186,7 @@ public sealed class WatchingTests : IDisposable
     }
 
     [Fact]
-    public void Parameters_are_set_together_or_not_at_all()
+    public void Config_set_is_atomic()
     {
         _client.Run(
             "CONFIG SET timeout 7 tcp-keepalive 60 => OK",
@@ -205,6 +205,6 @@ public sealed class WatchingTests : IDisposable
 
     private long Number(string name) => long.Parse(Field(name), CultureInfo.InvariantCulture);
 
-    private string Field(string name) => _client.Ask("INFO", "all").Text.Split("\r\n")
+    private string Field(string name) => _client.Request("INFO", "all").Text.Split("\r\n")
         .Single(line => line.StartsWith(name + ":", StringComparison.Ordinal))[(name.Length + 1)..];
 }

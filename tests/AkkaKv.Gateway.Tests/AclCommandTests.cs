@@ -2,11 +2,11 @@ using AkkaKv.Core.Access;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>Who may do what, as clients see it.</summary>
-public sealed class AccessTests
+/// <summary>Tests ACL authentication and permissions through the gateway.</summary>
+public sealed class AclCommandTests
 {
     [Fact]
-    public void A_user_may_do_what_an_administrator_has_allowed()
+    public void User_can_run_only_what_its_ACL_allows()
     {
         using var fixture = new GatewayFixture();
         var (admin, joe) = (fixture.Connect(), fixture.Connect());
@@ -29,7 +29,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void A_script_may_do_what_its_caller_may()
+    public void Script_has_the_permissions_of_its_caller()
     {
         using var fixture = new GatewayFixture();
         var (admin, joe) = (fixture.Connect(), fixture.Connect());
@@ -52,20 +52,20 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void A_change_holds_for_who_is_connected()
+    public void Acl_changes_apply_to_connected_clients()
     {
         using var fixture = new GatewayFixture();
-        var (admin, joe, listener) = (fixture.Connect(), fixture.Connect(), fixture.Connect());
+        var (admin, joe, subscriber) = (fixture.Connect(), fixture.Connect(), fixture.Connect());
         admin.Do("ACL", "SETUSER", "joe", "on", "nopass", "~*", "&*", "+@all");
         Assert.Equal("OK", joe.Do("AUTH", "joe", "x"));
-        Assert.Equal("OK", listener.Do("AUTH", "joe", "x"));
-        listener.Do("SUBSCRIBE", "news");
+        Assert.Equal("OK", subscriber.Do("AUTH", "joe", "x"));
+        subscriber.Do("SUBSCRIBE", "news");
         Assert.Equal("OK", joe.Do("MULTI"));
         Assert.Equal("QUEUED", joe.Do("SET", "a", "1"));
         Assert.Equal("OK", admin.Do("ACL", "SETUSER", "joe", "-set", "resetchannels"));
         Assert.StartsWith("-NOPERM", joe.Do("EXEC"), StringComparison.Ordinal);
         Assert.Equal("nil", joe.Do("GET", "a"));
-        Assert.Equal("", listener.ReadToEnd());
+        Assert.Equal("", subscriber.ReadToEnd());
         Assert.Equal("1", admin.Do("ACL", "DELUSER", "joe"));
         Assert.Equal("", joe.ReadToEnd());
     }
@@ -85,7 +85,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void Users_of_the_configuration_count_until_somebody_changes_one()
+    public void Configured_users_apply_until_an_ACL_command_changes_them()
     {
         Assert.Null(UserList.Read("user default off\nuser ann on >pw ~* +@all", out var users));
         using var fixture = new GatewayFixture(settings => settings with { Users = users });
@@ -120,7 +120,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void What_rules_are_about_must_exist()
+    public void Acl_rules_must_name_existing_commands()
     {
         using var fixture = new GatewayFixture();
         var admin = fixture.Connect();
@@ -136,7 +136,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void Who_does_not_say_who_he_is_in_time_is_hung_up_on()
+    public void Unauthenticated_client_is_disconnected_after_login_timeout()
     {
         using var fixture = new GatewayFixture(
             settings => settings with { Users = UserList.WithPassword("secret"), LoginDeadline = TimeSpan.FromMilliseconds(100) });

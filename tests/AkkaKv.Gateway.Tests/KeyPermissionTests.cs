@@ -6,29 +6,30 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>A user who may do everything with some keys, and every command there is: none gets him to others.</summary>
-public sealed class OneKeyPatternTests : IDisposable
+/// <summary>Tests that no command lets a user who is restricted to a key pattern access other keys.</summary>
+public sealed class KeyPermissionTests : IDisposable
 {
-    private const string Mine = "mine:1";
+    private const string AllowedKey = "mine:1";
     private const string Secret = "sssecret";
 
-    /// <summary>Keys of others, as the requests name them.</summary>
-    private static readonly string[] Others = ["key", "other", "value"];
+    /// <summary>Keys outside the user's pattern, named as in the sample requests.</summary>
+    private static readonly string[] ForbiddenKeys = ["key", "other", "value"];
 
-    /// <summary>Those of a request that make a command read keys which it does not name.</summary>
-    private static readonly string[] AboutAll =
+    /// <summary>Requests that can read keys outside the user's pattern, most of them without naming those keys.</summary>
+    private static readonly string[] IndirectReads =
     [
-        $"SORT {Mine} BY k* GET #", $"SORT {Mine} GET k*", $"SORT_RO {Mine} GET k*->field", "XREAD STREAMS akkakv:changes 0",
-        "CLIENT TRACKING ON BCAST", "CLIENT TRACKING ON BCAST PREFIX k", "WATCH key", $"WATCH {Mine} key",
+        $"SORT {AllowedKey} BY k* GET #", $"SORT {AllowedKey} GET k*", $"SORT_RO {AllowedKey} GET k*->field",
+        "XREAD STREAMS akkakv:changes 0",
+        "CLIENT TRACKING ON BCAST", "CLIENT TRACKING ON BCAST PREFIX k", "WATCH key", $"WATCH {AllowedKey} key",
     ];
 
     private readonly GatewayFixture _fixture = new();
     private readonly RawClient _admin;
 
-    public OneKeyPatternTests()
+    public KeyPermissionTests()
     {
         _admin = _fixture.Connect();
-        foreach (var key in Others)
+        foreach (var key in ForbiddenKeys)
             Assert.Equal("OK", _admin.Do("SET", key, Secret));
         Assert.Equal("OK", _admin.Do("ACL", "SETUSER", "joe", "on", "nopass", "~mine:*", "&*", "+@all", "-@dangerous"));
         Assert.Equal("OK", _admin.Do("ACL", "SETUSER", "jim", "on", "nopass", "~mine:*", "&*", "+@all"));
@@ -40,19 +41,20 @@ public sealed class OneKeyPatternTests : IDisposable
 
     [Theory]
     [MemberData(nameof(InAndOutOfScripts))]
-    public void No_command_takes_a_key_of_others_in_any_of_its_places(bool inScript)
+    public void Forbidden_key_is_rejected_in_every_key_position(bool inScript)
     {
         var jim = LogIn("jim");
         var tried = 0;
-        foreach (var words in OneOfEach.Operations.Select(static line => line.Split(' ')))
+        foreach (var arguments in OneOfEach.Operations.Select(static line => line.Split(' ')))
         {
-            var operation = TestCommands.FindFor(words);
+            var operation = TestCommands.FindFor(arguments);
             if (operation.Is(CommandFlags.Internal | CommandFlags.Composed) || (inScript && operation.Is(CommandFlags.NoScript)))
                 continue;
-            var places = PlacesOf(operation, words);
-            foreach (var place in places)
+            var keyIndexes = KeyIndexesOf(operation, arguments);
+            foreach (var keyIndex in keyIndexes)
             {
-                string[] request = [.. words.Select((word, i) => i == place ? "key" : places.Contains(i) ? Mine : word)];
+                string[] request =
+                    [.. arguments.Select((argument, i) => i == keyIndex ? "key" : keyIndexes.Contains(i) ? AllowedKey : argument)];
                 if (inScript)
                     request = ["EVAL", "return redis.call(unpack(ARGV))", "0", .. request];
                 var reply = jim.Do(request);
@@ -67,9 +69,9 @@ public sealed class OneKeyPatternTests : IDisposable
     }
 
     [Fact]
-    public void Nothing_that_reads_more_than_it_names_is_allowed_also_not_in_a_transaction()
+    public void Indirect_reads_and_queued_commands_cannot_access_forbidden_keys()
     {
-        foreach (var request in AboutAll)
+        foreach (var request in IndirectReads)
         {
             var jim = LogIn("jim");
             var reply = jim.Do(request.Split(' '));
@@ -83,9 +85,9 @@ public sealed class OneKeyPatternTests : IDisposable
         AssertUntouched();
     }
 
-    /// <summary>Whatever stands behind them, nobody learns a value. (SCAN and RANDOMKEY tell names, as in Redis.)</summary>
+    /// <summary>No keyless command reveals a value. SCAN and RANDOMKEY reveal key names, as in Redis.</summary>
     [Fact]
-    public void No_command_without_keys_tells_or_changes_what_others_have()
+    public void Keyless_commands_neither_reveal_nor_change_forbidden_keys()
     {
         foreach (var command in CommandTable.AllWithSubcommands)
         {
@@ -109,28 +111,28 @@ public sealed class OneKeyPatternTests : IDisposable
 
     private void AssertUntouched()
     {
-        foreach (var key in Others)
+        foreach (var key in ForbiddenKeys)
         {
             Assert.Equal(Secret, _admin.Do("GET", key));
             Assert.Equal("-1", _admin.Do("TTL", key));
         }
     }
 
-    private static HashSet<int> PlacesOf(Operation operation, string[] words)
+    private static HashSet<int> KeyIndexesOf(Operation operation, string[] words)
     {
         var ranges = new ArgumentRange[words.Length];
         var (data, start) = (Encoding.Latin1.GetBytes(string.Concat(words)), 0);
         for (var i = 0; i < words.Length; start += words[i++].Length)
             ranges[i] = new ArgumentRange(start, words[i].Length);
         var arguments = new RequestArguments(data, ranges);
-        var places = new HashSet<int>();
+        var keyIndexes = new HashSet<int>();
         for (var i = operation.Keys.FirstIn(arguments); i > 0 && i <= operation.Keys.LastIn(arguments); i += operation.Keys.Step)
-            places.Add(i);
+            keyIndexes.Add(i);
         if (operation.Keys.DestinationIn(arguments) is > 0 and var target)
-            places.Add(target);
-        return places;
+            keyIndexes.Add(target);
+        return keyIndexes;
     }
 
-    private static string Wire(params string[] words) =>
-        $"*{words.Length}\r\n" + string.Concat(words.Select(static word => $"${word.Length}\r\n{word}\r\n"));
+    private static string Wire(params string[] arguments) =>
+        $"*{arguments.Length}\r\n" + string.Concat(arguments.Select(static argument => $"${argument.Length}\r\n{argument}\r\n"));
 }

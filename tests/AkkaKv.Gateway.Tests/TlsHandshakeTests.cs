@@ -5,14 +5,14 @@ using StackExchange.Redis;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>Who is served by TLS, and what those who are not can do to the others.</summary>
-public sealed class HandshakeTests : IDisposable
+/// <summary>Tests TLS handshakes: which clients are accepted, and that failed handshakes do not affect other clients.</summary>
+public sealed class TlsHandshakeTests : IDisposable
 {
     private readonly CertificateFolder _certificates = new();
 
     public void Dispose() => _certificates.Dispose();
 
-    /// <summary>Connections stay what they are; the next ones see the new certificate.</summary>
+    /// <summary>Existing connections stay open, and new connections see the new certificate.</summary>
     [Fact]
     public void A_certificate_is_renewed_while_clients_are_served()
     {
@@ -20,52 +20,52 @@ public sealed class HandshakeTests : IDisposable
         var before = fixture.Connect();
         Assert.Equal("PONG", before.Do("PING"));
         _certificates.Write("server", subject: "renewed");
-        Assert.True(SpinWait.SpinUntil(() => SubjectAt(fixture) == "CN=renewed", RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => SubjectAt(fixture) == "CN=renewed", RawClient.Timeout));
         Assert.Equal("PONG", before.Do("PING"));
     }
 
     [Fact]
-    public void Only_clients_with_a_good_certificate_are_served_where_that_is_wanted()
+    public void Only_valid_client_certificates_are_accepted_when_they_are_required()
     {
-        using var strangers = new CertificateFolder();
+        using var otherAuthority = new CertificateFolder();
         using var fixture = new GatewayFixture(settings => settings with { RequiresClientCertificates = true }, _certificates);
         _certificates.Write("friend");
         _certificates.Write("late", isExpired: true);
-        strangers.Write("stranger");
-        var stranger = _certificates.ClientOptions();
-        stranger.ClientCertificates = strangers.ClientOptions("stranger").ClientCertificates;
+        otherAuthority.Write("stranger");
+        var untrusted = _certificates.ClientOptions();
+        untrusted.ClientCertificates = otherAuthority.ClientOptions("stranger").ClientCertificates;
 
         Assert.False(IsServed(fixture, _certificates.ClientOptions()));
         Assert.False(IsServed(fixture, _certificates.ClientOptions("late")));
-        Assert.False(IsServed(fixture, stranger));
+        Assert.False(IsServed(fixture, untrusted));
         Assert.True(IsServed(fixture, _certificates.ClientOptions("friend")));
     }
 
-    /// <summary>Some say nothing, some begin, and some speak something else.</summary>
+    /// <summary>The connections send nothing, a partial handshake, or another protocol.</summary>
     [Fact]
-    public void Thousands_who_never_finish_a_handshake_keep_nobody_out_and_leave_nothing_behind()
+    public void Unfinished_handshakes_neither_lock_out_clients_nor_leak()
     {
         using var fixture = new GatewayFixture(
             settings => settings with { MaxClients = 50, LoginDeadline = TimeSpan.FromSeconds(3) }, _certificates);
-        byte[][] beginnings = [[], [22], [22, 3, 1, 0, 200, 1, 0], "PING\r\n"u8.ToArray(), [22, 3, 1, 255, 255, 1]];
-        var strangers = new List<Socket>();
+        byte[][] prefixes = [[], [22], [22, 3, 1, 0, 200, 1, 0], "PING\r\n"u8.ToArray(), [22, 3, 1, 255, 255, 1]];
+        var pending = new List<Socket>();
         for (var i = 0; i < 3000; i++)
         {
-            var stranger = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            stranger.Connect(fixture.Endpoint);
-            stranger.Send(beginnings[i % beginnings.Length]);
-            strangers.Add(stranger);
+            var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            socket.Connect(fixture.Endpoint);
+            socket.Send(prefixes[i % prefixes.Length]);
+            pending.Add(socket);
             if (i % 500 == 0)
                 Assert.Equal("PONG", fixture.Connect().Do("PING"));
         }
 
-        Assert.True(SpinWait.SpinUntil(() => strangers.TrueForAll(HasEnded), RawClient.Patience));
+        Assert.True(SpinWait.SpinUntil(() => pending.TrueForAll(HasEnded), RawClient.Timeout));
         Assert.Equal("PONG", fixture.Connect().Do("PING"));
-        strangers.ForEach(stranger => stranger.Dispose());
+        pending.ForEach(socket => socket.Dispose());
     }
 
     [Fact]
-    public async Task A_client_library_speaks_TLS_as_it_is()
+    public async Task StackExchange_Redis_connects_over_TLS()
     {
         using var fixture = new GatewayFixture(null, _certificates);
         var options = ConfigurationOptions.Parse($"127.0.0.1:{fixture.Endpoint.Port},ssl=true,sslHost=localhost");
@@ -100,7 +100,7 @@ public sealed class HandshakeTests : IDisposable
         }
         catch (IOException)
         {
-            return false; // The server hears the client's certificate when the client believes that it is done.
+            return false; // The server checks the certificate after the client considers the handshake complete.
         }
     }
 

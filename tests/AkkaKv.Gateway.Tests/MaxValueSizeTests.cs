@@ -3,26 +3,26 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>What may be stored can be read back, up to the last byte that the configuration can allow.</summary>
-public sealed class LongestValueTests
+/// <summary>Tests that any value that can be stored can be read back, up to the largest configurable size.</summary>
+public sealed class MaxValueSizeTests
 {
     [Fact]
     public void The_longest_value_fits_into_a_reply()
     {
         using var fixture = new GatewayFixture(settings => settings with { ValueBytesMax = Limits.ValueBytesMax });
         var client = fixture.Connect();
-        var head = string.Create(CultureInfo.InvariantCulture, $"${Limits.ValueBytesMax}\r\n");
-        client.Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n{head}");
+        var header = string.Create(CultureInfo.InvariantCulture, $"${Limits.ValueBytesMax}\r\n");
+        client.Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n{header}");
         client.Send(new string('v', Limits.ValueBytesMax) + "\r\n");
         client.Expect("+OK\r\n");
 
         client.Send("MGET k\r\n");
-        client.Expect("*1\r\n" + head);
+        client.Expect("*1\r\n" + header);
     }
 
-    /// <summary>5 KB that ask for 300 MB: the replica does as much at a time as it can, and the client gets everything in order.</summary>
+    /// <summary>A 5 KB pipeline returns 300 MB. The replica executes it in several submissions, and the replies stay in order.</summary>
     [Fact]
-    public void A_small_request_for_a_great_deal_is_answered_piece_by_piece()
+    public void Small_pipeline_with_large_replies_is_executed_in_several_submissions()
     {
         const int Times = 300;
         using var fixture = new GatewayFixture();

@@ -1,9 +1,9 @@
 namespace AkkaKv.Gateway.Tests;
 
-public sealed class MemoryTests
+public sealed class MemoryCommandTests
 {
     [Fact]
-    public void Without_memory_only_what_needs_some_is_refused_and_replies_keep_their_order()
+    public void Out_of_memory_rejects_only_growing_commands_and_preserves_reply_order()
     {
         using var fixture = new GatewayFixture();
         var client = fixture.Connect();
@@ -18,7 +18,7 @@ public sealed class MemoryTests
     }
 
     [Fact]
-    public void A_deletion_makes_room()
+    public void Deletion_frees_memory_for_writes()
     {
         using var fixture = new GatewayFixture();
         var client = fixture.Connect();
@@ -30,15 +30,15 @@ public sealed class MemoryTests
     }
 
     [Fact]
-    public void Info_and_memory_tell_what_the_data_takes()
+    public void Info_and_memory_commands_report_memory_usage()
     {
         using var fixture = new GatewayFixture();
         var client = fixture.Connect();
-        client.Do("SET", "small", "x"); // An empty database takes nothing.
+        client.Do("SET", "small", "x"); // An empty database uses no memory, so create it before measuring.
         var before = Used(client);
         client.Do("SET", "k", new string('x', 1_000_000));
         Assert.InRange(Used(client) - before, 1_000_000, 1_001_000);
-        Assert.InRange(client.Ask("MEMORY", "USAGE", "k").Integer, 1_000_000, 1_001_000);
+        Assert.InRange(client.Request("MEMORY", "USAGE", "k").Integer, 1_000_000, 1_001_000);
         Assert.Equal("nil", client.Do("MEMORY", "USAGE", "none"));
         Assert.Contains("total.allocated, 1", client.Do("MEMORY", "STATS"), StringComparison.Ordinal);
         Assert.StartsWith("No memory limit is set", client.Do("MEMORY", "DOCTOR"), StringComparison.Ordinal);
