@@ -88,7 +88,8 @@ internal static partial class HttpChecks
         Assert.Equal(
             (1, 1, true, "leader", 1L), ((int)cluster["self"]!, (int)server["id"]!, (bool)server["ready"]!, (string)server["state"]!,
                 (long)server["keys"]!));
-        Assert.Contains(server["events"]!.AsArray(), logged => ((string)logged![2]!).StartsWith("Leads", StringComparison.Ordinal));
+        Assert.Contains(
+            server["events"]!.AsArray(), logged => ((string)logged![2]!).StartsWith("This server now leads", StringComparison.Ordinal));
     }
 
     /// <summary>The key browser reads keys, but refuses writes and DNS rebinding.</summary>
