@@ -24,8 +24,8 @@ public sealed class UntrustedSenderTests : IAsyncLifetime
         akka.actor.provider = remote
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
         akka.actor {
-          serializers.letters = "AkkaKv.Actors.Tests.Wire.StrangerTests+LetterSerializer, AkkaKv.Actors.Tests"
-          serialization-bindings."AkkaKv.Actors.Tests.Wire.StrangerTests+Letter, AkkaKv.Actors.Tests" = letters
+          serializers.raw = "AkkaKv.Actors.Tests.Wire.UntrustedSenderTests+RawMessageSerializer, AkkaKv.Actors.Tests"
+          serialization-bindings."AkkaKv.Actors.Tests.Wire.UntrustedSenderTests+RawMessage, AkkaKv.Actors.Tests" = raw
         }
         """;
 
@@ -33,8 +33,8 @@ public sealed class UntrustedSenderTests : IAsyncLifetime
 
     private static int _instantiations;
 
-    private readonly ActorSystem _untrusted = ActorSystem.Create("Stranger", ConfigurationFactory.ParseString(Defaults));
-    private readonly ActorSystem _control = ActorSystem.Create("Careless", ConfigurationFactory.ParseString(Defaults));
+    private readonly ActorSystem _untrusted = ActorSystem.Create("Untrusted", ConfigurationFactory.ParseString(Defaults));
+    private readonly ActorSystem _control = ActorSystem.Create("Control", ConfigurationFactory.ParseString(Defaults));
 
     public Task InitializeAsync() => Task.CompletedTask;
 
