@@ -35,7 +35,7 @@ internal sealed class BareCluster : IAsyncDisposable
     }
 
     /// <summary>Waits until every given system sees exactly these systems as Up.</summary>
-    public static Task AllUpAsync(params ActorSystem[] systems) => Replication.InProcessCluster.Eventually(
+    public static Task AllUpAsync(params ActorSystem[] systems) => AkkaKv.Actors.Tests.Clustering.InProcessCluster.Eventually(
         () => systems.All(system => Cluster.Get(system).State.Members is var members
             && members.Count == systems.Length && members.All(member => member.Status == MemberStatus.Up)),
         $"{systems.Length} members are up");

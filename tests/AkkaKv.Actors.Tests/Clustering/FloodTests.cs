@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
-using AkkaKv.Actors.Tests.Replication;
 using AkkaKv.Actors.Tests.Wire;
 
 namespace AkkaKv.Actors.Tests.Clustering;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests.Replication;

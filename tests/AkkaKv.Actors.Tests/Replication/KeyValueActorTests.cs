@@ -1,3 +1,4 @@
+using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests.Replication;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Actors.Tests.Streams;
 using AkkaKv.Core.Replication;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;

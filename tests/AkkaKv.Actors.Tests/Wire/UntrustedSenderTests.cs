@@ -6,7 +6,6 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Serialization;
 using AkkaKv.Actors.Tests.Clustering;
-using AkkaKv.Actors.Tests.Replication;
 
 namespace AkkaKv.Actors.Tests.Wire;
 

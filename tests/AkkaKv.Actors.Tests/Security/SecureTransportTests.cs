@@ -6,7 +6,7 @@ using Akka.Configuration;
 using AkkaKv.Polling;
 using AkkaKv.TestSupport;
 
-namespace AkkaKv.Actors.Tests.Trust;
+namespace AkkaKv.Actors.Tests.Security;
 
 /// <summary>Akka.Remote over mutual TLS.</summary>
 public sealed class SecureTransportTests : IDisposable

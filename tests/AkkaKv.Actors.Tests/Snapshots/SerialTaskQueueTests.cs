@@ -1,4 +1,4 @@
-namespace AkkaKv.Actors.Tests.Replication;
+namespace AkkaKv.Actors.Tests.Snapshots;
 
 public sealed class SerialTaskQueueTests
 {

@@ -1,7 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 
-namespace AkkaKv.Actors.Tests.Replication;
+namespace AkkaKv.Actors.Tests.Snapshots;
 
 public sealed class SnapshotScheduleTests
 {

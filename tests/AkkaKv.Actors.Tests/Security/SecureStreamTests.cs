@@ -3,7 +3,7 @@ using AkkaKv.Actors.Tests.Streams;
 using AkkaKv.Polling;
 using AkkaKv.TestSupport;
 
-namespace AkkaKv.Actors.Tests.Trust;
+namespace AkkaKv.Actors.Tests.Security;
 
 /// <summary>With certificates, servers exchange messages only with authenticated peers.</summary>
 public sealed class SecureStreamTests : IDisposable

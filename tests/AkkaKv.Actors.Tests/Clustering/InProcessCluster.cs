@@ -12,7 +12,7 @@ using AkkaKv.Storage;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.TestSupport;
 
-namespace AkkaKv.Actors.Tests.Replication;
+namespace AkkaKv.Actors.Tests.Clustering;
 
 /// <summary>
 /// The servers of one cluster as actor systems in this process, with loopback remoting, real stores and the shipped configuration.
