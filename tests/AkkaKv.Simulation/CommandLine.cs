@@ -5,11 +5,7 @@ using AkkaKv.Simulation.World;
 namespace AkkaKv.Simulation;
 
 /// <summary>
-/// <c>--seeds N --from S [--steps M] [--servers K] [--transfers C] [--scripters D] [--seconds T] [--threads P]</c> runs many schedules,
-/// with C clients that say MULTI and D that run scripts beside the others; <c>--seed X [--trace]</c> runs one and tells it, with
-/// <c>--liar</c> and the beginning of a liar's name with that rule broken, with <c>--without</c> and names of faults without those;
-/// <c>--liars</c> looks for the seeds with which liars are caught, <c>--new-liars</c> for those with none on record. Exit code 0: nothing
-/// found; 1: a seed failed; 2: bad arguments.
+/// The simulation's command line: runs many schedules, replays one, or finds the seeds that catch mutants. See <see cref="Usage"/>.
 /// </summary>
 internal static class CommandLine
 {
@@ -26,7 +22,7 @@ internal static class CommandLine
     {
         var numbers = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
         var trace = false;
-        Lie? mutant = null;
+        Mutant? mutant = null;
         var without = Faults.None;
         for (var i = 0; i < args.Length; i++)
         {
@@ -76,7 +72,7 @@ internal static class CommandLine
             : RunMany(numbers, steps, servers, transfers, scripters, output);
     }
 
-    /// <summary>Says for every liar with which seed it is caught, and by what.</summary>
+    /// <summary>Prints, for each mutant, the first seed that catches it and the violation that was found.</summary>
     private static int FindCatchingSeeds(bool all, TextWriter output)
     {
         var uncaught = 0;

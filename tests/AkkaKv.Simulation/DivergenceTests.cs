@@ -38,134 +38,134 @@ public sealed class DivergenceTests
     [InlineData(Follower, ReadMode.ReadIndex)]
     public void A_diverged_replica_in_an_idle_cluster_serves_nothing_until_it_is_repaired(int victim, ReadMode reads)
     {
-        var stage = Begin(Scripted() with { ReadMode = reads });
-        stage.Filter = static envelope => envelope.Message is Message.RequestSnapshot ? Delivery.Lost : Delivery.Normal;
+        var driver = Begin(ScenarioPlan() with { ReadMode = reads });
+        driver.Filter = static envelope => envelope.Message is Message.RequestSnapshot ? Delivery.Lost : Delivery.Normal;
 
-        Diverge(stage, victim);
-        var (read, write) = (stage.Get(victim), stage.Put(victim));
-        stage.Run(1_000);
+        Diverge(driver, victim);
+        var (read, write) = (driver.Get(victim), driver.Put(victim));
+        driver.Run(1_000);
 
         Assert.Equal((ReplyStatus.Diverged, ReplyStatus.Diverged), (read.Refusal, write.Refusal));
-        Assert.Equal(stage.Servers[victim].Id, Assert.Single(StatusOf(stage, 2).DivergedPeers));
-        Assert.True(StatusOf(stage, 2).Ready);
+        Assert.Equal(driver.Servers[victim].Id, Assert.Single(StatusOf(driver, 2).DivergedPeers));
+        Assert.True(StatusOf(driver, 2).Ready);
 
-        stage.Filter = static _ => Delivery.Normal;
-        stage.RunUntil(() => StatusOf(stage, victim).Ready, "the replica is repaired");
-        Assert.Equal(1, stage.Cluster.Corruption.Repairs);
-        stage.Finish();
+        driver.Filter = static _ => Delivery.Normal;
+        driver.RunUntil(() => StatusOf(driver, victim).Ready, "the replica is repaired");
+        Assert.Equal(1, driver.Cluster.Corruption.Repairs);
+        driver.Finish();
     }
 
     [Fact]
     public void A_repair_keeps_the_log_and_survives_a_restart()
     {
-        var stage = Begin(Scripted() with { EntriesPerSnapshot = 1 });
-        var victim = stage.Servers[Follower];
-        stage.Filter = static envelope => envelope.Message is Message.SnapshotChunk ? Delivery.Held : Delivery.Normal;
-        Diverge(stage, Follower);
-        stage.RunUntil(() => stage.Held.Count > 0, "a snapshot is sent");
+        var driver = Begin(ScenarioPlan() with { EntriesPerSnapshot = 1 });
+        var victim = driver.Servers[Follower];
+        driver.Filter = static envelope => envelope.Message is Message.SnapshotChunk ? Delivery.Held : Delivery.Normal;
+        Diverge(driver, Follower);
+        driver.RunUntil(() => driver.Held.Count > 0, "a snapshot is sent");
 
         // With the third server gone, these writes are committed by the diverged replica's vote.
-        stage.Kill(2);
-        for (var i = 0; i < 5; i++) Write(stage, Leader);
+        driver.Kill(2);
+        for (var i = 0; i < 5; i++) Write(driver, Leader);
         var acknowledged = victim.Durable!.Last;
-        stage.Filter = static _ => Delivery.Normal;
-        stage.RunUntil(() => stage.Cluster.Corruption.Repairs == 1, "the replica is repaired");
-        stage.Kill(Follower);
+        driver.Filter = static _ => Delivery.Normal;
+        driver.RunUntil(() => driver.Cluster.Corruption.Repairs == 1, "the replica is repaired");
+        driver.Kill(Follower);
         victim.Start();
 
         Assert.True(victim.Durable.Holds(acknowledged));
         Assert.False(StateCorruption.IsIn(victim.Replica!.State));
-        stage.Finish();
-        Assert.Equal(1, stage.Cluster.Corruption.Alarms);
+        driver.Finish();
+        Assert.Equal(1, driver.Cluster.Corruption.Alarms);
     }
 
     [Fact]
     public void While_builds_differ_a_repair_waits_for_the_operator()
     {
-        var stage = Begin(Scripted() with { EntriesPerSnapshot = 1 }, static servers => servers[2].Build = 2);
-        var victim = stage.Servers[Follower];
+        var driver = Begin(ScenarioPlan() with { EntriesPerSnapshot = 1 }, static servers => servers[2].Build = 2);
+        var victim = driver.Servers[Follower];
 
-        Diverge(stage, Follower);
-        stage.Run(10_000);
-        Assert.Equal(Divergence.Detected, StatusOf(stage, Follower).Divergence);
+        Diverge(driver, Follower);
+        driver.Run(10_000);
+        Assert.Equal(Divergence.Detected, StatusOf(driver, Follower).Divergence);
 
-        stage.Kill(Follower);
+        driver.Kill(Follower);
         victim.RepairsAcrossBuilds = true;
         victim.Start();
         Assert.True(StateCorruption.IsIn(victim.Replica!.State));
-        stage.RunUntil(() => stage.Cluster.Corruption.Repairs == 1, "the replica is repaired");
-        stage.Finish();
+        driver.RunUntil(() => driver.Cluster.Corruption.Repairs == 1, "the replica is repaired");
+        driver.Finish();
     }
 
     [Fact]
     public void A_leader_whose_replica_stays_diverged_steps_down_and_proposes_nothing()
     {
-        var stage = Begin(Scripted(), static servers => servers[2].Build = 2);
-        Diverge(stage, Leader);
-        var state = stage.Servers[Leader].Replica!.State;
+        var driver = Begin(ScenarioPlan(), static servers => servers[2].Build = 2);
+        Diverge(driver, Leader);
+        var state = driver.Servers[Leader].Replica!.State;
         var store = MutantCatalog.DatabasesOf(state).First;
         store.Write(store.LookupForWrite("expired"u8, state.Timestamp), "wrong"u8, null, state.AppliedIndex, state.Timestamp + 1);
-        var visible = stage.Cluster.Checks.Visible;
+        var visible = driver.Cluster.Checks.Visible;
 
-        stage.RunUntil(() => stage.Servers[Leader].Leader is null, "the leader steps down", millisecondsMax: 10_000);
+        driver.RunUntil(() => driver.Servers[Leader].Leader is null, "the leader steps down", millisecondsMax: 10_000);
 
-        Assert.Equal(visible, stage.Cluster.Checks.Visible);
+        Assert.Equal(visible, driver.Cluster.Checks.Visible);
     }
 
     [Fact]
     public void An_empty_store_is_not_filled_from_a_diverged_leader()
     {
-        var stage = Begin(Scripted(servers: 5), static servers => servers[2].Build = 2);
-        Diverge(stage, Leader);
+        var driver = Begin(ScenarioPlan(servers: 5), static servers => servers[2].Build = 2);
+        Diverge(driver, Leader);
 
-        stage.LoseDisk(4);
-        stage.RunUntil(() => StatusOf(stage, 4).Ready, "the empty store is filled");
+        driver.LoseDisk(4);
+        driver.RunUntil(() => StatusOf(driver, 4).Ready, "the empty store is filled");
 
-        Assert.False(stage.Cluster.Corruption.HasSpread);
+        Assert.False(driver.Cluster.Corruption.HasSpread);
     }
 
     [Fact]
     public void Without_a_majority_the_alarm_is_raised_and_nothing_changes()
     {
-        var stage = Begin(Scripted());
-        stage.Kill(2);
-        stage.Cluster.Corruption.Corrupt(stage.Servers[Leader]);
-        Write(stage, Follower);
+        var driver = Begin(ScenarioPlan());
+        driver.Kill(2);
+        driver.Cluster.Corruption.Corrupt(driver.Servers[Leader]);
+        Write(driver, Follower);
 
-        stage.RunUntil(
-            () => StatusOf(stage, Leader).IsChecksumDisputed && StatusOf(stage, Follower).IsChecksumDisputed, "both raise the alarm");
-        stage.Run(3_000);
-        Assert.True(StatusOf(stage, Leader).Ready && StatusOf(stage, Follower).Ready);
-        Assert.Equal(0, stage.Cluster.Corruption.Alarms);
+        driver.RunUntil(
+            () => StatusOf(driver, Leader).IsChecksumDisputed && StatusOf(driver, Follower).IsChecksumDisputed, "both raise the alarm");
+        driver.Run(3_000);
+        Assert.True(StatusOf(driver, Leader).Ready && StatusOf(driver, Follower).Ready);
+        Assert.Equal(0, driver.Cluster.Corruption.Alarms);
 
-        stage.Servers[2].Start();
-        stage.RunUntil(() => stage.Cluster.Corruption.Repairs == 1, "the third server decides");
-        Assert.False(StatusOf(stage, Follower).IsChecksumDisputed);
-        stage.Finish();
+        driver.Servers[2].Start();
+        driver.RunUntil(() => driver.Cluster.Corruption.Repairs == 1, "the third server decides");
+        Assert.False(StatusOf(driver, Follower).IsChecksumDisputed);
+        driver.Finish();
     }
 
     [Fact]
     public void A_copy_of_the_wrong_state_does_not_outvote_the_correct_one()
     {
-        var stage = Begin(Scripted() with { EntriesPerSnapshot = 1 });
-        stage.Kill(2);
-        stage.Cluster.Corruption.Corrupt(stage.Servers[Leader]);
-        Write(stage, Follower);
-        stage.Run(100);
+        var driver = Begin(ScenarioPlan() with { EntriesPerSnapshot = 1 });
+        driver.Kill(2);
+        driver.Cluster.Corruption.Corrupt(driver.Servers[Leader]);
+        Write(driver, Follower);
+        driver.Run(100);
 
-        stage.LoseDisk(2);
-        stage.RunUntil(() => StatusOf(stage, 2).Ready, "the empty store is filled");
-        stage.Run(3_000);
+        driver.LoseDisk(2);
+        driver.RunUntil(() => StatusOf(driver, 2).Ready, "the empty store is filled");
+        driver.Run(3_000);
 
-        Assert.True(stage.Cluster.Corruption is { HasSpread: true, IsDisputed: true, Alarms: 0 });
+        Assert.True(driver.Cluster.Corruption is { HasSpread: true, IsDisputed: true, Alarms: 0 });
     }
 
     [Fact]
     public void Mutant_that_trusts_a_single_checksum_is_caught()
     {
-        var stage = Begin(Scripted(), mutant: new Lie("one checksum decides") { Rules = static (_, _) => new SingleVoteRules() });
+        var driver = Begin(ScenarioPlan(), mutant: new Mutant("one checksum decides") { Rules = static (_, _) => new SingleVoteRules() });
 
-        var failure = Assert.Throws<SafetyViolationException>(() => Diverge(stage, Leader));
+        var failure = Assert.Throws<SafetyViolationException>(() => Diverge(driver, Leader));
 
         Assert.StartsWith("I11:", failure.Message, StringComparison.Ordinal);
     }
@@ -173,7 +173,7 @@ public sealed class DivergenceTests
     [Fact]
     public void Mutant_that_publishes_no_checksum_is_caught()
     {
-        var mutant = new Lie("no checksum is published")
+        var mutant = new Mutant("no checksum is published")
         {
             Tamper = static () => static sent => sent.Message is Message.Heartbeat { Checksums: { } round } heartbeat
                 ? sent with { Message = heartbeat with { Checksums = round with { Agreed = null } } }
@@ -188,33 +188,33 @@ public sealed class DivergenceTests
 
     private static Plan WithCorruption(Plan plan) => plan with { IsCurrentLevel = true, CorruptedAt = 5 + (plan.Steps % 20) };
 
-    private static Plan Scripted(int servers = 3) => Plan.Scripted(servers) with { IsCurrentLevel = true };
+    private static Plan ScenarioPlan(int servers = 3) => Plan.ForScenario(servers) with { IsCurrentLevel = true };
 
-    private static ScenarioDriver Begin(Plan plan, Action<SimulatedServer[]>? configure = null, Lie? mutant = null)
+    private static ScenarioDriver Begin(Plan plan, Action<SimulatedServer[]>? configure = null, Mutant? mutant = null)
     {
-        var stage = new ScenarioDriver(mutant ?? Lie.None, plan);
-        configure?.Invoke(stage.Servers);
-        stage.Begin(Leader);
-        stage.RunUntil(() => stage.Servers.All(static server => server.Replica!.State.Checksum is not null), "checksums are kept");
-        stage.Run(100);
-        return stage;
+        var driver = new ScenarioDriver(mutant ?? Mutant.None, plan);
+        configure?.Invoke(driver.Servers);
+        driver.Begin(Leader);
+        driver.RunUntil(() => driver.Servers.All(static server => server.Replica!.State.Checksum is not null), "checksums are kept");
+        driver.Run(100);
+        return driver;
     }
 
-    /// <summary>Corrupts a replica. One more entry is enough for detection within a few heartbeats.</summary>
-    private static void Diverge(ScenarioDriver stage, int victim)
+    /// <summary>Corrupts a replica and waits for detection, which takes one more entry and a few heartbeats.</summary>
+    private static void Diverge(ScenarioDriver driver, int victim)
     {
-        stage.Cluster.Corruption.Corrupt(stage.Servers[victim]);
-        Write(stage, 2);
-        stage.RunUntil(() => StatusOf(stage, victim).Divergence != Divergence.None, "the divergence is detected", millisecondsMax: 200);
+        driver.Cluster.Corruption.Corrupt(driver.Servers[victim]);
+        Write(driver, 2);
+        driver.RunUntil(() => StatusOf(driver, victim).Divergence != Divergence.None, "the divergence is detected", millisecondsMax: 200);
     }
 
-    private static void Write(ScenarioDriver stage, int slot)
+    private static void Write(ScenarioDriver driver, int slot)
     {
-        var write = stage.Put(slot);
-        stage.RunUntil(() => write.HasResult, "the write is committed");
+        var write = driver.Put(slot);
+        driver.RunUntil(() => write.HasResult, "the write is committed");
     }
 
-    private static ReplicaStatus StatusOf(ScenarioDriver stage, int slot) => stage.Servers[slot].Replica!.Status;
+    private static ReplicaStatus StatusOf(ScenarioDriver driver, int slot) => driver.Servers[slot].Replica!.Status;
 
     private sealed class SingleVoteRules : ProtocolRules
     {

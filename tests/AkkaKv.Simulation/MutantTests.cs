@@ -3,7 +3,7 @@ using AkkaKv.Simulation.Checks;
 
 namespace AkkaKv.Simulation;
 
-/// <summary>The alarm rings: with each rule broken on its own, the same schedules and the same checkers find something.</summary>
+/// <summary>Tests the checkers themselves: with any one rule broken, the ordinary schedules must find a violation.</summary>
 public sealed class MutantTests
 {
     public static TheoryData<string> MutantsWithSeed =>

@@ -8,7 +8,7 @@ public sealed class Prng(ulong seed)
 {
     private ulong _state = seed;
 
-    /// <summary>64 random bits.</summary>
+    /// <summary>Returns 64 random bits.</summary>
     public ulong NextBits()
     {
         var z = _state += 0x9E3779B97F4A7C15;
@@ -17,16 +17,16 @@ public sealed class Prng(ulong seed)
         return z ^ (z >> 31);
     }
 
-    /// <summary>0 to <paramref name="below"/> - 1.</summary>
+    /// <summary>Returns a number from 0 to <paramref name="below"/> - 1.</summary>
     public int Next(int below) => (int)Math.BigMul(NextBits(), (ulong)below, out _);
 
-    /// <summary>0 to 1, 1 excluded.</summary>
+    /// <summary>Returns a number in the range [0, 1).</summary>
     public double NextDouble() => (NextBits() >> 11) * (1.0 / (1UL << 53));
 
-    /// <summary>True with the given probability.</summary>
+    /// <summary>Returns true with the given probability.</summary>
     public bool Chance(double probability) => NextDouble() < probability;
 
-    /// <summary>Random bytes in the shape of a name that is never used twice.</summary>
+    /// <summary>Returns a GUID made of 128 random bits.</summary>
     public Guid NextGuid()
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -35,6 +35,6 @@ public sealed class Prng(ulong seed)
         return new Guid(bytes);
     }
 
-    /// <summary>A generator of its own for one purpose, so that more draws for one do not move the others.</summary>
+    /// <summary>Creates an independent generator, so that additional draws for one purpose do not change the draws for others.</summary>
     public Prng Fork() => new(NextBits());
 }

@@ -6,33 +6,33 @@ using AkkaKv.Simulation.World;
 namespace AkkaKv.Simulation;
 
 /// <summary>
-/// What random schedules seldom reach, told as stories: the product lives through each of them, and with one rule broken the same
-/// story ends with the checker's word that names what was lost.
+/// Hand-written scenarios for situations that random schedules rarely reach. The product passes each of them. With a mutant, the same
+/// scenario must fail with the expected violation.
 /// </summary>
 public sealed class ScenarioTests
 {
-    private static readonly SortedDictionary<string, (Action<ScenarioDriver> Scenario, Plan Plan, string MessagePrefix)> ScenariosByMutant = new(StringComparer.Ordinal)
+    private static readonly SortedDictionary<string, (Action<ScenarioDriver> Scenario, Plan Plan, string MessagePrefix)> Cases = new(StringComparer.Ordinal)
     {
-        ["3 evidence not later than the anchor"] = (LeaseScenarios.GrantOnOldEvidence, Plan.Scripted(3), "I6"),
+        ["3 evidence not later than the anchor"] = (LeaseScenarios.GrantOnOldEvidence, Plan.ForScenario(3), "I6"),
         ["5 entries of old epochs are counted"] = (LeaderScenarios.Figure8, Figure8Plan, "I4"),
-        ["6 log of the latest promise is the best"] = (LeaderScenarios.LatePromiseWithOldLog, Plan.Scripted(3), "I4"),
-        ["new store has its name before its log is synced"] = (DiskScenarios.NewStoreAtEveryCall, Plan.Scripted(3), "r1 refuses"),
-        ["11b leader counts a little too fast"] = (LeaseScenarios.DriftAtTheBound, Plan.Scripted(3), "I6"),
-        ["12 start forgets that it acknowledged"] = (LeaseScenarios.TakeoverAfterRestarts, Plan.Scripted(3), "I6"),
-        ["17 blank store filled by a majority"] = (LeaderScenarios.PromiseFromBeforeTheLoss, Plan.Scripted(5), "I4"),
+        ["6 log of the latest promise is the best"] = (LeaderScenarios.LatePromiseWithOldLog, Plan.ForScenario(3), "I4"),
+        ["new store has its name before its log is synced"] = (DiskScenarios.NewStoreAtEveryCall, Plan.ForScenario(3), "r1 refuses"),
+        ["11b leader counts a little too fast"] = (LeaseScenarios.DriftAtTheBound, Plan.ForScenario(3), "I6"),
+        ["12 start forgets that it acknowledged"] = (LeaseScenarios.TakeoverAfterRestarts, Plan.ForScenario(3), "I6"),
+        ["17 blank store filled by a majority"] = (LeaderScenarios.PromiseFromBeforeTheLoss, Plan.ForScenario(5), "I4"),
         ["19 reads confirmed by old heartbeats"] =
-            (LeaderScenarios.ReadAtDeposedLeader, Plan.Scripted(3) with { ReadMode = ReadMode.ReadIndex }, "stale read"),
+            (LeaderScenarios.ReadAtDeposedLeader, Plan.ForScenario(3) with { ReadMode = ReadMode.ReadIndex }, "stale read"),
         ["19b questions are numbered anew by every run"] =
-            (LeaderScenarios.ReadIndexOfEarlierIncarnation, Plan.Scripted(3) with { ReadMode = ReadMode.ReadIndex }, "stale read"),
-        ["21 grants of earlier runs"] = (LeaseScenarios.LeaseAfterRestart, Plan.Scripted(3) with { CountReceived = true }, "I6"),
-        ["22 repeated heartbeats count again"] = (LeaseScenarios.LateRepetition, Plan.Scripted(3), "I6"),
+            (LeaderScenarios.ReadIndexOfEarlierIncarnation, Plan.ForScenario(3) with { ReadMode = ReadMode.ReadIndex }, "stale read"),
+        ["21 grants of earlier runs"] = (LeaseScenarios.LeaseAfterRestart, Plan.ForScenario(3) with { CountReceived = true }, "I6"),
+        ["22 repeated heartbeats count again"] = (LeaseScenarios.LateRepetition, Plan.ForScenario(3), "I6"),
     };
 
-    /// <summary>Entries travel one by one, as in the figure.</summary>
-    private static Plan Figure8Plan => Plan.Scripted(5) with { MessageBytes = 1 };
+    /// <summary>A plan with one entry per message, as in figure 8 of the Raft paper.</summary>
+    private static Plan Figure8Plan => Plan.ForScenario(5) with { MessageBytes = 1 };
 
-    /// <summary>Whether a story is told of this liar.</summary>
-    internal static bool HasScenario(Lie mutant) => ScenariosByMutant.ContainsKey(mutant.Name);
+    /// <summary>Returns whether a scenario covers the mutant.</summary>
+    internal static bool HasScenario(Mutant mutant) => Cases.ContainsKey(mutant.Name);
 
     [Fact]
     public void Lease_granted_on_old_evidence_is_caught() => AssertCaught("3 evidence not later than the anchor");
@@ -42,7 +42,7 @@ public sealed class ScenarioTests
 
     [Fact]
     public void Old_entry_survives_figure_8_when_a_barrier_after_it_reaches_a_majority() =>
-        Run(Lie.None, LeaderScenarios.Figure8WithBarrier, Figure8Plan);
+        Run(Mutant.None, LeaderScenarios.Figure8WithBarrier, Figure8Plan);
 
     [Fact]
     public void Choosing_the_best_log_by_promise_is_caught() => AssertCaught("6 log of the latest promise is the best");
@@ -66,16 +66,18 @@ public sealed class ScenarioTests
         AssertCaught("19b questions are numbered anew by every run");
 
     /// <summary>
-    /// With durable acknowledgements a lease that survives a start is harmless, because the log of its holder survives too
-    /// (docs/protocol.md, "Broken on purpose"); so this runs with option R, where it is not.
+    /// With durable acknowledgements, a lease that survives a restart is harmless, because its holder's log survives too (see the mutants
+    /// in docs/protocol.md). This test therefore uses option R, where it is unsafe.
     /// </summary>
     [Fact]
     public void Lease_that_survives_a_restart_is_caught_when_received_entries_count() => AssertCaught("21 grants of earlier runs");
 
-    /// <summary>What does the same without option R: a heartbeat that arrives again so late that the leader counts no longer.</summary>
+    /// <summary>
+    /// Without option R, mutant 21 is unsafe if a duplicate heartbeat arrives after the leader considers the lease expired.
+    /// </summary>
     [Fact]
     public void Late_grant_for_an_earlier_incarnation_is_caught() =>
-        AssertCaught("21 grants of earlier runs", LeaseScenarios.LateGrantAfterRestart, Plan.Scripted(3), "I6");
+        AssertCaught("21 grants of earlier runs", LeaseScenarios.LateGrantAfterRestart, Plan.ForScenario(3), "I6");
 
     [Fact]
     public void Duplicate_heartbeat_that_restarts_a_lease_is_caught() => AssertCaught("22 repeated heartbeats count again");
@@ -86,25 +88,25 @@ public sealed class ScenarioTests
 
     [Fact]
     public void Store_rolled_back_within_the_same_epoch_does_not_vote() =>
-        Run(Lie.None, DiskScenarios.BackupOfTheSameEpoch, Plan.Scripted(3));
+        Run(Mutant.None, DiskScenarios.BackupOfTheSameEpoch, Plan.ForScenario(3));
 
     [Fact]
     public void Store_rolled_back_to_an_older_epoch_does_not_vote() =>
-        Run(Lie.None, DiskScenarios.BackupOfAnOlderEpoch, Plan.Scripted(3));
+        Run(Mutant.None, DiskScenarios.BackupOfAnOlderEpoch, Plan.ForScenario(3));
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void Copy_of_a_replaced_store_is_rejected(bool leads) =>
-        Run(Lie.None, stage => DiskScenarios.CopyFromBeforeTheLoss(stage, leads), Plan.Scripted(3));
+        Run(Mutant.None, driver => DiskScenarios.CopyFromBeforeTheLoss(driver, leads), Plan.ForScenario(3));
 
     [Fact]
     public void Lost_disk_does_not_let_a_stale_leader_bootstrap_the_cluster_again() =>
-        Run(Lie.None, LeaderScenarios.StaleBootstrapObservation, Plan.Scripted(3));
+        Run(Mutant.None, LeaderScenarios.StaleBootstrapObservation, Plan.ForScenario(3));
 
     [Fact]
     public void Leader_forgets_which_store_was_uninitialized_after_another_server_has_led() =>
-        Run(Lie.None, DiskScenarios.LossesUnderTwoLeaders, Plan.Scripted(3));
+        Run(Mutant.None, DiskScenarios.LossesUnderTwoLeaders, Plan.ForScenario(3));
 
     [Theory]
     [InlineData(true, true)]
@@ -112,33 +114,33 @@ public sealed class ScenarioTests
     [InlineData(false, true)]
     [InlineData(false, false)]
     public void Uninitialized_store_is_seeded_and_writes_resume_once_a_full_disk_has_space(bool leaderIsFull, bool restarts) =>
-        Run(Lie.None, stage => DiskScenarios.RejoinBesideFullDisk(stage, leaderIsFull, restarts), Plan.Scripted(3));
+        Run(Mutant.None, driver => DiskScenarios.RejoinBesideFullDisk(driver, leaderIsFull, restarts), Plan.ForScenario(3));
 
     [Fact]
     public void Cluster_with_full_disks_elects_a_leader_and_recovers_through_deletions() =>
-        Run(Lie.None, DiskScenarios.FullCluster, Plan.Scripted(3));
+        Run(Mutant.None, DiskScenarios.FullCluster, Plan.ForScenario(3));
 
     [Fact]
     public void Reserve_that_allocates_no_space_is_caught()
     {
-        var mutant = new Lie("the reserve keeps no room") { Disk = static disk => new NoPreallocationDisk(disk) };
-        Assert.Throws<ScenarioFailedException>(() => Run(mutant, DiskScenarios.FullCluster, Plan.Scripted(3)));
+        var mutant = new Mutant("the reserve keeps no room") { Disk = static disk => new NoPreallocationDisk(disk) };
+        Assert.Throws<ScenarioFailedException>(() => Run(mutant, DiskScenarios.FullCluster, Plan.ForScenario(3)));
     }
 
     private static void AssertCaught(string mutantName)
     {
-        var (scenario, plan, messagePrefix) = ScenariosByMutant[mutantName];
+        var (scenario, plan, messagePrefix) = Cases[mutantName];
         AssertCaught(mutantName, scenario, plan, messagePrefix);
     }
 
     private static void AssertCaught(string mutantName, Action<ScenarioDriver> scenario, Plan plan, string messagePrefix)
     {
-        Run(Lie.None, scenario, plan);
+        Run(Mutant.None, scenario, plan);
 
         var mutant = MutantCatalog.All.Single(mutant => mutant.Name == mutantName);
         var violation = Assert.Throws<SafetyViolationException>(() => Run(mutant, scenario, plan));
         Assert.StartsWith(messagePrefix, violation.Message, StringComparison.Ordinal);
     }
 
-    private static void Run(Lie mutant, Action<ScenarioDriver> scenario, Plan plan) => scenario(new ScenarioDriver(mutant, plan));
+    private static void Run(Mutant mutant, Action<ScenarioDriver> scenario, Plan plan) => scenario(new ScenarioDriver(mutant, plan));
 }

@@ -6,21 +6,22 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;
 
-/// <summary>Runs seeds.</summary>
+/// <summary>Creates and runs schedules. A schedule is one simulated run, fully determined by its seed.</summary>
 internal static class Schedules
 {
     private const int LinesShown = 60;
 
-    /// <param name="seed">Decides everything.</param>
-    /// <param name="steps">How many steps, if not as many as the seed draws.</param>
-    /// <param name="mutant">What is broken on purpose.</param>
-    /// <param name="recordsLines">Keeps lines of the trace for people.</param>
-    /// <param name="servers">How many servers, if not as many as the seed draws.</param>
-    /// <param name="without">Faults that do not happen although the seed draws them.</param>
-    /// <param name="transfers">Clients that say MULTI, beside the others.</param>
-    /// <param name="scripters">Clients that run scripts, beside the others.</param>
+    /// <summary>Creates the cluster for a seed.</summary>
+    /// <param name="seed">Determines the whole run.</param>
+    /// <param name="steps">Overrides the number of steps that the seed draws.</param>
+    /// <param name="mutant">The bug to inject, if any.</param>
+    /// <param name="recordsLines">Whether to record a readable trace.</param>
+    /// <param name="servers">Overrides the number of servers that the seed draws.</param>
+    /// <param name="without">Faults to disable even if the seed draws them.</param>
+    /// <param name="transfers">The number of additional clients that run transactions.</param>
+    /// <param name="scripters">The number of additional clients that run Lua scripts.</param>
     public static SimulatedCluster Create(
-        ulong seed, int? steps = null, Lie? mutant = null, bool recordsLines = false, int? servers = null, Faults without = Faults.None,
+        ulong seed, int? steps = null, Mutant? mutant = null, bool recordsLines = false, int? servers = null, Faults without = Faults.None,
         int? transfers = null, int? scripters = null) =>
         new(seed, mutant, recordsLines, plan => plan with
         {
@@ -31,7 +32,7 @@ internal static class Schedules
             Scripters = scripters ?? plan.Scripters,
         });
 
-    /// <summary>What was found; null for nothing.</summary>
+    /// <summary>Runs a schedule and returns its failure, or null if it passed.</summary>
     public static Exception? Run(SimulatedCluster cluster)
     {
         try
@@ -41,12 +42,12 @@ internal static class Schedules
         }
         catch (Exception failure)
         {
-            // Whatever comes out of the product or of a checker is a finding of this seed.
+            // Any exception from the product or from a checker is a failure of this seed.
             return failure;
         }
     }
 
-    /// <summary>Runs many seeds on several threads; each run has one thread to itself.</summary>
+    /// <summary>Runs many seeds in parallel. Each run stays on one thread.</summary>
     public static void RunMany(
         ulong from, ulong count, int threads, int? steps, Func<bool> shouldContinue, Action<ulong, SimulatedCluster, Exception?> report,
         int? servers = null, int? transfers = null, int? scripters = null)
@@ -66,8 +67,8 @@ internal static class Schedules
         foreach (var worker in workers) worker.Join();
     }
 
-    /// <summary>The first of so many seeds with which a liar is caught, and what caught it.</summary>
-    public static (ulong Seed, Exception? Failure) FindCatchingSeed(Lie mutant, ulong from, int count)
+    /// <summary>Returns the first seed in a range that catches the mutant, with its failure. The failure is null if no seed does.</summary>
+    public static (ulong Seed, Exception? Failure) FindCatchingSeed(Mutant mutant, ulong from, int count)
     {
         for (var seed = from; seed < from + (ulong)count; seed++)
         {
@@ -77,9 +78,9 @@ internal static class Schedules
         return (0, null);
     }
 
-    /// <summary>What was found, how it came about, and how to see it again.</summary>
+    /// <summary>Describes a failure: its message, the end of the trace, and the command that replays it.</summary>
     public static string Describe(
-        ulong seed, Exception failure, int? steps = null, Lie? mutant = null, int? servers = null, Faults without = Faults.None,
+        ulong seed, Exception failure, int? steps = null, Mutant? mutant = null, int? servers = null, Faults without = Faults.None,
         int? transfers = null, int? scripters = null)
     {
         var replay = Create(seed, steps, mutant, recordsLines: true, servers, without, transfers, scripters);

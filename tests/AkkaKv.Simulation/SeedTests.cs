@@ -4,7 +4,9 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;
 
-/// <summary>Thousands of schedules in which everything goes wrong that may, and nothing is lost, stale or done twice.</summary>
+/// <summary>
+/// Runs about two thousand schedules with random faults, and checks that no write is lost or duplicated and no read is stale.
+/// </summary>
 public sealed class SeedTests
 {
     private const int ScheduleCount = 1_400;
@@ -14,7 +16,9 @@ public sealed class SeedTests
     private const int ScheduleCountOfScripts = 100;
     private const int ScriptersOfSchedule = 3;
 
-    /// <summary>Seeds that once found something, with what that was, at a time when there were no faults inside of work on files.</summary>
+    /// <summary>
+    /// Seeds that found a bug, each with its description. They reproduce it only with <see cref="Faults.OfFiles"/> disabled.
+    /// </summary>
     public static TheoryData<ulong, string> RegressionSeedsWithoutFileFaults => new()
     {
         { 351, "a store was set aside while the disk had no room for a new one" },
@@ -22,7 +26,7 @@ public sealed class SeedTests
         { 49217, "an answer to a question of an earlier run of the server was taken for one to a later read" },
     };
 
-    /// <summary>The same, with those faults.</summary>
+    /// <summary>Seeds that found a bug with all the faults they draw, each with its description.</summary>
     public static TheoryData<ulong, string> RegressionSeeds => new()
     {
         { 1942, "two servers sent snapshots to a third, and each began anew what the other had begun" },
@@ -138,7 +142,7 @@ public sealed class SeedTests
         Assert.NotEmpty(second.Trace.Lines);
     }
 
-    /// <summary>Hash codes of strings differ from process to process, and with them whatever order depends on one.</summary>
+    /// <summary>String hash codes differ between processes, so this test detects any order that depends on them.</summary>
     [Fact]
     public void The_same_seed_gives_the_same_run_in_another_process()
     {

@@ -2,7 +2,7 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;
 
-/// <summary>Rule R26 under all faults.</summary>
+/// <summary>Tests staging (rule R26) under all faults.</summary>
 public sealed class StagingScheduleTests
 {
     [Fact]

@@ -7,16 +7,16 @@ using AkkaKv.Simulation.World;
 namespace AkkaKv.Simulation.Checks;
 
 /// <summary>
-/// Looks at all servers at once after every step, which no server can do, and says at once which promise of the protocol is
-/// broken. It looks only at what the step can have changed.
+/// Checks the protocol's invariants across all servers after every step, and throws at the first violation. Only what the step can have
+/// changed is checked.
 /// </summary>
 /// <remarks>
-/// "Visible" is what any leader has committed or any replica applied: whatever a client may have seen. The canonical log is made of
-/// visible entries, in the order in which they became visible, and never changes.
+/// An entry is visible once any leader has committed it or any replica has applied it, so that a client may have seen it. The canonical log
+/// consists of the visible entries in the order in which they became visible, and is append-only.
 /// </remarks>
 internal sealed class ClusterChecks(SimulatedCluster cluster)
 {
-    /// <summary>It takes some milliseconds.</summary>
+    /// <summary>The interval between comparisons of the whole state, each of which takes several milliseconds.</summary>
     private const int EntriesPerComparison = 16;
 
     private readonly List<Entry> _canonical = [];
@@ -28,27 +28,29 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     private (long Least, long Most) _clockOffsets = (long.MaxValue, long.MinValue);
     private readonly LogPosition[] _applied = new LogPosition[cluster.Plan.Servers];
 
-    /// <summary>What the visible log took up to each entry, from the first.</summary>
+    /// <summary>The cumulative cost of the canonical log up to each entry.</summary>
     private readonly List<long> _work = [];
 
-    /// <summary>What the map of each server took less than that: from before it was recovered or installed.</summary>
+    /// <summary>
+    /// For each server, the part of that cumulative cost that its state did not count, because it was loaded from a snapshot.
+    /// </summary>
     private readonly (KeyValueState? State, long Before)[] _workBefore = new (KeyValueState?, long)[cluster.Plan.Servers];
 
-    /// <summary>What the visible log does to a map that no fault reaches.</summary>
+    /// <summary>The result of applying the canonical log without any faults.</summary>
     public ReferenceState Reference { get; } = new(cluster.Plan.Budget);
 
-    /// <summary>Looks once more at the collection that was read last.</summary>
+    /// <summary>Verifies that the collection read most recently has not changed.</summary>
     public Action? RecheckLongRead { get; set; }
 
     /// <summary>The last visible entry.</summary>
     public LogPosition Visible => _canonical.Count > 0 ? _canonical[^1].Position : LogPosition.Start;
 
-    /// <summary>Visible entries.</summary>
+    /// <summary>The number of visible entries.</summary>
     public int Entries => _canonical.Count;
 
     public LogPosition PositionOf(LogIndex index) => index == LogIndex.Zero ? LogPosition.Start : _canonical[(int)index.Value - 1].Position;
 
-    /// <summary>I3, I4, I5: a record that the replica hands to its disk.</summary>
+    /// <summary>Checks I3, I4 and I5 for a record that a replica wants to persist.</summary>
     public void OnRecord(SimulatedServer server, in DurableRecord record)
     {
         var memory = server.Memory!;
@@ -71,7 +73,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>I2: what a promise says must be on disk before it leaves.</summary>
+    /// <summary>Checks I2 (a promise is durable before it is sent) and R12 (an uninitialized store does not vote).</summary>
     public void OnSend(SimulatedServer server, Message message)
     {
         if (message is Message.Promised && server.Durable!.Promised < message.Epoch)
@@ -81,7 +83,8 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     }
 
     /// <summary>
-    /// I10: stamps go with true time, whatever wall clocks say and whoever leads. Late messages in a takeover may take one second more.
+    /// Checks I10: timestamps advance with true time, regardless of wall clocks and leader changes. Late messages during a takeover may add
+    /// one second.
     /// </summary>
     private void CheckTimestamp(LogPosition entry, long timestamp)
     {
@@ -96,7 +99,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>I4: the log of a leader that begins to write has everything that leaders before it committed.</summary>
+    /// <summary>Checks I4: the log that a new leader adopts contains everything that earlier leaders committed.</summary>
     public void OnNotice(Notice notice)
     {
         if (notice is not Notice.Leading leading) return;
@@ -140,7 +143,9 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         CheckLeaseHolder(server);
     }
 
-    /// <summary>A start: the disk gives back what it reported as durable, and at most what was being written on top of it.</summary>
+    /// <summary>
+    /// Checks a recovery: the disk returns everything it reported as durable, plus at most the records that were being written.
+    /// </summary>
     public void OnRecovered(SimulatedServer server, RecoveredReplica recovered, List<DurableRecord> writing)
     {
         _applied[server.Id.Slot] = recovered.Snapshot;
@@ -171,7 +176,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
 
     private bool IsVisible(LogPosition position) => position.Index <= Visible.Index && PositionOf(position.Index) == position;
 
-    /// <summary>I6: whoever could answer a read now has every visible entry in its log.</summary>
+    /// <summary>Checks I6: a replica that could serve a read now has every visible entry in its log.</summary>
     private void CheckLeaseHolder(SimulatedServer server)
     {
         if (cluster.Plan.Restores) RestoredData.CheckRead(server, Reference.State);
@@ -187,7 +192,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         foreach (var (epoch, adopted) in _adoptions)
             if (by < epoch) CheckAdoption(epoch, adopted, by, upTo);
 
-        // Committed by a later leader already: then it is the same entry, or the adoption above would have said so.
+        // A later leader has already committed this index. The adoption check above ensures that it is the same entry.
         if (upTo <= Visible.Index) return;
         var log = FindMajority(by, upTo);
         for (var index = Visible.Index.Next; index <= upTo; index = index.Next)
@@ -204,7 +209,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     }
 
     /// <summary>
-    /// R18: replicas agree on what an entry takes, to the byte. With scripts the whole state is compared now and then, too.
+    /// Checks R18: all replicas agree on the exact cost of an entry. If Lua scripts run, the whole state is also compared periodically.
     /// </summary>
     private void CheckWork(SimulatedServer server, KeyValueState state)
     {
@@ -228,8 +233,8 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     }
 
     /// <summary>
-    /// Durability: what becomes visible is on the disks of a majority. A disk that was lost since it acknowledged counts, because the
-    /// protocol promises to survive its loss; one whose older copy was put back does not.
+    /// Checks durability: an entry that becomes visible is on a majority of disks. A disk that was lost after acknowledging counts, because
+    /// the protocol must survive that loss. A disk that was rolled back to an older copy does not count.
     /// </summary>
     private MirrorLog FindMajority(Epoch by, LogIndex upTo)
     {

@@ -4,14 +4,14 @@ using AkkaKv.Core;
 namespace AkkaKv.Simulation.Checks;
 
 /// <summary>
-/// I3: a position names one entry after one other, in every log that was ever written, whether it stayed there or not. What holds for
-/// each entry and the one before it holds for the whole logs up to there.
+/// Checks I3: in every log ever written, including truncated ones, a position identifies one entry with one predecessor. By induction, two
+/// logs that share a position are identical up to it.
 /// </summary>
 internal sealed class LogMatching
 {
     private readonly Dictionary<LogPosition, (LogPosition Previous, Entry Entry)> _known = [];
 
-    /// <summary>A server writes an entry after another one.</summary>
+    /// <summary>Checks an entry that a server appends after <paramref name="previous"/>.</summary>
     public void OnAppend(ReplicaId by, LogPosition previous, Entry entry)
     {
         ref var known = ref CollectionsMarshal.GetValueRefOrAddDefault(_known, entry.Position, out var exists);

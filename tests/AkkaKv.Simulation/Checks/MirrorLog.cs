@@ -3,7 +3,10 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Simulation.Checks;
 
-/// <summary>What a store should say, made from the records that its replica handed out: once as in memory, once as on disk.</summary>
+/// <summary>
+/// The expected content of a store, built from the records that its replica emitted. Each server has one mirror for its memory and one for
+/// its disk.
+/// </summary>
 internal sealed class MirrorLog
 {
     private readonly List<Entry> _entries;
@@ -20,7 +23,7 @@ internal sealed class MirrorLog
         (Base, Promised, Mode, Cluster) = (other.Base, other.Promised, other.Mode, other.Cluster);
     }
 
-    /// <summary>The position before the first entry that is known one by one; everything up to it is committed.</summary>
+    /// <summary>The position before the first retained entry. Everything up to it is committed.</summary>
     public LogPosition Base { get; private set; }
 
     public Epoch Promised { get; private set; }
@@ -43,7 +46,7 @@ internal sealed class MirrorLog
         }
     }
 
-    /// <summary>True if the log has this position, and with it, by log matching, everything before it.</summary>
+    /// <summary>Returns whether the log contains the position and therefore, by log matching, everything before it.</summary>
     public bool Holds(LogPosition position)
     {
         if (position.Index <= Base.Index) return position.Index < Base.Index || position == Base;
@@ -79,7 +82,7 @@ internal sealed class MirrorLog
         }
     }
 
-    /// <summary>True if a start that found this would go on where this mirror stands.</summary>
+    /// <summary>Returns whether the recovered state matches this mirror.</summary>
     public bool IsSameAs(RecoveredReplica recovered)
     {
         if (recovered.Promised != Promised || recovered.Mode != Mode || recovered.ClusterId != Cluster) return false;

@@ -4,14 +4,15 @@ using AkkaKv.Core;
 namespace AkkaKv.Simulation.Checks;
 
 /// <summary>
-/// What scripts publish at one server: the same as in the visible log, and none of it twice, however often the server starts.
+/// Records what scripts publish on one server. Checks that it matches the canonical log and that nothing is published twice, even across
+/// restarts.
 /// </summary>
-/// <param name="visible">That of the visible log; null for itself.</param>
+/// <param name="visible">The recorder of the canonical log; null for that recorder itself.</param>
 internal sealed class PublishRecorder(PublishRecorder? visible) : IScriptSubscribers
 {
     private readonly Dictionary<LogIndex, string> _published = [];
 
-    /// <summary>Entries that have published something.</summary>
+    /// <summary>The number of entries that published a message.</summary>
     public int Count => _published.Count;
 
     public bool HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => true;

@@ -6,19 +6,19 @@ using AkkaKv.Simulation.World;
 namespace AkkaKv.Simulation.Checks;
 
 /// <summary>
-/// The visible log applied entry by entry to one map that never crashes, with the history of every key: what a read at an index must
-/// say, and from which index on a read is fresh enough.
+/// The canonical log applied to a state machine that never crashes, with the history of every key. The history determines the correct
+/// result of a read at an index, and the lowest index at which a read is not stale.
 /// </summary>
-/// <param name="budget">What one entry may do.</param>
+/// <param name="budget">The work budget of one entry.</param>
 internal sealed class ReferenceState(EntryBudget budget) : IResultSink
 {
     private readonly SortedDictionary<string, List<(LogIndex Index, string? Value)>> _history = new(StringComparer.Ordinal);
     private readonly HashSet<(long Session, long Sequence)> _executed = [];
 
-    /// <summary>Null before the first entry.</summary>
+    /// <summary>The state machine; null before the first entry.</summary>
     public KeyValueState? State { get; private set; }
 
-    /// <summary>What its scripts have published.</summary>
+    /// <summary>The messages that scripts in the canonical log have published.</summary>
     public PublishRecorder Published { get; } = new(visible: null);
 
     public void Apply(Entry entry, ClusterId cluster)
@@ -39,16 +39,16 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
         }
     }
 
-    /// <summary>From now on the history of this key is kept; it was never written before.</summary>
+    /// <summary>Starts recording the history of a key, which must not have been written yet.</summary>
     public void Watch(string key) => _history.TryAdd(key, []);
 
     /// <summary>The index of the newest visible change of a key.</summary>
     public LogIndex LastChange(string key) => _history[key] is { Count: > 0 } history ? history[^1].Index : LogIndex.Zero;
 
-    /// <summary>What the key held after an index.</summary>
+    /// <summary>Returns the value of a key after the entry at an index was applied.</summary>
     public string? ValueAt(string key, LogIndex index) => _history[key].FindLast(change => change.Index <= index).Value;
 
-    /// <summary>R9: a request takes effect once, however often it is in the log.</summary>
+    /// <summary>Checks R9: a request is executed once, however often it appears in the log.</summary>
     public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
     {
         if (sessionId == 0 || outcome != RequestOutcome.Executed) return;
@@ -56,7 +56,7 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
             throw new SafetyViolationException($"R9: request {sequence} of session {sessionId} was executed twice");
     }
 
-    /// <summary>What two maps differ in; null if they say the same.</summary>
+    /// <summary>Describes the first difference between two states, or returns null if they are equal.</summary>
     public static string? Difference(KeyValueState one, KeyValueState other)
     {
         if (one.Applied != other.Applied) return $"one is at {one.Applied}, the other at {other.Applied}";
@@ -70,7 +70,10 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
         return left.Count == right.Count ? null : $"{left.Count} and {right.Count} items and sessions";
     }
 
-    /// <summary>What fails if a collection that a map has now is changed before it is called. The map does not know of it.</summary>
+    /// <summary>
+    /// Returns a check that throws if any current collection of the state has been modified in place since this call. The collections are
+    /// not pinned, so the check does not affect the state.
+    /// </summary>
     public static Action WatchCollections(KeyValueState state)
     {
         var items = new List<Item>();

@@ -41,7 +41,7 @@ internal static class RestoredData
         return isComplete ? generation : throw new SafetyViolationException($"R26: {state.Applied} shows a part of restore {generation}");
     }
 
-    /// <summary>Checks that a server which would answer a read by itself returns the newest committed generation.</summary>
+    /// <summary>Checks that a server that can serve a local read returns the newest committed generation.</summary>
     public static void CheckRead(SimulatedServer server, KeyValueState? committed)
     {
         var generation = 0L;

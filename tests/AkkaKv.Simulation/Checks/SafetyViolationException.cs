@@ -1,13 +1,13 @@
 namespace AkkaKv.Simulation.Checks;
 
-/// <summary>A checker of the simulation found that a promise of the product was broken.</summary>
+/// <summary>Thrown when a checker of the simulation finds that a guarantee of the product was violated.</summary>
 public sealed class SafetyViolationException : Exception
 {
     public SafetyViolationException()
     {
     }
 
-    /// <param name="message">What was promised and what was seen.</param>
+    /// <param name="message">The violated guarantee and what was observed.</param>
     public SafetyViolationException(string message)
         : base(message)
     {

@@ -3,7 +3,7 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Simulation;
 
-/// <summary>What is between the storage and its disk: everything passes, and liars change a few calls.</summary>
+/// <summary>Forwards all calls to a simulated disk. Mutants override some of them.</summary>
 internal abstract class DiskDecorator(SimulatedFileSystem disk) : IFileSystem
 {
     public string Root => disk.Root;
@@ -28,7 +28,7 @@ internal abstract class DiskDecorator(SimulatedFileSystem disk) : IFileSystem
 
     public void SyncDirectory() => disk.SyncDirectory();
 
-    /// <summary>A file whose syncs are done by somebody else, or by nobody.</summary>
+    /// <summary>A file whose sync is replaced by a callback.</summary>
     protected sealed class FileDecorator(IFile file, Action sync) : IFile
     {
         public string Name => file.Name;
@@ -45,9 +45,7 @@ internal abstract class DiskDecorator(SimulatedFileSystem disk) : IFileSystem
     }
 }
 
-/// <summary>
-/// The storage with the sync of a snapshot put off until what the snapshot replaces is about to be deleted: after the log has named it.
-/// </summary>
+/// <summary>Defers the sync of a snapshot until the next deletion, which is after the log already refers to the snapshot.</summary>
 internal sealed class LateSnapshotDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {
     private string? _unsynced;
@@ -76,7 +74,7 @@ internal sealed class LateSnapshotDisk(SimulatedFileSystem disk) : DiskDecorator
     }
 }
 
-/// <summary>The storage with the older snapshots deleted as soon as a newer one is complete: before the log has named it.</summary>
+/// <summary>Deletes older snapshots as soon as a newer one is complete, before the log refers to the newer one.</summary>
 internal sealed class EarlyCleanupDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {
     public override void Rename(string name, string newName)
@@ -89,23 +87,21 @@ internal sealed class EarlyCleanupDisk(SimulatedFileSystem disk) : DiskDecorator
         }
     }
 
-    /// <summary>What is gone already.</summary>
+    /// <summary>Ignores files that <see cref="Rename"/> has already deleted.</summary>
     public override void Delete(string name)
     {
         if (Disk.List().Contains(name)) base.Delete(name);
     }
 }
 
-/// <summary>
-/// The storage with no sync of a new store's log before the store has its identity: what says that there is a log is there before the log.
-/// </summary>
+/// <summary>Skips the sync of a new store's log, so that the identity file becomes durable before the log that it implies.</summary>
 internal sealed class EarlyIdentityDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {
     public override IFile Open(string name) =>
         name == "log-next.wal" && !Disk.Names.Contains("identity") ? new FileDecorator(Disk.Open(name), static () => { }) : base.Open(name);
 }
 
-/// <summary>The storage with a reserve that keeps no room.</summary>
+/// <summary>Ignores preallocation, so that the reserve file occupies no space.</summary>
 internal sealed class NoPreallocationDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {
     public override void Preallocate(string name, long bytes)

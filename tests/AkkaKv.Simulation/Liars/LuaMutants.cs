@@ -5,7 +5,7 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;
 
-/// <summary>The interpreter with one function that does not do at one server what it does at the others.</summary>
+/// <summary>Mutants in which one Lua library function behaves differently on one server.</summary>
 internal static class LuaMutants
 {
     private static readonly LuaHostFunction Backwards = new("next", static (ref call) =>
@@ -17,18 +17,18 @@ internal static class LuaMutants
         call.Push(value);
     });
 
-    /// <summary>Costs a step more.</summary>
+    /// <summary>Makes <c>math.floor</c> cost one more step.</summary>
     public static Action<SimulatedServer> WithCostlyFloor { get; } = With("math", "floor", static (ref call) =>
     {
         call.Work(1);
         call.Return(Math.Floor(call.Number(0)));
     });
 
-    /// <summary>Draws what it likes.</summary>
+    /// <summary>Makes <c>math.random</c> return constants.</summary>
     public static Action<SimulatedServer> WithDifferentRandom { get; } =
         With("math", "random", static (ref call) => call.Return(call.Count == 0 ? 0.5 : 1.0));
 
-    /// <summary>Walks over tables from their end.</summary>
+    /// <summary>Makes <c>pairs</c> iterate in reverse.</summary>
     public static Action<SimulatedServer> WithReversedPairs { get; } = With(library: null, "pairs", static (ref call) =>
     {
         LuaValue table = call.Table(0);

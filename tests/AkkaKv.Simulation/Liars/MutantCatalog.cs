@@ -7,8 +7,8 @@ using AkkaKv.Simulation.World;
 namespace AkkaKv.Simulation;
 
 /// <summary>
-/// Every rule of the protocol broken on its own, with the numbers of its broken variants, and machines that do not keep what the
-/// protocol relies on.
+/// All mutants: each protocol rule broken on its own, numbered as in docs/protocol.md, and environments that violate the protocol's
+/// assumptions.
 /// </summary>
 internal static class MutantCatalog
 {
@@ -16,7 +16,7 @@ internal static class MutantCatalog
     private const Faults DelayFaults = Faults.Delay | Faults.Partition | Faults.ManyLeaders;
     private const Faults CompetingLeaders = CommonFaults | Faults.ManyLeaders;
 
-    public static IReadOnlyList<Lie> All { get; } =
+    public static IReadOnlyList<Mutant> All { get; } =
     [
         WithRules("1 lease counted from the grant", new MutantRules { CountsLeaseFromGrant = true }, DelayFaults, lateShare: 0.1),
         WithRules("2 grant without evidence", new MutantRules { Evidence = static (_, _) => true }, CompetingLeaders),
@@ -215,7 +215,7 @@ internal static class MutantCatalog
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_databases")]
     internal static extern ref readonly Databases DatabasesOf(KeyValueState state);
 
-    private static Lie WithRules(
+    private static Mutant WithRules(
         string name, MutantRules rules, Faults faults, int? servers = null, ReadMode reads = ReadMode.Lease, bool countReceived = false,
         double lateShare = 0.01) =>
         new(name)
@@ -230,7 +230,9 @@ internal static class MutantCatalog
             },
         };
 
-    /// <summary>By what its store had promised before, as all of these promises are to the same epoch; then by length.</summary>
+    /// <summary>
+    /// Ranks a promise by the store's previous promise, because all candidates are for the same epoch, and then by log length.
+    /// </summary>
     private static (Epoch, LogIndex) Rank(SimulatedCluster cluster, Message.Promised promise) =>
         (cluster.PromisedBefore.GetValueOrDefault((promise.Store, promise.Epoch), Epoch.None), promise.Last.Index);
 
@@ -247,7 +249,7 @@ internal static class MutantCatalog
             Upgrades = false,
         };
 
-    /// <summary>What one server does alone.</summary>
+    /// <summary>State changes that one server makes outside the log.</summary>
     private static class LocalStateMutations
     {
         public static void ResetClaims(SimulatedServer server)
@@ -258,7 +260,7 @@ internal static class MutantCatalog
             foreach (var item in items.OfType<CollectionItem>()) item.Ownership = new TreeOwnership(isPinned: false);
         }
 
-        /// <summary>Makes room now and then.</summary>
+        /// <summary>Evicts a key after every 20th entry.</summary>
         public static void EvictLocally(SimulatedServer server)
         {
             if (server.Id.Slot != 1 || server.Replica?.State is not { Count: > 0 } state || state.AppliedIndex.Value % 20 != 0) return;
@@ -268,7 +270,7 @@ internal static class MutantCatalog
         }
     }
 
-    /// <summary>Tells everybody that everything it ever sent is committed.</summary>
+    /// <summary>Announces every entry that it has sent as committed.</summary>
     private sealed class EagerLeader
     {
         private readonly Dictionary<Epoch, LogIndex> _sent = [];

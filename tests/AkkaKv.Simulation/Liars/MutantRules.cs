@@ -3,7 +3,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Simulation;
 
-/// <summary>The rules of the protocol with any of them replaced; null leaves a rule as it is.</summary>
+/// <summary>Protocol rules of which any can be replaced. A property that is null or false leaves its rule unchanged.</summary>
 internal sealed class MutantRules : ProtocolRules
 {
     public Func<bool>? Vote { get; init; }

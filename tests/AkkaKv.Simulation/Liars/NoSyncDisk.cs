@@ -4,8 +4,8 @@ using AkkaKv.Storage;
 namespace AkkaKv.Simulation;
 
 /// <summary>
-/// A disk that says "synced" and has synced nothing, as cheap ones do to look fast. Files that are being created are synced honestly, so
-/// that a store comes about at all.
+/// A disk that acknowledges syncs without performing them, as some cheap drives do. Newly created files are still synced, so that a store
+/// can be created.
 /// </summary>
 internal sealed class NoSyncDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {

@@ -5,7 +5,7 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;
 
-/// <summary>Broken variants of rule R26.</summary>
+/// <summary>Mutants of staging (rule R26).</summary>
 internal static class StagingMutants
 {
     /// <summary>One replica treats a commit like any chunk, and keeps answering reads while it is in its log.</summary>

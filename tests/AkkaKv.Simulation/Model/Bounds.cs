@@ -1,50 +1,52 @@
 namespace AkkaKv.Simulation.Model;
 
-/// <summary>What a search may use up. Everything else is without bound: delays, repeats, losses, orders, the number of ticks.</summary>
+/// <summary>The bounds of a search. Delays, duplicates, message loss, reordering and the number of ticks are unbounded.</summary>
 internal sealed record Bounds
 {
-    /// <summary>Which protocol is searched.</summary>
+    /// <summary>The variant of the protocol to search.</summary>
     public ModelMutant Mutant { get; init; }
 
-    /// <summary>N.</summary>
+    /// <summary>The number of replicas, N.</summary>
     public int Replicas { get; init; } = 3;
 
     /// <summary>The server of each leader instance, in the order of epochs (not of time). By symmetry the first is 0.</summary>
     public IReadOnlyList<int> Owners { get; init; } = [0, 1];
 
-    /// <summary>Heartbeats of each leader instance, at most 7.</summary>
+    /// <summary>The number of heartbeats of each leader instance, at most 7.</summary>
     public IReadOnlyList<int> Heartbeats { get; init; } = [3, 1];
 
-    /// <summary>Client writes in all.</summary>
+    /// <summary>The total number of client writes.</summary>
     public int Writes { get; init; } = 1;
 
-    /// <summary>Crashes, each with a restart.</summary>
+    /// <summary>The number of crashes, each followed by a restart.</summary>
     public int Restarts { get; init; }
 
-    /// <summary>Disks lost.</summary>
+    /// <summary>The number of lost disks.</summary>
     public int Losses { get; init; }
 
-    /// <summary>Leases taken back by their leader.</summary>
+    /// <summary>The number of leases that leaders revoke.</summary>
     public int Revokes { get; init; }
 
-    /// <summary>Reads through the leader that would be stale if they were confirmed.</summary>
+    /// <summary>The number of reads through the leader that would be stale if they were confirmed.</summary>
     public int Reads { get; init; }
 
-    /// <summary>Ticks of a lease. D and W are the same: there is no drift here.</summary>
+    /// <summary>The lease duration in ticks. D equals W, because the model has no clock drift.</summary>
     public int Lease { get; init; } = 2;
 
     /// <summary>Option R: lease holders need only have received an entry, a majority must have it on disk.</summary>
     public bool CountReceived { get; init; }
 
-    /// <summary>Whether the first leader reigns from the start, promised by all, its barrier known to be committed.</summary>
+    /// <summary>
+    /// Whether the first leader is established in the initial state: all replicas have promised, and its barrier is committed.
+    /// </summary>
     public bool Established { get; init; }
 
-    /// <summary>Whether states that differ only in what can no longer matter are told apart: slow, a check of the search.</summary>
+    /// <summary>Whether to distinguish equivalent states. This is slow, and serves to check the normalization.</summary>
     public bool Verbatim { get; init; }
 
     public int Epochs => Owners.Count;
 
-    /// <summary>Without heartbeats nobody has a lease, and nobody needs a clock to wait for the end of one.</summary>
+    /// <summary>Whether leases exist. Without heartbeats there are none, so the model needs no clock.</summary>
     public bool HasLeases => Heartbeats.Any(count => count > 0);
 
     public int Majority => (Replicas / 2) + 1;
@@ -52,7 +54,7 @@ internal sealed record Bounds
     /// <summary>Whether an entry can be in a log and not yet on disk.</summary>
     public bool SyncsLate => CountReceived || Mutant == ModelMutant.AckBeforeSync;
 
-    /// <exception cref="ArgumentException">A bound is beyond what a state can hold.</exception>
+    /// <exception cref="ArgumentException">A bound exceeds what a state can represent.</exception>
     public void Validate()
     {
         if (Replicas is < 1 or > 5) throw new ArgumentException("1 to 5 replicas.");

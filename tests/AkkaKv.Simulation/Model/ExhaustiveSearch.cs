@@ -2,23 +2,23 @@ using System.Diagnostics;
 
 namespace AkkaKv.Simulation.Model;
 
-/// <summary>When a search gives up.</summary>
-/// <param name="Time">How long it may take.</param>
-/// <param name="Bytes">About how much memory it may use.</param>
+/// <summary>The limits at which a search stops.</summary>
+/// <param name="Time">The maximum duration.</param>
+/// <param name="Bytes">The approximate maximum memory use.</param>
 internal sealed record SearchLimits(TimeSpan Time, long Bytes)
 {
     public static SearchLimits None { get; } = new(TimeSpan.MaxValue, long.MaxValue);
 }
 
-/// <summary>What a search found.</summary>
-/// <param name="Violation">The broken invariant; null if none was.</param>
-/// <param name="Schedule">The steps that lead to it, from the initial state.</param>
+/// <summary>The result of a search.</summary>
+/// <param name="Violation">The violated invariant; null if there is none.</param>
+/// <param name="Schedule">The steps from the initial state to the violation.</param>
 /// <param name="IsComplete">Whether every state within the bounds was visited.</param>
 internal sealed record SearchResult(
     Bounds Bounds, string? Violation, IReadOnlyList<ModelStep> Schedule, bool IsComplete, long States, long Transitions, int Depth,
     TimeSpan Elapsed)
 {
-    /// <summary>The result in a few lines, the schedule with the state it ends in.</summary>
+    /// <summary>Formats the result. For a violation, this includes the schedule and its final state.</summary>
     public override string ToString()
     {
         var outcome = Violation is not null ? $"{Violation} after {Schedule.Count} steps"
@@ -81,7 +81,7 @@ internal sealed class ExhaustiveSearch(Bounds bounds, SearchLimits limits, Actio
         return Result(null, [], isComplete: true);
     }
 
-    /// <summary>Takes every step that can happen. The successor that breaks an invariant is left in <paramref name="next"/>.</summary>
+    /// <summary>Takes every enabled step. If a successor violates an invariant, it is left in <paramref name="next"/>.</summary>
     private string? Expand(int id, byte[] current, byte[] next)
     {
         current.CopyTo(next, 0);
@@ -103,7 +103,7 @@ internal sealed class ExhaustiveSearch(Bounds bounds, SearchLimits limits, Actio
         return null;
     }
 
-    /// <summary>The states on the way are known by their fingerprints only: plays the schedule again to find the steps.</summary>
+    /// <summary>Reconstructs a schedule by replaying it, because only the fingerprints of the intermediate states are stored.</summary>
     private List<ModelStep> PathTo(int last, byte[] violating)
     {
         var ids = new Stack<int>();
@@ -136,7 +136,7 @@ internal sealed class ExhaustiveSearch(Bounds bounds, SearchLimits limits, Actio
     private SearchResult Result(string? violation, IReadOnlyList<ModelStep> schedule, bool isComplete) =>
         new(bounds, violation, schedule, isComplete, _seen.Count, _transitions, _depth, _watch.Elapsed);
 
-    /// <summary>The states not expanded yet, first in, first out.</summary>
+    /// <summary>The FIFO queue of states that have not been expanded yet.</summary>
     private sealed class Frontier(int stateSize)
     {
         private const int ChunkStates = 1 << 12;

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Simulation.Model;
 
-/// <summary>The model as a command, for bounds that no test suite has the time for.</summary>
+/// <summary>Runs the model checker from the command line, for bounds that take too long for the test suite.</summary>
 public static class ModelCommand
 {
     private const string Usage = """
@@ -28,8 +28,8 @@ public static class ModelCommand
         Exit code: 0 no violation and complete, 1 violation, 2 stopped by a limit, 64 wrong options.
         """;
 
-    /// <summary>Runs a search and prints what it finds.</summary>
-    /// <param name="args">As in the usage text.</param>
+    /// <summary>Runs a search and prints its result.</summary>
+    /// <param name="args">The options listed in the usage text.</param>
     /// <returns>The exit code.</returns>
     public static int Run(string[] args)
     {

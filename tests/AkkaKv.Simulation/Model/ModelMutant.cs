@@ -1,12 +1,12 @@
 namespace AkkaKv.Simulation.Model;
 
 /// <summary>
-/// The protocol, and versions of it that are one line away. All but the equivalent one lose or misreport something, and the model must
-/// find out how. The numbers are those of docs/protocol.md, "Broken on purpose".
+/// Variants of the model that each differ from the protocol in one line. The search must find a violation in each of them. The numbers
+/// match the table of mutants in docs/protocol.md.
 /// </summary>
 internal enum ModelMutant
 {
-    /// <summary>The protocol as it should be.</summary>
+    /// <summary>The unmodified protocol.</summary>
     None = 0,
 
     /// <summary>R6: a lease counts from the receipt of the grant.</summary>
@@ -15,7 +15,7 @@ internal enum ModelMutant
     /// <summary>R6: a grant needs no acknowledgements of a majority.</summary>
     GrantWithoutEvidence = 2,
 
-    /// <summary>R6: acknowledgements of the candidate's own heartbeat are evidence enough.</summary>
+    /// <summary>R6: acknowledgements of the candidate's own heartbeat count as evidence.</summary>
     OldEvidence = 3,
 
     /// <summary>R3: a new leader does not wait for the leases of older ones.</summary>
@@ -30,52 +30,52 @@ internal enum ModelMutant
     /// <summary>R3: the best log is the longest.</summary>
     BestByLength = 7,
 
-    /// <summary>R5: a majority commits, whoever holds a lease.</summary>
+    /// <summary>R5: a majority commits without waiting for lease holders.</summary>
     IgnoreHolders = 8,
 
-    /// <summary>R4: the leader's commit counts for entries that it did not verify.</summary>
+    /// <summary>R4: a replica applies the leader's commit index to entries that it has not verified.</summary>
     CommitUnverified = 9,
 
-    /// <summary>R6: a grant does not ask whether the holder has what is committed.</summary>
+    /// <summary>R6: a lease is granted to a replica that lacks committed entries.</summary>
     GrantWithoutCatchUp = 10,
 
-    /// <summary>R6: the leader counts the lease a tick short.</summary>
+    /// <summary>R6: the leader considers a lease expired one tick early.</summary>
     DropHolderEarly = 11,
 
-    /// <summary>R11: a restarted replica says that it acknowledged no heartbeat lately.</summary>
+    /// <summary>R11: a restarted replica reports that it has acknowledged no recent heartbeat.</summary>
     RestartForgetsAcks = 12,
 
-    /// <summary>R7: a read takes no notice of entries that are not committed yet.</summary>
+    /// <summary>R7: a read ignores entries that are not committed yet.</summary>
     IgnorePending = 13,
 
     /// <summary>R1: a lease survives the promise to a newer leader.</summary>
     LeaseSurvivesPromise = 14,
 
-    /// <summary>R5: what a majority has is told to replicas before the holders have it.</summary>
+    /// <summary>R5: an entry on a majority is announced as committed before all lease holders have it.</summary>
     ExposeEarly = 15,
 
     /// <summary>R12: a replica that lost its disk votes.</summary>
     UninitializedVotes = 16,
 
-    /// <summary>R12: the epoch that lets a blank replica in has the promises of a mere majority.</summary>
+    /// <summary>R12: the epoch that readmits an uninitialized replica needs the promises of only a majority.</summary>
     RejoinByMajority = 17,
 
-    /// <summary>R8: a read index before the barrier is committed.</summary>
+    /// <summary>R8: a read index is served before the barrier is committed.</summary>
     ReadBeforeBarrier = 18,
 
-    /// <summary>R8: a read index confirmed by acknowledgements of heartbeats sent before it.</summary>
+    /// <summary>R8: a read index is confirmed by acknowledgements of heartbeats sent before the read.</summary>
     ReadByOldAcks = 19,
 
     /// <summary>R1: a promise is not durable.</summary>
     VolatilePromise = 20,
 
-    /// <summary>R11: a lease survives a restart. Equivalent, unless received entries count (option R).</summary>
+    /// <summary>R11: a lease survives a restart. This is safe unless received entries count (option R).</summary>
     LeaseSurvivesRestart = 21,
 
     /// <summary>R4: an entry is acknowledged before it is durable.</summary>
     AckBeforeSync = 23,
 
-    /// <summary>Option R: what an earlier incarnation received counts for the one that lost it.</summary>
+    /// <summary>Option R: entries that an earlier incarnation received still count after a restart has lost them.</summary>
     StaleReceived = 24,
 
     /// <summary>R10: a revoke leaves the anchors, so that a late grant revives the lease.</summary>
@@ -87,9 +87,9 @@ internal enum ModelMutant
     /// <summary>R6: a repeated heartbeat moves its anchor.</summary>
     RepeatMovesAnchor = 27,
 
-    /// <summary>R10: the answer to an earlier revoke counts after the holder was admitted again.</summary>
+    /// <summary>R10: the reply to an earlier revoke counts after the holder was readmitted.</summary>
     StaleRevoked = 28,
 
-    /// <summary>R10: a revoke forgets which heartbeats were seen, so that a repeated one anchors anew.</summary>
+    /// <summary>R10: a revoke forgets which heartbeats were received, so that a duplicate creates a new anchor.</summary>
     RevokeForgetsSeen = 29,
 }

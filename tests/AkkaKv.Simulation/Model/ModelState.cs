@@ -4,17 +4,19 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Simulation.Model;
 
 /// <summary>
-/// One state of the whole cluster in a flat run of bytes: what the run as a whole has come to, then the replicas, then for each leader
-/// instance its own block and one for each replica.
+/// One state of the whole cluster as a flat byte array: a global block, a block per replica, and for each leader instance its own block and
+/// one per replica.
 /// <para>
-/// There is no bag of messages. Every message ever sent may arrive at any time, any number of times or never, so what can arrive is a
-/// function of what was ever said: a leader's entries and commit (its block outlives it), the heartbeats and grants it sent, the
-/// promises and acknowledgements made to it. Where knowing more, or sooner, never forbids a leader anything (acknowledged entries and
-/// heartbeats), it knows at once: that allows every behaviour with a delay, and more. So a candidate is as old as its anchor, and the
-/// leader may have one for each heartbeat. What a replica may apply follows from its log and its leader's commit; how far it has come
-/// with that decides nothing, and is not in a state.
+/// Messages are not stored. Every message ever sent may arrive at any time, any number of times or never, so the deliverable messages
+/// follow from what was sent: a leader's entries and commit index (its block outlives it), its heartbeats and grants, and the promises and
+/// acknowledgements sent to it. Where earlier knowledge never restricts a leader (acknowledged entries and heartbeats), the leader learns
+/// immediately, which covers every behaviour with a delay. A lease candidate is therefore as old as its anchor, and a leader may have one
+/// candidate per heartbeat.
 /// </para>
-/// Times are ages or remainders in ticks and stop where they cease to matter, so that time itself needs no bound.
+/// <para>
+/// What a replica may apply follows from its log and its leader's commit index. Its applied index affects no step and is not stored. Times
+/// are ages or remaining durations in ticks. They saturate once they no longer matter, so time needs no bound.
+/// </para>
 /// </summary>
 internal readonly ref struct ModelState(Span<byte> bytes, int replicas)
 {
@@ -30,10 +32,10 @@ internal readonly ref struct ModelState(Span<byte> bytes, int replicas)
     public ref ReplicaBlock Replica(int replica) =>
         ref MemoryMarshal.AsRef<ReplicaBlock>(_bytes[(Unsafe.SizeOf<RunBlock>() + (replica * Unsafe.SizeOf<ReplicaBlock>()))..]);
 
-    /// <summary>The leader instance of an epoch (1 and up).</summary>
+    /// <summary>Returns the leader instance of an epoch. Epochs start at 1.</summary>
     public ref LeaderBlock Leader(int epoch) => ref MemoryMarshal.AsRef<LeaderBlock>(_bytes[LeaderOffset(epoch)..]);
 
-    /// <summary>What is between the leader of an epoch and one replica.</summary>
+    /// <summary>Returns the state shared by the leader of an epoch and one replica.</summary>
     public ref PeerBlock Peer(int epoch, int replica) =>
         ref MemoryMarshal.AsRef<PeerBlock>(_bytes[PeerOffset(epoch, replica)..]);
 
@@ -46,14 +48,14 @@ internal readonly ref struct ModelState(Span<byte> bytes, int replicas)
     private static int LeaderSize(int replicas) => Unsafe.SizeOf<LeaderBlock>() + (replicas * Unsafe.SizeOf<PeerBlock>());
 }
 
-/// <summary>What was made visible to anyone, what was used up, and the one read that is under way.</summary>
+/// <summary>Global state: the visible entries, how much of each bound is used, and the one read in flight.</summary>
 [StructLayout(LayoutKind.Sequential, Size = 16)]
 internal struct RunBlock
 {
     /// <summary>Every entry that any leader ever committed.</summary>
     public uint Chosen;
 
-    /// <summary>The newest epoch that committed something.</summary>
+    /// <summary>The newest epoch that committed an entry.</summary>
     public byte ChosenBy;
 
     public byte Writes;
@@ -62,21 +64,23 @@ internal struct RunBlock
     public byte Revokes;
     public byte Reads;
 
-    /// <summary>The epoch of the leader that was asked to read; 0 for none.</summary>
+    /// <summary>The epoch of the leader that received the read; 0 for none.</summary>
     public byte ReadEpoch;
 
-    /// <summary>The newest heartbeat sent before that leader was asked.</summary>
+    /// <summary>The newest heartbeat that the leader sent before it received the read.</summary>
     public byte ReadSequence;
 }
 
-/// <summary>A replica. Durable: the disk's log, the promise, whether it is blank. The rest a restart loses.</summary>
+/// <summary>The state of a replica. Only the durable log, the promise and <see cref="IsUninitialized"/> survive a restart.</summary>
 [StructLayout(LayoutKind.Sequential, Size = 24)]
 internal struct ReplicaBlock
 {
     public uint Log;
     public uint DurableLog;
 
-    /// <summary>Four bits a heartbeat of the promised epoch: 0 not seen, its age + 1, or <see cref="OldAnchor"/>.</summary>
+    /// <summary>
+    /// Four bits per heartbeat of the promised epoch: 0 if not received, otherwise its age + 1 or <see cref="OldAnchor"/>.
+    /// </summary>
     public uint Anchors;
 
     public byte Promised;
@@ -98,7 +102,7 @@ internal struct ReplicaBlock
     public void SetAnchor(int sequence, int value) => Anchors = (Anchors & ~(15u << (sequence * 4))) | ((uint)value << (sequence * 4));
 }
 
-/// <summary>How far a leader instance has come.</summary>
+/// <summary>The lifecycle phase of a leader instance.</summary>
 internal enum ModelLeaderPhase : byte
 {
     NotStarted,
@@ -107,7 +111,9 @@ internal enum ModelLeaderPhase : byte
     Dead,
 }
 
-/// <summary>A leader instance. Its log and commit stay when it dies: its messages may still be under way.</summary>
+/// <summary>
+/// The state of a leader instance. Its log and commit index remain after it dies, because its messages may still be in flight.
+/// </summary>
 [StructLayout(LayoutKind.Sequential, Size = 16)]
 internal struct LeaderBlock
 {
@@ -118,24 +124,27 @@ internal struct LeaderBlock
     /// <summary>The newest heartbeat sent.</summary>
     public byte Sequence;
 
-    /// <summary>Ticks until it may commit.</summary>
+    /// <summary>The ticks until the leader may commit.</summary>
     public byte NotBefore;
 
-    /// <summary>One more than the blank slot that this epoch lets in again; 0 for none.</summary>
+    /// <summary>One plus the uninitialized slot that this epoch readmits; 0 for none.</summary>
     public byte Admits;
 }
 
-/// <summary>What a leader knows of a replica, and what the two ever said to each other.</summary>
+/// <summary>What a leader knows about a replica, and the messages that the two have exchanged.</summary>
 [StructLayout(LayoutKind.Sequential, Size = 24)]
 internal struct PeerBlock
 {
-    /// <summary>The replica's log as it was when it promised; until the leader has adopted one.</summary>
+    /// <summary>The replica's log at the time of its promise. Cleared once the leader has adopted a log.</summary>
     public uint PromiseLog;
 
-    /// <summary>Its time since the last acknowledged heartbeat, aging under way: the leader takes receipt less what was told.</summary>
+    /// <summary>
+    /// The ticks since the replica last acknowledged a heartbeat. The value ages in flight, because the leader subtracts the reported age
+    /// from the time of receipt.
+    /// </summary>
     public byte PromiseAge;
 
-    /// <summary>The epoch that it had promised before.</summary>
+    /// <summary>The epoch that the replica had promised before this one.</summary>
     public byte PromisedBefore;
 
     public bool HasPromised;
@@ -143,27 +152,30 @@ internal struct PeerBlock
     /// <summary>The entries acknowledged as durable.</summary>
     public byte Match;
 
-    /// <summary>Option R: the entries that the leader believes received, and that this incarnation said it received.</summary>
+    /// <summary>
+    /// Option R: the last entry that the leader believes received. <see cref="ReceivedReported"/> is the last that this incarnation
+    /// reported.
+    /// </summary>
     public byte Received;
 
     public byte ReceivedReported;
 
-    /// <summary>Option R: what the leader believes is of an earlier incarnation.</summary>
+    /// <summary>Option R: whether <see cref="Received"/> refers to an earlier incarnation.</summary>
     public bool IsStale;
 
     /// <summary>The newest heartbeat acknowledged.</summary>
     public byte AckSequence;
 
-    /// <summary>A bit for each candidate: a heartbeat acknowledged, and not granted yet.</summary>
+    /// <summary>One bit per candidate: a heartbeat that is acknowledged and has no grant yet.</summary>
     public byte Candidates;
 
-    /// <summary>Four bits a candidate: the newest heartbeat sent when its acknowledgement came back.</summary>
+    /// <summary>Four bits per candidate: the newest heartbeat that had been sent when its acknowledgement arrived.</summary>
     public uint SentBefore;
 
-    /// <summary>A bit for each heartbeat for which a grant is under way.</summary>
+    /// <summary>One bit per heartbeat whose grant is in flight.</summary>
     public byte Grants;
 
-    /// <summary>Ticks for which a lease may be valid, as the leader counts.</summary>
+    /// <summary>The ticks for which the leader assumes that the lease may still be valid.</summary>
     public byte Until;
 
     public RevokePhase Revoke;
@@ -197,7 +209,7 @@ internal struct PeerBlock
     }
 }
 
-/// <summary>R10, once for each leader and replica.</summary>
+/// <summary>The progress of a lease revocation (R10), which happens at most once per leader and replica.</summary>
 internal enum RevokePhase : byte
 {
     None,

@@ -1,6 +1,6 @@
 namespace AkkaKv.Simulation.Model;
 
-/// <summary>What can happen. Each is one handler of the protocol run to completion, or the clock, or a fault.</summary>
+/// <summary>The kinds of step: a protocol handler that runs to completion, a clock tick, or a fault.</summary>
 internal enum StepKind : byte
 {
     Tick,
@@ -27,10 +27,10 @@ internal enum StepKind : byte
 }
 
 /// <summary>One step of a schedule.</summary>
-/// <param name="Kind">What happens.</param>
-/// <param name="Epoch">Whose message, or which leader; 0 where it does not matter.</param>
-/// <param name="Replica">Where.</param>
-/// <param name="Argument">An index, a heartbeat or a set of slots, as the kind has it.</param>
+/// <param name="Kind">The kind of step.</param>
+/// <param name="Epoch">The leader that acts or that sent the message; 0 if irrelevant.</param>
+/// <param name="Replica">The replica concerned.</param>
+/// <param name="Argument">An index, a heartbeat number or a set of slots, depending on the kind.</param>
 internal readonly record struct ModelStep(StepKind Kind, int Epoch = 0, int Replica = 0, int Argument = 0)
 {
     public override string ToString() => Kind switch

@@ -3,18 +3,18 @@ using System.Numerics;
 namespace AkkaKv.Simulation.Model;
 
 /// <summary>
-/// A log in 32 bits: four bits an entry, the first entry lowest, each the epoch of the leader that made it (1 and up; 0 is the end).
-/// An epoch and an index name an entry, so nothing else need be kept: the first entry of an epoch is its barrier, all others are writes
-/// of the one register.
+/// A log in 32 bits, with four bits per entry and the first entry lowest. Each entry is the epoch of the leader that created it, and 0
+/// marks the end. Nothing else is needed, because epoch and index identify an entry: the first entry of an epoch is its barrier, and all
+/// others are writes to the single register.
 /// </summary>
 internal static class PackedLog
 {
-    /// <summary>The most entries of a log: the four highest bits are left to who keeps it.</summary>
+    /// <summary>The maximum number of entries. The four highest bits are unused.</summary>
     public const int LengthMax = 7;
 
     public static int Length(uint log) => (35 - BitOperations.LeadingZeroCount(log)) / 4;
 
-    /// <summary>The epoch of an entry, the first being 1; 0 where there is none.</summary>
+    /// <summary>Returns the epoch of the entry at a 1-based index, or 0 if there is none.</summary>
     public static int EpochAt(uint log, int index) => index <= 0 ? 0 : (int)(log >> ((index - 1) * 4)) & 15;
 
     public static int LastEpoch(uint log) => EpochAt(log, Length(log));
@@ -23,7 +23,7 @@ internal static class PackedLog
 
     public static uint Append(uint log, int epoch) => log | ((uint)epoch << (Length(log) * 4));
 
-    /// <summary>The number of entries in which two logs agree from the beginning.</summary>
+    /// <summary>Returns the length of the common prefix of two logs.</summary>
     public static int Common(uint one, uint other) =>
         Math.Min(BitOperations.TrailingZeroCount(one ^ other) / 4, Math.Min(Length(one), Length(other)));
 
@@ -49,7 +49,7 @@ internal static class PackedLog
         return 0;
     }
 
-    /// <summary>I3: an entry that two logs share has the same entries before it in both.</summary>
+    /// <summary>Checks I3: if two logs share an entry, they share all entries before it.</summary>
     public static bool Match(uint one, uint other)
     {
         for (var index = Common(one, other) + 1; index <= Math.Min(Length(one), Length(other)); index++)

@@ -1,6 +1,6 @@
 namespace AkkaKv.Simulation.Model;
 
-/// <content>Promises and takeovers (R1 to R3), restarts (R11), lost disks and their return (R12).</content>
+/// <content>Promises and takeovers (R1 to R3), restarts (R11), lost disks and rejoining (R12).</content>
 internal sealed partial class Protocol
 {
     private bool Start(ModelState state, int epoch, int admits)
@@ -22,7 +22,7 @@ internal sealed partial class Protocol
         return Promise(state, epoch, owner);
     }
 
-    /// <summary>R1. A repeated promise repeats the reply, so one is enough here.</summary>
+    /// <summary>R1. A duplicate request only repeats the reply, so the model needs one promise per epoch and replica.</summary>
     private bool Promise(ModelState state, int epoch, int slot)
     {
         ref var leader = ref state.Leader(epoch);
@@ -49,14 +49,14 @@ internal sealed partial class Protocol
         return true;
     }
 
-    /// <summary>R3. The best log is that of the promise: it cannot change while the epoch is promised and nothing replicated.</summary>
+    /// <summary>R3. Uses the logs reported in the promises, which cannot change before the promised epoch replicates an entry.</summary>
     private bool Adopt(ModelState state, int epoch, int quorum)
     {
         ref var leader = ref state.Leader(epoch);
         ref var own = ref state.Replica(_bounds.Owners[epoch - 1]);
         if (leader.Phase != ModelLeaderPhase.Preparing || own.Promised != epoch) return false;
 
-        // R12: who lets a blank replica in needs all others.
+        // R12: a leader that readmits an uninitialized replica needs the promises of all others.
         var isAll = (quorum | (1 << leader.Admits >> 1)) == (1 << _bounds.Replicas) - 1;
         if (leader.Admits != 0 && !isAll && _mutant != ModelMutant.RejoinByMajority) return false;
 
@@ -121,7 +121,7 @@ internal sealed partial class Protocol
         return true;
     }
 
-    /// <summary>What a process that dies takes along, and what its successor makes meaningless.</summary>
+    /// <summary>Drops the state that a crash loses, and the messages that the next incarnation would ignore.</summary>
     private void DropVolatileState(ModelState state, int slot)
     {
         ref var replica = ref state.Replica(slot);
@@ -135,7 +135,7 @@ internal sealed partial class Protocol
             peer.IsStale = peer.Received != 0 && _mutant != ModelMutant.StaleReceived;
             if (_mutant == ModelMutant.GrantForAnyIncarnation) continue;
 
-            // Grants and candidates name the incarnation that saw the heartbeat: for this one they are without effect.
+            // Grants and candidates name the incarnation that received the heartbeat, so they have no effect on the new one.
             peer.Grants = 0;
             peer.DropCandidates();
         }
@@ -149,7 +149,9 @@ internal sealed partial class Protocol
         leader.NotBefore = leader.Admits = 0;
     }
 
-    /// <summary>R12: the epoch that has the promises of all others gives the blank replica its log, and with it a vote.</summary>
+    /// <summary>
+    /// R12: a leader with the promises of all other replicas sends its log to the uninitialized replica, which becomes a voter.
+    /// </summary>
     private bool Seed(ModelState state, int epoch, int slot)
     {
         ref var leader = ref state.Leader(epoch);

@@ -1,8 +1,8 @@
 namespace AkkaKv.Simulation.Model;
 
 /// <content>
-/// What must hold after every step. I1, I2 and I5 hold by the shape of a state: epochs are places in it, a promise only grows, and
-/// the register's value is the last write of the committed log.
+/// The invariants checked after every step. I1, I2 and I5 hold by construction: each epoch has one leader block, a promise only increases,
+/// and the register's value is the last write of the committed log.
 /// </content>
 internal sealed partial class Protocol
 {
@@ -16,7 +16,7 @@ internal sealed partial class Protocol
     public const string LeaderBehind = "leader with a lease behind a visible entry";
     public const string LogsDiffer = "logs with a common entry differ before it";
 
-    /// <summary>The first invariant that the state breaks, those that a client would notice first; null if all hold.</summary>
+    /// <summary>Returns the first violated invariant, preferring those that a client can observe, or null if all hold.</summary>
     public string? FindViolation(ModelState state)
     {
         if (IsStaleReadConfirmed(state)) return StaleReadIndex;
@@ -38,9 +38,9 @@ internal sealed partial class Protocol
     }
 
     /// <summary>
-    /// R7 and I6. A read under a lease waits until the last write in the log is committed, so it is stale exactly if a visible write is
-    /// not in the log: no step for the read itself is needed. One that does not wait is answered with what has been applied, and that
-    /// may be nothing yet.
+    /// Checks R7 and I6. A read under a lease waits until the last write in the log is committed, so it is stale exactly if a visible write
+    /// is missing from the log. The read therefore needs no step of its own. A read that does not wait returns the applied state, which may
+    /// still be empty.
     /// </summary>
     private string? LeaseViolation(ModelState state, int slot)
     {
@@ -52,7 +52,7 @@ internal sealed partial class Protocol
         return PackedLog.Common(replica.Log, chosen) == PackedLog.Length(chosen) ? null : HolderDisagrees;
     }
 
-    /// <summary>I7, and that what is committed stays: what somebody may apply is what was chosen.</summary>
+    /// <summary>Checks I7 and that committed entries are never replaced: whatever may be applied is a prefix of the chosen log.</summary>
     private static string? AgreementViolation(ModelState state, uint log, int commit)
     {
         var chosen = state.Run.Chosen;
@@ -68,7 +68,7 @@ internal sealed partial class Protocol
         if (AgreementViolation(state, leader.Log, leader.Commit) is { } violation) return violation;
         ref var run = ref state.Run;
 
-        // I4. What an epoch later than this one chose is not its business.
+        // I4. A leader need not have the entries that a later epoch chose.
         if (run.ChosenBy < epoch && PackedLog.Common(leader.Log, run.Chosen) != PackedLog.Length(run.Chosen)) return Missing;
         if (leader.Phase != ModelLeaderPhase.Leading || !IsBarrierCommitted(leader, epoch)) return null;
 
@@ -83,7 +83,7 @@ internal sealed partial class Protocol
         return ownHolds && leader.Commit < PackedLog.Length(run.Chosen) ? LeaderBehind : null; // I9.
     }
 
-    /// <summary>I3, for the logs of replicas and what leaders may still send of theirs.</summary>
+    /// <summary>Checks I3 for the logs of all replicas and all leaders, whose entries may still be in flight.</summary>
     private bool LogsMatch(ModelState state)
     {
         var count = _bounds.Replicas + _bounds.Epochs;
@@ -101,7 +101,7 @@ internal sealed partial class Protocol
         return true;
     }
 
-    /// <summary>A state for people: only what is not at rest.</summary>
+    /// <summary>Formats a state for display, omitting leaders that have not started.</summary>
     public string Describe(ModelState state)
     {
         var text = new System.Text.StringBuilder();

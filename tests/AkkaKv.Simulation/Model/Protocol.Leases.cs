@@ -3,12 +3,12 @@ namespace AkkaKv.Simulation.Model;
 /// <content>Heartbeats, leases (R6), their revocation (R10), and the clock.</content>
 internal sealed partial class Protocol
 {
-    /// <summary>Variants in which a heartbeat may be anchored twice, so that a grant for an old one can come to life.</summary>
+    /// <summary>Whether the mutant can anchor a heartbeat twice, so that the grant for an old heartbeat can become valid again.</summary>
     private bool AnchorsRepeat =>
         _mutant is ModelMutant.LeaseFromGrant or ModelMutant.GrantForAnyIncarnation or ModelMutant.RepeatMovesAnchor
             or ModelMutant.RevokeForgetsSeen;
 
-    /// <summary>One tick for every clock. Any number may pass between two other steps.</summary>
+    /// <summary>Advances every clock by one tick. Any number of ticks may pass between two other steps.</summary>
     private bool Tick(ModelState state)
     {
         for (var slot = 0; slot < _bounds.Replicas; slot++) Age(state, slot);
@@ -49,7 +49,7 @@ internal sealed partial class Protocol
         return true;
     }
 
-    /// <summary>A heartbeat seen for the first time. A repeated one is acknowledged again, which tells the leader nothing.</summary>
+    /// <summary>A replica receives a heartbeat for the first time. A duplicate is only acknowledged again, which changes nothing.</summary>
     private bool Heartbeat(ModelState state, int epoch, int slot, int sequence)
     {
         ref var leader = ref state.Leader(epoch);
@@ -66,8 +66,8 @@ internal sealed partial class Protocol
     }
 
     /// <summary>
-    /// The second half of R6. A candidate whose anchor is too old is discarded. A suspended replica keeps its candidates here: the
-    /// acknowledgements might as well arrive once it is admitted again, and those from before the revoke have lost their anchors.
+    /// The second half of R6. A candidate whose anchor is too old is discarded. A suspended replica retains its candidates in the model,
+    /// because the acknowledgements could also arrive after it is readmitted. Candidates from before the revoke have lost their anchors.
     /// </summary>
     private bool Grant(ModelState state, int epoch, int slot, int sequence)
     {
@@ -77,7 +77,7 @@ internal sealed partial class Protocol
         if (leader.Phase != ModelLeaderPhase.Leading || !peer.IsCandidate(sequence) || peer.IsSuspended) return false;
         if (!IsBarrierCommitted(leader, epoch) || !HasEvidence(state, epoch, sequence, peer.SentBeforeOf(sequence))) return false;
 
-        // The acknowledgement that made the candidate told the incarnation and what it has.
+        // The acknowledgement that created the candidate reported the incarnation and its last entry.
         var held = peer.IsStale ? peer.ReceivedReported : peer.Received;
         if (Math.Max(held, peer.Match) < leader.Commit && _mutant != ModelMutant.GrantWithoutCatchUp) return false;
         var anchor = replica.Anchor(sequence);
@@ -155,7 +155,7 @@ internal sealed partial class Protocol
     {
         ref var peer = ref state.Peer(epoch, slot);
         if (state.Leader(epoch).Phase != ModelLeaderPhase.Leading || !peer.IsSuspended) return false;
-        // So that there is an answer to repeat.
+        // Ensures that a reply exists to duplicate.
         if (_mutant == ModelMutant.StaleRevoked && peer.Revoke != RevokePhase.Settled) return false;
         peer.Revoke = RevokePhase.Readmitted;
         return true;

@@ -16,7 +16,7 @@ internal sealed partial class Protocol
     }
 
     /// <summary>
-    /// R4. The leader finds the place where the logs agree in as many rounds as it takes: here in one, as the beginning always agrees.
+    /// R4. The real leader may need several rounds to find the common prefix. The model sends the log from its start in one.
     /// </summary>
     private bool Replicate(ModelState state, int epoch, int slot, int upTo)
     {
@@ -34,7 +34,7 @@ internal sealed partial class Protocol
         ref var peer = ref state.Peer(epoch, slot);
         var sent = PackedLog.Prefix(state.Leader(epoch).Log, upTo);
 
-        // Only a conflict truncates: a late short message leaves what came after it.
+        // Only a conflict truncates: a late, shorter message leaves later entries in place.
         if (PackedLog.Common(replica.Log, sent) < upTo) replica.Log = sent;
         replica.Verified = (byte)Math.Max(replica.Verified, upTo);
         if (_bounds.CountReceived)
@@ -58,7 +58,7 @@ internal sealed partial class Protocol
         return true;
     }
 
-    /// <summary>Option R: the first word of a new incarnation replaces what the leader believed of the one before.</summary>
+    /// <summary>Option R: the first report of a new incarnation replaces what the leader believed about the previous one.</summary>
     private bool Received(ModelState state, int epoch, int slot)
     {
         ref var peer = ref state.Peer(epoch, slot);
@@ -89,7 +89,9 @@ internal sealed partial class Protocol
         return true;
     }
 
-    /// <summary>How far a replica may apply its log, once the right message arrives. All commits told before were no more.</summary>
+    /// <summary>
+    /// Returns how far a replica may apply its log once the leader's latest commit index arrives. Earlier ones are not higher.
+    /// </summary>
     private int ApplicableIndex(ModelState state, int slot)
     {
         ref var replica = ref state.Replica(slot);
@@ -112,7 +114,7 @@ internal sealed partial class Protocol
     }
 
     /// <summary>
-    /// R8: a read arrives at the leader. Only one that would miss a visible write is followed: no other can show anything wrong.
+    /// R8: a read arrives at the leader. Only a read that would miss a visible write is tracked, because no other can be stale.
     /// </summary>
     private bool Read(ModelState state, int epoch)
     {
@@ -127,7 +129,7 @@ internal sealed partial class Protocol
         return true;
     }
 
-    /// <summary>Whether the read under way is confirmed by a majority, with a value that was overwritten before it began.</summary>
+    /// <summary>Returns whether a majority has confirmed the read in flight, whose value was overwritten before the read began.</summary>
     private bool IsStaleReadConfirmed(ModelState state)
     {
         ref var run = ref state.Run;

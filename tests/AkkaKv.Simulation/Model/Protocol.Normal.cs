@@ -1,9 +1,8 @@
 namespace AkkaKv.Simulation.Model;
 
 /// <content>
-/// The wait of a leader that all have promised ends. Then: many states differ only in what can no longer matter. Each is replaced by
-/// one that allows the same steps, or at most drops steps that could only hold a leader back: then a violation of the one is a
-/// violation of the other.
+/// Normalization. It first ends the wait of a leader that has all promises. It then merges states that differ only in irrelevant details.
+/// The representative enables the same steps, except for steps that could only delay a leader, so both states lead to the same violations.
 /// </content>
 internal sealed partial class Protocol
 {
@@ -26,7 +25,7 @@ internal sealed partial class Protocol
         if (run.ReadEpoch != 0 && state.Leader(run.ReadEpoch).Phase != ModelLeaderPhase.Leading) run.ReadEpoch = run.ReadSequence = 0;
     }
 
-    /// <summary>Of a dead leader only what it sent is left, and not even that once nobody would obey it.</summary>
+    /// <summary>Reduces a dead leader to the messages that it sent, and drops those too once no replica would accept them.</summary>
     private void NormalizeDeadLeader(ModelState state, int epoch)
     {
         var obeyed = _mutant == ModelMutant.VolatilePromise;
@@ -38,7 +37,7 @@ internal sealed partial class Protocol
             obeyed |= replica.Promised <= epoch;
             if (peer.Grants != 0 || replica.Promised != epoch) continue;
 
-            // No lease can come of its heartbeats any more; to be seen late they would only make a new leader wait.
+            // Its heartbeats can no longer lead to a lease. Receiving them late would only make a new leader wait.
             for (var sequence = 1; sequence <= _bounds.Heartbeats[epoch - 1]; sequence++)
                 replica.SetAnchor(sequence, ReplicaBlock.OldAnchor);
         }
@@ -46,7 +45,7 @@ internal sealed partial class Protocol
         if (!obeyed) state.Leader(epoch) = new LeaderBlock { Phase = ModelLeaderPhase.Dead };
     }
 
-    /// <summary>R3: with the promises of all, every older lease is void.</summary>
+    /// <summary>R3: once all replicas have promised, every older lease is void.</summary>
     private void EndWait(ModelState state)
     {
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++)
@@ -57,7 +56,7 @@ internal sealed partial class Protocol
         }
     }
 
-    /// <summary>Grants that the replica would not accept, candidates that cannot be granted, and anchors without either.</summary>
+    /// <summary>Drops grants that the replica would reject, candidates that cannot be granted, and anchors that have neither.</summary>
     private void DropObsoleteMessages(ModelState state, int epoch, int slot)
     {
         ref var replica = ref state.Replica(slot);
@@ -77,11 +76,11 @@ internal sealed partial class Protocol
             if (anchor == 0) continue;
             var isOld = anchor == ReplicaBlock.OldAnchor;
 
-            // Its evidence would be the acknowledgements of a heartbeat that will never be sent.
+            // The candidate would need acknowledgements of a heartbeat that will never be sent.
             var canNeverBeGranted = sentLast && peer.SentBeforeOf(sequence) == _bounds.Heartbeats[epoch - 1];
             if (isOld || canNeverBeGranted) peer.DropCandidate(sequence);
 
-            // The lease would be no longer for it.
+            // The grant would not extend the current lease.
             var isCovered = replica.LeaseEpoch == epoch && replica.LeaseAge < anchor && _mutant != ModelMutant.RevokeKeepsAnchors;
             if (isOld || isCovered) peer.DropGrant(sequence);
             if (!peer.IsCandidate(sequence) && !peer.IsGranted(sequence)) replica.SetAnchor(sequence, ReplicaBlock.OldAnchor);
@@ -89,8 +88,8 @@ internal sealed partial class Protocol
     }
 
     /// <summary>
-    /// An acknowledged heartbeat counts as evidence for candidates and reads that came before it was sent. Where there are none, which
-    /// one it was makes no difference, as those to come need heartbeats not sent yet.
+    /// Forgets acknowledgements that are not evidence for anything. An acknowledged heartbeat is evidence only for candidates and reads
+    /// from before it was sent, and future ones need heartbeats that have not been sent yet.
     /// </summary>
     private void DropOldEvidence(ModelState state, int epoch)
     {
@@ -115,7 +114,7 @@ internal sealed partial class Protocol
         }
     }
 
-    /// <summary>A heartbeat not seen yet that is neither evidence for anything nor can become a lease: as good as seen.</summary>
+    /// <summary>Marks an undelivered heartbeat as received if it is not evidence for anything and cannot lead to a lease.</summary>
     private void DropLateHeartbeats(ModelState state, int epoch, int slot, int awaited)
     {
         ref var leader = ref state.Leader(epoch);
@@ -128,7 +127,7 @@ internal sealed partial class Protocol
         }
     }
 
-    /// <summary>The age that a promise tells matters to leaders that have yet to adopt.</summary>
+    /// <summary>Resets the heartbeat age once it is irrelevant: only leaders that have not yet adopted a log use it.</summary>
     private void DropHeartbeatAge(ModelState state, int slot)
     {
         ref var replica = ref state.Replica(slot);

@@ -3,8 +3,8 @@ using System.Numerics;
 namespace AkkaKv.Simulation.Model;
 
 /// <summary>
-/// The rules R1 to R8 and R10 to R12 for one register, as steps from state to state. <see cref="Try"/> checks whether a step can
-/// happen before it changes anything.
+/// Rules R1 to R8 and R10 to R12 for one register, as state transitions. <see cref="Try"/> checks that a step is enabled before it changes
+/// anything.
 /// </summary>
 internal sealed partial class Protocol
 {
@@ -27,7 +27,7 @@ internal sealed partial class Protocol
 
     public ModelState View(Span<byte> bytes) => new(bytes, _bounds.Replicas);
 
-    /// <summary>All servers have just started, with empty logs. Their heartbeat ages are those of fresh processes.</summary>
+    /// <summary>Creates the initial state: all servers have just started with empty logs, and their heartbeat ages are zero.</summary>
     public byte[] Initial()
     {
         var bytes = new byte[ModelState.Size(_bounds)];
@@ -41,7 +41,7 @@ internal sealed partial class Protocol
         return bytes;
     }
 
-    /// <summary>The steps that make the first leader reign undisputed.</summary>
+    /// <summary>Returns the steps that establish the first leader, with the promises of all replicas.</summary>
     public IEnumerable<ModelStep> StepsToEstablishLeader()
     {
         var owner = _bounds.Owners[0];
@@ -57,8 +57,8 @@ internal sealed partial class Protocol
         yield return new ModelStep(StepKind.Commit, 1, owner, 1);
     }
 
-    /// <summary>Takes a step if it can happen.</summary>
-    /// <returns>Whether it could; if not, the state is as it was.</returns>
+    /// <summary>Takes a step if it is enabled.</summary>
+    /// <returns>False if the step is not enabled; the state is then unchanged.</returns>
     public bool Try(ModelState state, ModelStep step)
     {
         var (_, epoch, replica, argument) = step;

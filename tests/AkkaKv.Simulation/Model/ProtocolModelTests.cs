@@ -3,12 +3,14 @@ using System.Globalization;
 namespace AkkaKv.Simulation.Model;
 
 /// <summary>
-/// The protocol holds in every state within these bounds, and each broken variant of it does not: so the search does find what is
-/// wrong where something is. Larger bounds are a matter of the command.
+/// Checks that the protocol satisfies its invariants in every state within small bounds, and that the search finds a violation in each
+/// mutant. Use <see cref="ModelCommand"/> for larger bounds.
 /// </summary>
 public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
 {
-    /// <summary>The mutant, the servers of the leaders, their heartbeats, and what else it needs to fail.</summary>
+    /// <summary>
+    /// For each mutant: its number, the servers of the leaders, their heartbeats, and the other options that it needs to fail.
+    /// </summary>
     public static TheoryData<int, string, string, string> MutantBounds => new()
     {
         { 1, "0", "2", "established" },
@@ -41,7 +43,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         { 29, "0", "2", "established revokes=1" },
     };
 
-    /// <summary>Bounds small enough for every run of the tests, so that each kind of trouble meets the protocol.</summary>
+    /// <summary>Bounds that together cover every kind of fault, and are small enough for every test run.</summary>
     public static TheoryData<string, string, string> ProtocolBounds => new()
     {
         { "0,1", "2,1", "established reads=1" },
@@ -89,7 +91,9 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.Equal(Enum.GetValues<ModelMutant>().Where(mutant => mutant != ModelMutant.None), tested.Order());
     }
 
-    /// <summary>With durable acknowledgements the log survives, and the lease with it might: only option R makes it wrong.</summary>
+    /// <summary>
+    /// With durable acknowledgements the log survives a restart, so the lease safely can too. Only option R makes that unsafe.
+    /// </summary>
     [Fact]
     public void Lease_that_survives_a_restart_is_harmless_when_only_durable_entries_count()
     {

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace AkkaKv.Simulation.Model;
 
 /// <summary>
-/// Random schedules, for bounds too large to be searched. Each step is drawn in two draws, first what happens and then where, lest the
-/// many ways to deliver a heartbeat crowd out the one takeover. The same seed walks the same way.
+/// Runs random schedules, for bounds that are too large for an exhaustive search. Each step draws its kind first and its arguments second,
+/// so that the many heartbeat deliveries do not crowd out the single takeover. The same seed gives the same walks.
 /// </summary>
 internal sealed class RandomWalk(Bounds bounds, ulong seed, int length, long stepsMax, TimeSpan time)
 {
@@ -13,7 +13,7 @@ internal sealed class RandomWalk(Bounds bounds, ulong seed, int length, long ste
     private readonly List<ModelStep> _schedule = [];
     private readonly List<ModelStep> _enabled = [];
 
-    /// <returns>With the number of steps taken as transitions, and of walks begun as states.</returns>
+    /// <returns>A result whose transitions are the steps taken, and whose states are the walks started.</returns>
     public SearchResult Run()
     {
         var watch = Stopwatch.StartNew();

@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Simulation.Model;
 
 /// <summary>
-/// The states seen, each as a 128-bit fingerprint, numbered in the order of discovery, with the state it was first reached from.
-/// Two states of a billion share a fingerprint with a probability below 10⁻²⁰; then one of them would not be searched.
+/// The visited states as 128-bit fingerprints, numbered in order of discovery, each with its parent. Among a billion states, the
+/// probability of a collision is below 10⁻²⁰. A collision would leave one state unexplored.
 /// </summary>
 internal sealed class StateSet
 {
@@ -18,7 +18,7 @@ internal sealed class StateSet
 
     public int Count { get; private set; }
 
-    /// <summary>Bytes in use, the frontier of the search not counted.</summary>
+    /// <summary>The memory in use, excluding the frontier of the search.</summary>
     public long Bytes => (_table.LongLength * sizeof(int)) + ((long)_parents.Count * ChunkSize * (16 + sizeof(int)));
 
     public static UInt128 Fingerprint(ReadOnlySpan<byte> state)
@@ -38,8 +38,8 @@ internal sealed class StateSet
 
     public int Parent(int id) => _parents[id >> ChunkBits][id & (ChunkSize - 1)];
 
-    /// <summary>Adds a state unless it is there.</summary>
-    /// <returns>Whether it is new; then its number is the count before.</returns>
+    /// <summary>Adds a state unless it is already present.</summary>
+    /// <returns>Whether the state is new. Its number is then the previous <see cref="Count"/>.</returns>
     public bool Add(UInt128 fingerprint, int parent)
     {
         var mask = _table.Length - 1;

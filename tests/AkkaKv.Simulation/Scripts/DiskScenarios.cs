@@ -4,190 +4,194 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Scripts;
 
-/// <summary>Stories of disks: put back, lost, full.</summary>
+/// <summary>Scenarios with disks that are rolled back, lost or full.</summary>
 internal static class DiskScenarios
 {
-    /// <summary>Hole H33: a backup of the same epoch is put back under a server that had acknowledged more.</summary>
-    public static void BackupOfTheSameEpoch(ScenarioDriver stage)
+    /// <summary>
+    /// Hazard H33: a server's disk is rolled back to a copy from the same epoch, after the server has acknowledged more entries.
+    /// </summary>
+    public static void BackupOfTheSameEpoch(ScenarioDriver driver)
     {
-        stage.Begin(0);
-        var image = stage.Servers[1].Disk.Copy();
-        WriteEverywhere(stage, 0);
-        RollBackAndReseed(stage, image);
+        driver.Begin(0);
+        var image = driver.Servers[1].Disk.Copy();
+        WriteEverywhere(driver, 0);
+        RollBackAndReseed(driver, image);
     }
 
-    /// <summary>Hole H33: the backup is older than the promise to the present leader.</summary>
-    public static void BackupOfAnOlderEpoch(ScenarioDriver stage)
+    /// <summary>Hazard H33: a server's disk is rolled back to a copy that predates its promise to the current leader.</summary>
+    public static void BackupOfAnOlderEpoch(ScenarioDriver driver)
     {
-        stage.Begin(0);
-        var image = stage.Servers[1].Disk.Copy();
-        stage.Servers[0].StopLeader(cleanly: true);
-        stage.Lead(2);
-        stage.RunUntil(
-            () => stage.Servers.All(static server => server.Replica!.Status is { Ready: true, Leader.Slot: 2 }), "server 3 leads");
-        WriteEverywhere(stage, 2);
-        RollBackAndReseed(stage, image);
+        driver.Begin(0);
+        var image = driver.Servers[1].Disk.Copy();
+        driver.Servers[0].StopLeader(cleanly: true);
+        driver.Lead(2);
+        driver.RunUntil(
+            () => driver.Servers.All(static server => server.Replica!.Status is { Ready: true, Leader.Slot: 2 }), "server 3 leads");
+        WriteEverywhere(driver, 2);
+        RollBackAndReseed(driver, image);
     }
 
     /// <summary>
-    /// Hole H33: a disk is lost and filled again, and then a copy from before the loss is put back, under a leader that never heard of
-    /// that store. Its server may be the one that is to lead.
+    /// Hazard H33: a disk is lost and reseeded, and then rolled back to a copy from before the loss, under a leader that has never seen
+    /// that store. If <paramref name="leads"/> is true, the affected server tries to lead first.
     /// </summary>
-    public static void CopyFromBeforeTheLoss(ScenarioDriver stage, bool leads)
+    public static void CopyFromBeforeTheLoss(ScenarioDriver driver, bool leads)
     {
-        stage.Begin(0);
-        var image = stage.Servers[1].Disk.Copy();
-        stage.LoseDisk(1);
-        stage.RunUntil(() => stage.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is filled", 15_000);
-        stage.Kill(1);
-        stage.Servers[0].StopLeader(cleanly: true);
+        driver.Begin(0);
+        var image = driver.Servers[1].Disk.Copy();
+        driver.LoseDisk(1);
+        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is filled", 15_000);
+        driver.Kill(1);
+        driver.Servers[0].StopLeader(cleanly: true);
         if (leads)
         {
-            stage.RollBackDisk(1, image);
-            stage.Lead(1);
-            stage.RunUntil(() => stage.Servers[1].Leader is null, "server 2 finds that it cannot lead");
+            driver.RollBackDisk(1, image);
+            driver.Lead(1);
+            driver.RunUntil(() => driver.Servers[1].Leader is null, "server 2 finds that it cannot lead");
         }
 
-        stage.Lead(2);
-        stage.RunUntil(() => stage.Servers[2].Replica!.Status is { Ready: true, Leader.Slot: 2 }, "server 3 leads");
-        if (!leads) stage.RollBackDisk(1, image);
-        AwaitReseeding(stage);
+        driver.Lead(2);
+        driver.RunUntil(() => driver.Servers[2].Replica!.Status is { Ready: true, Leader.Slot: 2 }, "server 3 leads");
+        if (!leads) driver.RollBackDisk(1, image);
+        AwaitReseeding(driver);
     }
 
     /// <summary>
-    /// A disk is lost under one leader and filled again, lost under another and filled again. Then the first leads once more, before it
-    /// hears of that server: what it knew of its store is not so any more.
+    /// A disk is lost and reseeded under one leader, and again under another. Then the first server leads again before it receives a
+    /// message from the affected server, so its knowledge of that store is outdated.
     /// </summary>
-    public static void LossesUnderTwoLeaders(ScenarioDriver stage)
+    public static void LossesUnderTwoLeaders(ScenarioDriver driver)
     {
-        stage.Begin(0);
-        LoseDiskAndReseed(stage, leader: 0);
-        stage.Lead(2);
-        stage.RunUntil(() => AllFollow(stage, leader: 2), "server 3 leads", 15_000);
-        LoseDiskAndReseed(stage, leader: 2);
+        driver.Begin(0);
+        LoseDiskAndReseed(driver, leader: 0);
+        driver.Lead(2);
+        driver.RunUntil(() => AllFollow(driver, leader: 2), "server 3 leads", 15_000);
+        LoseDiskAndReseed(driver, leader: 2);
 
-        stage.Filter = static envelope => envelope.IsFrom(1) || envelope.IsTo(1) ? Delivery.Lost : Delivery.Normal;
-        stage.Servers[2].StopLeader(cleanly: false);
-        stage.RunUntil(() => stage.Servers[0].Replica!.Status is { Ready: true, Leader.Slot: 0 }, "server 1 leads again", 15_000);
-        stage.Filter = static _ => Delivery.Normal;
-        stage.RunUntil(() => AllFollow(stage, leader: 0), "server 2 is one of them");
-        stage.Finish();
+        driver.Filter = static envelope => envelope.IsFrom(1) || envelope.IsTo(1) ? Delivery.Lost : Delivery.Normal;
+        driver.Servers[2].StopLeader(cleanly: false);
+        driver.RunUntil(() => driver.Servers[0].Replica!.Status is { Ready: true, Leader.Slot: 0 }, "server 1 leads again", 15_000);
+        driver.Filter = static _ => Delivery.Normal;
+        driver.RunUntil(() => AllFollow(driver, leader: 0), "server 2 is one of them");
+        driver.Finish();
     }
 
-    /// <summary>A disk is lost again and again, and power goes at the next call each time while the new store is made.</summary>
-    public static void NewStoreAtEveryCall(ScenarioDriver stage)
+    /// <summary>
+    /// A disk is lost repeatedly. Each time, the power fails one file system call later during the creation of the new store.
+    /// </summary>
+    public static void NewStoreAtEveryCall(ScenarioDriver driver)
     {
         const int CallsToMakeStore = 18;
-        stage.Begin(0);
+        driver.Begin(0);
         for (var calls = 1; calls <= CallsToMakeStore; calls++)
         {
-            stage.Servers[1].CrashInside(new FileCrash(FileWork.Start, calls, FaultKind.CrashAfter, PowerLoss.LosesAll));
-            stage.LoseDisk(1);
-            stage.RunUntil(() => stage.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is filled", 15_000);
+            driver.Servers[1].CrashInside(new FileCrash(FileWork.Start, calls, FaultKind.CrashAfter, PowerLoss.LosesAll));
+            driver.LoseDisk(1);
+            driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is filled", 15_000);
         }
 
-        stage.Finish();
-        var crashes = stage.Cluster.Crashes[(int)FileWork.Start];
+        driver.Finish();
+        var crashes = driver.Cluster.Crashes[(int)FileWork.Start];
         if (crashes < CallsToMakeStore - 3) throw new ScenarioFailedException($"power went in {crashes} calls only");
     }
 
     /// <summary>
-    /// A store was damaged and set aside; while the leader's new epoch waits for its first entry to commit, the disk of the only other
-    /// voter is full, and its server starts again in the middle of it.
+    /// One store is lost. While the leader's new epoch waits for its first entry to commit, the disk of one of the two remaining voters is
+    /// full. If <paramref name="restarts"/> is true, the follower also restarts meanwhile.
     /// </summary>
-    public static void RejoinBesideFullDisk(ScenarioDriver stage, bool leaderIsFull, bool restarts)
+    public static void RejoinBesideFullDisk(ScenarioDriver driver, bool leaderIsFull, bool restarts)
     {
-        stage.Begin(0);
-        stage.LoseDisk(2);
-        var full = stage.Servers[leaderIsFull ? 0 : 1];
-        var epoch = stage.Servers[0].Leader!.Epoch;
-        stage.RunUntil(() => epoch < stage.Servers[0].Leader!.Epoch, "the leader begins an epoch for the blank store");
+        driver.Begin(0);
+        driver.LoseDisk(2);
+        var full = driver.Servers[leaderIsFull ? 0 : 1];
+        var epoch = driver.Servers[0].Leader!.Epoch;
+        driver.RunUntil(() => epoch < driver.Servers[0].Leader!.Epoch, "the leader begins an epoch for the blank store");
         full.Fill(isFull: true);
-        stage.Run(300);
+        driver.Run(300);
         if (restarts)
         {
-            stage.Kill(1);
-            stage.Run(200);
-            stage.Servers[1].Start();
+            driver.Kill(1);
+            driver.Run(200);
+            driver.Servers[1].Start();
         }
 
         for (var i = 0; i < 40; i++)
         {
-            stage.Put(0);
-            stage.Run(100);
+            driver.Put(0);
+            driver.Run(100);
         }
 
         full.Fill(isFull: false);
-        var write = stage.Put(0);
-        stage.RunUntil(() => write.IsDone, "the client is answered");
-        stage.RunUntil(() => stage.Servers[2].Durable!.Mode == StoreMode.Voter, "the blank store is filled", 15_000);
-        stage.Finish();
+        var write = driver.Put(0);
+        driver.RunUntil(() => write.IsDone, "the client is answered");
+        driver.RunUntil(() => driver.Servers[2].Durable!.Mode == StoreMode.Voter, "the blank store is filled", 15_000);
+        driver.Finish();
     }
 
     /// <summary>
-    /// Rule R19. Disks are small, and a client writes until nothing more is taken; then the leader dies. The others find another one,
-    /// answer reads, and take deletions, until there is room again.
+    /// Rule R19. A client writes to small disks until writes are refused, and then the leader dies. The other servers elect a leader, serve
+    /// reads and accept deletions until there is free space again.
     /// </summary>
-    public static void FullCluster(ScenarioDriver stage)
+    public static void FullCluster(ScenarioDriver driver)
     {
-        stage.Begin(0);
-        foreach (var server in stage.Servers) server.Disk.CapacityBytes = server.Disk.UsedBytes + (1024 * 1024);
+        driver.Begin(0);
+        foreach (var server in driver.Servers) server.Disk.CapacityBytes = server.Disk.UsedBytes + (1024 * 1024);
         var keys = 0;
-        while (Succeeds(stage, stage.Put(0, $"large-{keys}", bytes: 16 * 1024))) keys++;
+        while (Succeeds(driver, driver.Put(0, $"large-{keys}", bytes: 16 * 1024))) keys++;
         if (keys < 10) throw new ScenarioFailedException($"only {keys} values are taken");
 
-        stage.Kill(0);
-        stage.Lead(1);
-        stage.RunUntil(
-            () => stage.Servers.Skip(1).All(static server => server.Replica!.Status is { Ready: true, Leader.Slot: 1 }), "server 2 leads");
-        if (!Succeeds(stage, stage.Get(2))) throw new ScenarioFailedException("a read is refused");
+        driver.Kill(0);
+        driver.Lead(1);
+        driver.RunUntil(
+            () => driver.Servers.Skip(1).All(static server => server.Replica!.Status is { Ready: true, Leader.Slot: 1 }), "server 2 leads");
+        if (!Succeeds(driver, driver.Get(2))) throw new ScenarioFailedException("a read is refused");
         for (var i = 0; i < keys; i++)
         {
-            if (!Succeeds(stage, stage.Delete(2, $"large-{i}"))) throw new ScenarioFailedException($"deletion {i} of {keys} is refused");
+            if (!Succeeds(driver, driver.Delete(2, $"large-{i}"))) throw new ScenarioFailedException($"deletion {i} of {keys} is refused");
         }
 
-        stage.RunUntil(() => Succeeds(stage, stage.Put(2)), "there is room again", 15_000);
-        stage.Finish();
+        driver.RunUntil(() => Succeeds(driver, driver.Put(2)), "there is room again", 15_000);
+        driver.Finish();
     }
 
-    private static bool Succeeds(ScenarioDriver stage, SimulatedRequest request)
+    private static bool Succeeds(ScenarioDriver driver, SimulatedRequest request)
     {
-        stage.RunUntil(() => request.IsDone, "the client is answered", 15_000);
+        driver.RunUntil(() => request.IsDone, "the client is answered", 15_000);
         return request.HasResult;
     }
 
-    private static bool AllFollow(ScenarioDriver stage, int leader) =>
-        stage.Servers.All(server => server.Replica!.Status is { Ready: true, Leader: { } followed } && followed.Slot == leader);
+    private static bool AllFollow(ScenarioDriver driver, int leader) =>
+        driver.Servers.All(server => server.Replica!.Status is { Ready: true, Leader: { } followed } && followed.Slot == leader);
 
-    private static void LoseDiskAndReseed(ScenarioDriver stage, int leader)
+    private static void LoseDiskAndReseed(ScenarioDriver driver, int leader)
     {
-        stage.LoseDisk(1);
-        stage.RunUntil(() => stage.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is filled", 15_000);
-        stage.RunUntil(() => AllFollow(stage, leader), "all are ready");
+        driver.LoseDisk(1);
+        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is filled", 15_000);
+        driver.RunUntil(() => AllFollow(driver, leader), "all are ready");
     }
 
-    private static void WriteEverywhere(ScenarioDriver stage, int leader)
+    private static void WriteEverywhere(ScenarioDriver driver, int leader)
     {
         for (var i = 0; i < 3; i++)
         {
-            var write = stage.Put(leader);
-            stage.RunUntil(() => write.HasResult, "a write commits");
+            var write = driver.Put(leader);
+            driver.RunUntil(() => write.HasResult, "a write commits");
         }
 
-        stage.Run(200);
+        driver.Run(200);
     }
 
-    private static void RollBackAndReseed(ScenarioDriver stage, SimulatedFileSystem image)
+    private static void RollBackAndReseed(ScenarioDriver driver, SimulatedFileSystem image)
     {
-        stage.RollBackDisk(1, image);
-        AwaitReseeding(stage);
+        driver.RollBackDisk(1, image);
+        AwaitReseeding(driver);
     }
 
-    private static void AwaitReseeding(ScenarioDriver stage)
+    private static void AwaitReseeding(ScenarioDriver driver)
     {
-        stage.RunUntil(() => stage.Servers[1].HasRefusedDisk, "server 2 notices that its disk went back", 200);
-        stage.Servers[1].Start();
-        stage.RunUntil(() => stage.Servers[1].Durable?.Mode == StoreMode.Voter, "server 2 is filled", 15_000);
-        stage.Finish();
+        driver.RunUntil(() => driver.Servers[1].HasRefusedDisk, "server 2 notices that its disk went back", 200);
+        driver.Servers[1].Start();
+        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "server 2 is filled", 15_000);
+        driver.Finish();
     }
 }

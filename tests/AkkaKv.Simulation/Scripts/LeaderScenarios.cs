@@ -3,202 +3,206 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Simulation.Scripts;
 
-/// <summary>Stories of leaders that follow each other, each after a counter-example of the model.</summary>
+/// <summary>Scenarios with successive leaders, each based on a counterexample from the model.</summary>
 internal static class LeaderScenarios
 {
     /// <summary>
-    /// Liar 5: figure 8 of the Raft paper, in its five servers and four epochs. Server 1 leads again and brings its old entry to a
-    /// majority, but nothing of its new epoch; then server 5, whose last entry is of the epoch between, takes over.
+    /// Mutant 5: figure 8 of the Raft paper, with five servers and four epochs. Server 1 leads again and replicates its old entry to a
+    /// majority, but no entry of its new epoch. Then server 5, whose last entry is from the epoch in between, takes over.
     /// </summary>
-    public static void Figure8(ScenarioDriver stage)
+    public static void Figure8(ScenarioDriver driver)
     {
-        BringOldEntryToMajority(stage);
-        stage.Kill(0);
-        TakeOverAtServer5(stage);
-        stage.Finish();
-    }
-
-    /// <summary>Figure 8, case (e): the barrier of server 1's new epoch reaches the majority too, and commits what is before it.</summary>
-    public static void Figure8WithBarrier(ScenarioDriver stage)
-    {
-        BringOldEntryToMajority(stage);
-        var old = stage.Servers[2].Durable!.Last;
-        stage.Filter = static envelope => envelope.IsFrom(4) || envelope.IsTo(4) ? Delivery.Lost : Delivery.Normal;
-        stage.RunUntil(() => old.Index < stage.Cluster.Checks.Visible.Index, "the barrier commits");
-        stage.Kill(0);
-        TakeOverAtServer5(stage);
-        stage.Finish();
-        if (stage.Cluster.Checks.PositionOf(old.Index) != old) throw new ScenarioFailedException("the old entry is not in the log");
+        BringOldEntryToMajority(driver);
+        driver.Kill(0);
+        TakeOverAtServer5(driver);
+        driver.Finish();
     }
 
     /// <summary>
-    /// Liar 6. Server 3 has promised to a later leader, which nobody else heard of, and so misses a write that the other two commit. Then
+    /// Figure 8, case (e): the barrier of server 1's new epoch also reaches the majority, and commits the entries before it.
+    /// </summary>
+    public static void Figure8WithBarrier(ScenarioDriver driver)
+    {
+        BringOldEntryToMajority(driver);
+        var old = driver.Servers[2].Durable!.Last;
+        driver.Filter = static envelope => envelope.IsFrom(4) || envelope.IsTo(4) ? Delivery.Lost : Delivery.Normal;
+        driver.RunUntil(() => old.Index < driver.Cluster.Checks.Visible.Index, "the barrier commits");
+        driver.Kill(0);
+        TakeOverAtServer5(driver);
+        driver.Finish();
+        if (driver.Cluster.Checks.PositionOf(old.Index) != old) throw new ScenarioFailedException("the old entry is not in the log");
+    }
+
+    /// <summary>
+    /// Mutant 6. Server 3 has promised a later epoch that no other server knows, and so misses a write that the other two commit. Then
     /// server 2, which has the write, takes over with the promise of server 3.
     /// </summary>
-    public static void LatePromiseWithOldLog(ScenarioDriver stage)
+    public static void LatePromiseWithOldLog(ScenarioDriver driver)
     {
-        stage.Begin(0);
-        stage.Filter = static envelope => envelope.IsFrom(2) ? Delivery.Lost : Delivery.Normal;
-        stage.Lead(2);
-        stage.RunUntil(() => stage.Servers[2].Durable!.Promised.Leader == stage.Servers[2].Id, "server 3 promises to itself");
+        driver.Begin(0);
+        driver.Filter = static envelope => envelope.IsFrom(2) ? Delivery.Lost : Delivery.Normal;
+        driver.Lead(2);
+        driver.RunUntil(() => driver.Servers[2].Durable!.Promised.Leader == driver.Servers[2].Id, "server 3 promises to itself");
 
-        // Server 2 has the write, and is not told that it is committed: or it would say so itself.
-        stage.Filter = static envelope => envelope.IsFrom(2) || (envelope.IsBetween(0, 1) && envelope.Message is not Message.Replicate)
+        // Server 2 receives the write but not the commit index, which it would otherwise report.
+        driver.Filter = static envelope => envelope.IsFrom(2) || (envelope.IsBetween(0, 1) && envelope.Message is not Message.Replicate)
             ? Delivery.Lost : Delivery.Normal;
-        var write = stage.Put(0);
-        stage.RunUntil(() => write.HasResult, "servers 1 and 2 commit");
-        stage.Kill(0);
-        stage.Servers[2].StopLeader(cleanly: false);
-        stage.Filter = static _ => Delivery.Normal;
-        stage.Lead(1);
-        stage.RunUntil(() => stage.Servers[1].Leader?.Phase == LeaderPhase.Leading, "server 2 leads");
-        stage.Finish();
+        var write = driver.Put(0);
+        driver.RunUntil(() => write.HasResult, "servers 1 and 2 commit");
+        driver.Kill(0);
+        driver.Servers[2].StopLeader(cleanly: false);
+        driver.Filter = static _ => Delivery.Normal;
+        driver.Lead(1);
+        driver.RunUntil(() => driver.Servers[1].Leader?.Phase == LeaderPhase.Leading, "server 2 leads");
+        driver.Finish();
     }
 
     /// <summary>
-    /// Liar 17, with five servers. Server 3 promises to a leader that then sleeps, and loses its disk. Filled in an epoch that this leader
-    /// has not promised, it makes the majority for a write there; and its promise from before the loss makes the majority of the
-    /// sleeper, which knows nothing of that write.
+    /// Mutant 17, with five servers. Server 3 promises to a leader that is then paused, and loses its disk. It is reseeded in an epoch that
+    /// the paused leader's server has not promised, and completes the majority for a write. Its promise from before the loss then completes
+    /// the majority of the paused leader, which lacks that write.
     /// </summary>
-    public static void PromiseFromBeforeTheLoss(ScenarioDriver stage)
+    public static void PromiseFromBeforeTheLoss(ScenarioDriver driver)
     {
-        stage.Begin(3);
-        stage.Filter = static envelope => envelope.Message switch
+        driver.Begin(3);
+        driver.Filter = static envelope => envelope.Message switch
         {
             Message.Refused when envelope.IsTo(3) => Delivery.Lost,
             Message.Prepare when envelope.IsBetween(0, 1) => Delivery.Held,
             Message.Prepare when envelope.IsFrom(0) && !envelope.IsBetween(0, 2) => Delivery.Lost,
             _ => Delivery.Normal,
         };
-        stage.Lead(0);
-        stage.RunUntil(
-            () => stage.Servers[2].Durable!.Promised.Leader == stage.Servers[0].Id && stage.Held.Count > 0,
+        driver.Lead(0);
+        driver.RunUntil(
+            () => driver.Servers[2].Durable!.Promised.Leader == driver.Servers[0].Id && driver.Held.Count > 0,
             "server 3 promises to server 1");
-        stage.Run(2);
-        stage.Servers[0].Pause();
-        stage.Run(900); // Until the leader takes the sleeper for dead, so that it begins no epoch for the blank store.
-        stage.LoseDisk(2);
-        stage.TryRunUntil(() => stage.Servers[2].Durable!.Mode == StoreMode.Voter, 1_500);
+        driver.Run(2);
+        driver.Servers[0].Pause();
+        driver.Run(900); // Until the leader considers the paused server dead, and so starts no epoch for the uninitialized store.
+        driver.LoseDisk(2);
+        driver.TryRunUntil(() => driver.Servers[2].Durable!.Mode == StoreMode.Voter, 1_500);
 
-        var filter = stage.Filter;
-        stage.Filter = envelope => envelope.IsBetween(3, 1) ? Delivery.Lost : filter(envelope);
-        var write = stage.Put(3);
-        stage.TryRunUntil(() => write.HasResult, 1_500);
-        stage.Release(static envelope => envelope.IsBetween(0, 1));
-        stage.Run(5);
-        stage.Servers[0].Resume();
-        stage.Run(1_000);
-        stage.Finish();
+        var filter = driver.Filter;
+        driver.Filter = envelope => envelope.IsBetween(3, 1) ? Delivery.Lost : filter(envelope);
+        var write = driver.Put(3);
+        driver.TryRunUntil(() => write.HasResult, 1_500);
+        driver.Release(static envelope => envelope.IsBetween(0, 1));
+        driver.Run(5);
+        driver.Servers[0].Resume();
+        driver.Run(1_000);
+        driver.Finish();
     }
 
     /// <summary>
-    /// Liar 19. A leader is cut off and does not know yet that another one was elected and has committed; a client asks beside
-    /// it.
+    /// Mutant 19. A partitioned leader does not yet know that another leader has committed a write. A client reads at its server.
     /// </summary>
-    public static void ReadAtDeposedLeader(ScenarioDriver stage)
+    public static void ReadAtDeposedLeader(ScenarioDriver driver)
     {
-        stage.Begin(0);
-        stage.Filter = static envelope => envelope.IsFrom(0) || envelope.IsTo(0) ? Delivery.Lost : Delivery.Normal;
-        stage.Lead(2);
-        var write = stage.Put(2);
-        stage.RunUntil(() => write.HasResult, "server 3 leads and commits", 1_800);
-        stage.Get(0);
-        stage.Run(150);
-        stage.Finish();
+        driver.Begin(0);
+        driver.Filter = static envelope => envelope.IsFrom(0) || envelope.IsTo(0) ? Delivery.Lost : Delivery.Normal;
+        driver.Lead(2);
+        var write = driver.Put(2);
+        driver.RunUntil(() => write.HasResult, "server 3 leads and commits", 1_800);
+        driver.Get(0);
+        driver.Run(150);
+        driver.Finish();
     }
 
     /// <summary>
-    /// Liar 19b. The answer to a question is late; meanwhile the server that asked is killed and starts again, and a value is written of
-    /// which it hears nothing; then a client of the new run asks, and the old answer arrives.
+    /// Mutant 19b. The reply to a read index request is delayed. Meanwhile the requesting server restarts and misses a write. Then a client
+    /// reads at the restarted server, and the old reply arrives.
     /// </summary>
-    public static void ReadIndexOfEarlierIncarnation(ScenarioDriver stage)
+    public static void ReadIndexOfEarlierIncarnation(ScenarioDriver driver)
     {
-        stage.Begin(0);
-        stage.Filter = static envelope =>
+        driver.Begin(0);
+        driver.Filter = static envelope =>
             envelope.IsBetween(0, 1) && envelope.Message is Message.ReadIndexed ? Delivery.Held : Delivery.Normal;
-        stage.Get(1);
-        stage.RunUntil(() => stage.Held.Count > 0, "the leader answers the first run");
-        var late = stage.Held[0];
-        stage.Kill(1);
-        stage.Servers[1].Start();
-        stage.RunUntil(() => stage.Servers[1].Replica!.Status.Ready, "the second run is ready");
-        stage.Filter = static envelope => !envelope.IsBetween(0, 1) || envelope.Message is Message.Heartbeat ? Delivery.Normal
+        driver.Get(1);
+        driver.RunUntil(() => driver.Held.Count > 0, "the leader answers the first run");
+        var late = driver.Held[0];
+        driver.Kill(1);
+        driver.Servers[1].Start();
+        driver.RunUntil(() => driver.Servers[1].Replica!.Status.Ready, "the second run is ready");
+        driver.Filter = static envelope => !envelope.IsBetween(0, 1) || envelope.Message is Message.Heartbeat ? Delivery.Normal
             : envelope.Message is Message.ReadIndexed ? Delivery.Held : Delivery.Lost;
-        var write = stage.Put(0);
-        stage.RunUntil(() => write.HasResult, "a value is written");
-        stage.Get(1);
-        stage.RunUntil(() => stage.Held.Count > 1, "the leader answers the second run");
-        stage.Held.Remove(late);
-        stage.Deliver(late);
-        stage.Run(5);
-        stage.Finish();
+        var write = driver.Put(0);
+        driver.RunUntil(() => write.HasResult, "a value is written");
+        driver.Get(1);
+        driver.RunUntil(() => driver.Held.Count > 1, "the leader answers the second run");
+        driver.Held.Remove(late);
+        driver.Deliver(late);
+        driver.Run(5);
+        driver.Finish();
     }
 
     /// <summary>
-    /// Two leaders bring a cluster to life. One never hears server 2, until that has acknowledged a write, lost its disk, and come back
-    /// blank: now it has heard that every store is blank, if not at the same time.
+    /// Two leaders bootstrap a cluster. One of them receives nothing from server 2 until that server has acknowledged a write and lost its
+    /// disk. That leader has now seen every store uninitialized, although not at the same time.
     /// </summary>
-    public static void StaleBootstrapObservation(ScenarioDriver stage)
+    public static void StaleBootstrapObservation(ScenarioDriver driver)
     {
-        stage.Cluster.Start();
-        stage.Filter = static envelope => envelope.IsBetween(1, 2) ? Delivery.Lost : Delivery.Normal;
-        stage.Lead(2);
-        stage.Run(20);
-        stage.Filter = static envelope =>
+        driver.Cluster.Start();
+        driver.Filter = static envelope => envelope.IsBetween(1, 2) ? Delivery.Lost : Delivery.Normal;
+        driver.Lead(2);
+        driver.Run(20);
+        driver.Filter = static envelope =>
             envelope.IsBetween(1, 2) || (envelope.IsBetween(0, 2) && envelope.Message is Message.Replicate or Message.Heartbeat)
                 ? Delivery.Lost : Delivery.Normal;
-        stage.Lead(0);
-        stage.RunUntil(() => stage.Servers.All(static server => server.Durable!.Mode == StoreMode.Voter), "all servers vote");
-        var write = stage.Put(0);
-        stage.RunUntil(() => write.HasResult, "servers 1 and 2 commit");
+        driver.Lead(0);
+        driver.RunUntil(() => driver.Servers.All(static server => server.Durable!.Mode == StoreMode.Voter), "all servers vote");
+        var write = driver.Put(0);
+        driver.RunUntil(() => write.HasResult, "servers 1 and 2 commit");
 
-        stage.Filter = static envelope => envelope.IsFrom(0) || envelope.IsTo(0) ? Delivery.Lost : Delivery.Normal;
-        stage.LoseDisk(1);
-        stage.Run(3_000);
-        stage.Finish();
+        driver.Filter = static envelope => envelope.IsFrom(0) || envelope.IsTo(0) ? Delivery.Lost : Delivery.Normal;
+        driver.LoseDisk(1);
+        driver.Run(3_000);
+        driver.Finish();
     }
 
-    private static void BringOldEntryToMajority(ScenarioDriver stage)
+    private static void BringOldEntryToMajority(ScenarioDriver driver)
     {
-        // (a) Server 1 leads; its entry reaches server 2.
-        stage.Begin(0);
-        stage.Filter = static envelope => envelope.IsFrom(0) && !envelope.IsBetween(0, 1) ? Delivery.Lost : Delivery.Normal;
-        stage.Put(0);
-        var common = stage.Servers[2].Durable!.Last;
-        stage.RunUntil(
-            () => stage.Servers[0].Durable!.Last != common && stage.Servers[1].Durable!.Last == stage.Servers[0].Durable!.Last,
+        // (a) Server 1 leads; its entry reaches only server 2.
+        driver.Begin(0);
+        driver.Filter = static envelope => envelope.IsFrom(0) && !envelope.IsBetween(0, 1) ? Delivery.Lost : Delivery.Normal;
+        driver.Put(0);
+        var common = driver.Servers[2].Durable!.Last;
+        driver.RunUntil(
+            () => driver.Servers[0].Durable!.Last != common && driver.Servers[1].Durable!.Last == driver.Servers[0].Durable!.Last,
             "servers 1 and 2 have an entry that the others have not");
-        stage.Kill(0);
+        driver.Kill(0);
 
-        // (b) Server 5 leads, by the promises of servers 3 and 4; its first entry stays with itself.
-        stage.Filter = static envelope => envelope.IsBetween(4, 1) || (envelope.IsFrom(4) && envelope.Message is Message.Replicate)
+        // (b) Server 5 leads with the promises of servers 3 and 4; its first entry is not replicated.
+        driver.Filter = static envelope => envelope.IsBetween(4, 1) || (envelope.IsFrom(4) && envelope.Message is Message.Replicate)
             ? Delivery.Lost : Delivery.Normal;
-        stage.Lead(4);
-        stage.RunUntil(() => stage.Servers[4].Durable!.Last.Epoch.Leader == stage.Servers[4].Id, "server 5 leads and writes");
-        stage.Kill(4);
+        driver.Lead(4);
+        driver.RunUntil(() => driver.Servers[4].Durable!.Last.Epoch.Leader == driver.Servers[4].Id, "server 5 leads and writes");
+        driver.Kill(4);
 
-        // (c) Server 1 leads again; its old entry reaches servers 3 and 4, and no entry of its new epoch leaves it.
-        stage.Servers[0].Start();
-        var old = stage.Servers[0].Durable!.Last;
-        stage.Filter = envelope =>
-            envelope.IsFrom(0) && envelope.Message is Message.Replicate replicate && HasBarrierBeyond(stage, envelope, replicate)
+        // (c) Server 1 leads again; its old entry reaches servers 3 and 4, but no entry of its new epoch does.
+        driver.Servers[0].Start();
+        var old = driver.Servers[0].Durable!.Last;
+        driver.Filter = envelope =>
+            envelope.IsFrom(0) && envelope.Message is Message.Replicate replicate && HasBarrierBeyond(driver, envelope, replicate)
                 ? Delivery.Lost : Delivery.Normal;
-        stage.Lead(0);
-        stage.RunUntil(
-            () => stage.Servers[2].Durable!.Last == old && stage.Servers[3].Durable!.Last == old, "servers 3 and 4 have the old entry");
-        stage.Run(700);
+        driver.Lead(0);
+        driver.RunUntil(
+            () => driver.Servers[2].Durable!.Last == old && driver.Servers[3].Durable!.Last == old, "servers 3 and 4 have the old entry");
+        driver.Run(700);
     }
 
-    /// <summary>A probe that its receiver can only refuse, because it has not the entry before it, passes.</summary>
-    private static bool HasBarrierBeyond(ScenarioDriver stage, Envelope envelope, Message.Replicate replicate) =>
+    /// <summary>
+    /// Returns whether the receiver would accept an entry of the new epoch. A probe that it must reject for lack of the previous entry does
+    /// not count.
+    /// </summary>
+    private static bool HasBarrierBeyond(ScenarioDriver driver, Envelope envelope, Message.Replicate replicate) =>
         replicate.Entries.Any(entry => entry.Epoch == replicate.Epoch)
-        && (envelope.Sent.To.Slot == 1 || stage.Servers[envelope.Sent.To.Slot].Memory!.Holds(replicate.Previous));
+        && (envelope.Sent.To.Slot == 1 || driver.Servers[envelope.Sent.To.Slot].Memory!.Holds(replicate.Previous));
 
-    private static void TakeOverAtServer5(ScenarioDriver stage)
+    private static void TakeOverAtServer5(ScenarioDriver driver)
     {
-        stage.Filter = static _ => Delivery.Normal;
-        stage.Servers[4].Start();
-        stage.Lead(4);
-        stage.RunUntil(() => stage.Servers[4].Leader?.Phase == LeaderPhase.Leading, "server 5 leads", 10_000);
+        driver.Filter = static _ => Delivery.Normal;
+        driver.Servers[4].Start();
+        driver.Lead(4);
+        driver.RunUntil(() => driver.Servers[4].Leader?.Phase == LeaderPhase.Leading, "server 5 leads", 10_000);
     }
 }

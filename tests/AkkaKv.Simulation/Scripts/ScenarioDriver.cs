@@ -8,9 +8,9 @@ using AkkaKv.Verification;
 namespace AkkaKv.Simulation.Scripts;
 
 /// <summary>
-/// The world of the schedules, but nothing in it happens by chance: a script keeps messages back and lets them go, stops and
-/// starts processes, asks as a client. So it reaches in one run what no thousand seeds do. It may do nothing to a message but delay, repeat
-/// and lose it. The servers, and the checkers that look at all of them after every step, are the same as ever.
+/// Drives a simulated cluster without random faults. A scenario holds and releases messages, stops and starts servers, and acts as a
+/// client, so it reaches situations that thousands of seeds do not. It may only delay, duplicate and drop messages. The servers and
+/// checkers are the same as in random schedules.
 /// </summary>
 internal sealed class ScenarioDriver
 {
@@ -18,7 +18,7 @@ internal sealed class ScenarioDriver
     private readonly OperationWriter _commands = new();
     private long _value;
 
-    public ScenarioDriver(Lie mutant, Plan plan, bool recordsLines = false)
+    public ScenarioDriver(Mutant mutant, Plan plan, bool recordsLines = false)
     {
         Cluster = new SimulatedCluster(1, mutant, recordsLines, _ => plan);
         Cluster.Network.Filter = (from, sent) => Filter(new Envelope(from, sent)) switch
@@ -35,13 +35,15 @@ internal sealed class ScenarioDriver
 
     public SimulatedServer[] Servers => Cluster.Servers;
 
-    /// <summary>What becomes of each message that is sent.</summary>
+    /// <summary>Decides how each sent message is delivered.</summary>
     public Func<Envelope, Delivery> Filter { get; set; } = static _ => Delivery.Normal;
 
-    /// <summary>Messages that were kept back, or of which a copy was kept, in the order in which they were sent.</summary>
+    /// <summary>The messages that were held back or duplicated, in the order in which they were sent.</summary>
     public List<Envelope> Held { get; } = [];
 
-    /// <summary>Everybody starts on an empty disk, one server leads, a first value is written, and all hold leases.</summary>
+    /// <summary>
+    /// Starts all servers on empty disks with one leader, writes a first value, and waits until all replicas hold leases.
+    /// </summary>
     public void Begin(int leader)
     {
         Cluster.Start();
@@ -55,7 +57,7 @@ internal sealed class ScenarioDriver
 
     public void Lead(int slot) => Servers[slot].StartLeader();
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Advances simulated time.</summary>
     public void Run(double milliseconds)
     {
         var over = false;
@@ -63,7 +65,7 @@ internal sealed class ScenarioDriver
         while (!over) Cluster.Timeline.Step();
     }
 
-    /// <summary>Lets time pass until something is so, or until the time is over.</summary>
+    /// <summary>Advances time until the condition holds. Returns false on timeout.</summary>
     public bool TryRunUntil(Func<bool> condition, double millisecondsMax)
     {
         var deadline = Cluster.Timeline.Now + Timeline.Milliseconds(millisecondsMax);
@@ -75,20 +77,20 @@ internal sealed class ScenarioDriver
         return true;
     }
 
-    /// <summary>Lets time pass until something is so, as the story needs.</summary>
+    /// <summary>Advances time until the condition holds, and fails the scenario on timeout.</summary>
     public void RunUntil(Func<bool> condition, string description, double millisecondsMax = 5_000)
     {
         if (!TryRunUntil(condition, millisecondsMax)) throw new ScenarioFailedException($"it does not come about that {description}");
     }
 
-    /// <summary>The process of a server is killed and what it had in memory alone is gone; the script starts it again.</summary>
+    /// <summary>Kills a server, which loses its volatile state. It stays down until the scenario starts it.</summary>
     public void Kill(int slot)
     {
         Servers[slot].Kill();
         Disconnect(slot);
     }
 
-    /// <summary>The disk of a server is replaced by an empty one, and the server starts.</summary>
+    /// <summary>Replaces a server's disk with an empty one and restarts the server.</summary>
     public void LoseDisk(int slot)
     {
         Servers[slot].LoseDisk();
@@ -96,7 +98,7 @@ internal sealed class ScenarioDriver
         Servers[slot].Start();
     }
 
-    /// <summary>The server starts on an older image of its disk.</summary>
+    /// <summary>Restarts a server on an older image of its disk.</summary>
     public void RollBackDisk(int slot, SimulatedFileSystem image)
     {
         Servers[slot].RollBackDisk(image);
@@ -104,7 +106,7 @@ internal sealed class ScenarioDriver
         Servers[slot].Start();
     }
 
-    /// <summary>A client writes a new value.</summary>
+    /// <summary>Submits a write of a new value.</summary>
     public SimulatedRequest Put(int slot, string key = "k", int bytes = 0)
     {
         Cluster.Checks.Reference.Watch(key);
@@ -116,7 +118,7 @@ internal sealed class ScenarioDriver
         return request;
     }
 
-    /// <summary>A client deletes a key.</summary>
+    /// <summary>Submits the deletion of a key.</summary>
     public SimulatedRequest Delete(int slot, string key)
     {
         var request = CreateRequest(slot);
@@ -126,7 +128,7 @@ internal sealed class ScenarioDriver
         return request;
     }
 
-    /// <summary>A client reads.</summary>
+    /// <summary>Submits a read.</summary>
     public SimulatedRequest Get(int slot)
     {
         var request = CreateRequest(slot);
@@ -135,7 +137,7 @@ internal sealed class ScenarioDriver
         return request;
     }
 
-    /// <summary>Lets go of what was kept, in its order.</summary>
+    /// <summary>Delivers the held messages that match, in order.</summary>
     public void Release(Func<Envelope, bool> predicate)
     {
         foreach (var envelope in Held.Where(predicate).ToList())
@@ -147,7 +149,10 @@ internal sealed class ScenarioDriver
 
     public void Deliver(Envelope envelope) => Cluster.Network.DeliverSoon(envelope.From, envelope.Sent);
 
-    /// <summary>The end of every script: every client gets an answer, all replicas become the same, the history is linearizable.</summary>
+    /// <summary>
+    /// Ends a scenario: heals all faults, then checks that every client gets a reply, the replicas converge and the history is
+    /// linearizable.
+    /// </summary>
     public void Finish()
     {
         Filter = static _ => Delivery.Normal;
@@ -157,7 +162,7 @@ internal sealed class ScenarioDriver
         Cluster.RunUntil(() => _requests.TrueForAll(static pending => pending.Request.IsDone), "every request is answered");
         for (var slot = 0; slot < Servers.Length; slot++)
         {
-            // A server that still finds its way back may say so: its client asks again.
+            // A server that is still recovering may refuse the write, so its client retries.
             SimulatedRequest? last = null;
             var home = slot;
             Cluster.RunUntil(
@@ -179,7 +184,7 @@ internal sealed class ScenarioDriver
         return request;
     }
 
-    /// <summary>The connections of a dead server are closed.</summary>
+    /// <summary>Closes the client connections of a dead server.</summary>
     private void Disconnect(int slot)
     {
         foreach (var (server, request) in _requests)
@@ -193,23 +198,23 @@ internal sealed class ScenarioDriver
     }
 }
 
-/// <summary>What becomes of a message.</summary>
+/// <summary>How a scenario delivers a message.</summary>
 internal enum Delivery
 {
     Normal,
     Held,
 
-    /// <summary>It passes, and the network has another one for later.</summary>
+    /// <summary>The message is delivered, and a copy is held for later.</summary>
     Duplicated,
     Lost,
 }
 
-/// <summary>A message on its way.</summary>
+/// <summary>A message in flight, with its sender.</summary>
 internal readonly record struct Envelope(ReplicaId From, Outgoing Sent)
 {
     public Message Message => Sent.Message;
 
-    /// <summary>It is on its way from one server to another.</summary>
+    /// <summary>Returns whether the message goes from one given server to the other.</summary>
     public bool IsBetween(int from, int to) => From.Slot == from && Sent.To.Slot == to;
 
     public bool IsFrom(int from) => From.Slot == from && Sent.To.Slot != from;

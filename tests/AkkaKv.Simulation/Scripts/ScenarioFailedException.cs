@@ -1,4 +1,6 @@
 namespace AkkaKv.Simulation.Scripts;
 
-/// <summary>A script did not get where its story goes on: the script is wrong, or the product does something else by now.</summary>
+/// <summary>
+/// Thrown when a scenario does not reach an expected state: the scenario is wrong, or the product's behaviour has changed.
+/// </summary>
 internal sealed class ScenarioFailedException(string message) : Exception(message);

@@ -2,27 +2,27 @@ using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Simulation.World;
 
-/// <summary>What a server does with its files in many calls.</summary>
+/// <summary>The file operations of a server that take several file system calls.</summary>
 internal enum FileWork
 {
-    /// <summary>Recovery, a new store, or damaged files set aside.</summary>
+    /// <summary>Recovery, creating a new store, or quarantining damaged files.</summary>
     Start,
 
-    /// <summary>A snapshot of its own state.</summary>
+    /// <summary>Writing a snapshot of the server's own state.</summary>
     Snapshot,
 
-    /// <summary>A snapshot that another server sent.</summary>
+    /// <summary>Installing a snapshot from another server.</summary>
     Installation,
 
-    /// <summary>The log names a snapshot, and what came before it is deleted.</summary>
+    /// <summary>Recording a snapshot in the log and deleting the files that it replaces.</summary>
     Cleanup,
 }
 
-/// <summary>A death between two calls of such work.</summary>
-/// <param name="work">Which work.</param>
-/// <param name="calls">It is the last call of so many that change the disk, in one piece of such work or in several.</param>
-/// <param name="fault">What becomes of that call.</param>
-/// <param name="loss">What becomes of what was not synced; null if only the process dies.</param>
+/// <summary>A crash in the middle of a <see cref="FileWork"/>.</summary>
+/// <param name="work">The operation to interrupt.</param>
+/// <param name="calls">The number of the modifying call that crashes, counted across all operations of that kind.</param>
+/// <param name="fault">The effect on that call.</param>
+/// <param name="loss">The effect on unsynced data; null if only the process dies.</param>
 internal sealed class FileCrash(FileWork work, int calls, FaultKind fault, PowerLoss? loss)
 {
     private int _calls;
@@ -32,7 +32,7 @@ internal sealed class FileCrash(FileWork work, int calls, FaultKind fault, Power
     public static FileCrash Draw(Prng random)
     {
         var work = (FileWork)random.Next(4);
-        var isLong = work == FileWork.Start && random.Chance(0.5); // A new store takes more calls than one that is there.
+        var isLong = work == FileWork.Start && random.Chance(0.5); // Creating a store takes more calls than opening one.
         return new FileCrash(
             work,
             1 + random.Next(isLong ? 18 : 7),

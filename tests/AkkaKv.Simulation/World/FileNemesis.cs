@@ -3,14 +3,14 @@ using AkkaKv.SimulatedStorage;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// Lets servers die in the middle of work on their files, and puts older copies of those back. It has draws of its own, so that a seed
-/// without these faults is the run that it was before there were any.
+/// Crashes servers in the middle of file operations, and rolls disks back to older copies. It has its own random generator, so that these
+/// faults do not change the other draws of a seed.
 /// </summary>
 internal sealed class FileNemesis(SimulatedCluster cluster, Prng random)
 {
     private readonly SimulatedFileSystem?[] _copies = new SimulatedFileSystem?[cluster.Servers.Length];
 
-    /// <summary>Things that were made go wrong.</summary>
+    /// <summary>The number of injected faults.</summary>
     public int Count { get; private set; }
 
     public void Begin()
@@ -34,7 +34,7 @@ internal sealed class FileNemesis(SimulatedCluster cluster, Prng random)
         Record(Faults.CrashInside, server);
         server.CrashInside(crash);
 
-        // It starts, or falls behind until it is sent a snapshot.
+        // After going down, the server has to start again, and may fall behind far enough to need a snapshot.
         if (crash.Work is FileWork.Start or FileWork.Installation) TakeDown(server);
     }
 
@@ -45,7 +45,7 @@ internal sealed class FileNemesis(SimulatedCluster cluster, Prng random)
         else server.Kill();
     }
 
-    /// <summary>Only when the protocol can promise something still: an older copy may go unnoticed, and then it votes.</summary>
+    /// <summary>Rolls a disk back only within the protocol's guarantees, because an undetected older copy votes.</summary>
     private void RollBackDisk(SimulatedServer server)
     {
         ref var copy = ref _copies[server.Id.Slot];

@@ -4,7 +4,7 @@ using AkkaKv.Simulation.Checks;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// The few keys that clients fight over. A key with too many writes of unknown outcome is retired, because each of them doubles the
+/// The few keys that clients contend for. A key with too many writes of unknown outcome is retired, because each such write doubles the
 /// work of the linearizability checker.
 /// </summary>
 internal sealed class KeySpace
@@ -18,12 +18,12 @@ internal sealed class KeySpace
     private readonly SortedDictionary<string, string?> _seen = new(StringComparer.Ordinal);
     private long _value;
 
-    /// <summary>What the places hold, see <see cref="Register.Of"/>.</summary>
+    /// <summary>The register kind of each key, as one letter. See <see cref="Register.Of"/>.</summary>
     private readonly string _kinds;
 
-    /// <param name="count">Those that do not expire.</param>
-    /// <param name="reference">Keeps their history.</param>
-    /// <param name="seed">Decides what holds them.</param>
+    /// <param name="count">The number of keys that do not expire.</param>
+    /// <param name="reference">Records the history of the keys.</param>
+    /// <param name="seed">Selects the register kinds.</param>
     public KeySpace(int count, ReferenceState reference, ulong seed)
     {
         _kinds = seed % 16 == 15 ? "n" : (seed % 3) switch { 0 => "kfmf", 1 => "kles", _ => "ksem" };
@@ -33,15 +33,15 @@ internal sealed class KeySpace
         for (var i = 0; i <= count; i++) Renew(i);
     }
 
-    /// <summary>Those of this kind vanish by themselves, which the register of the linearizability checker does not know.</summary>
+    /// <summary>Returns whether the key may expire, which the linearizability checker's register does not model.</summary>
     public static bool Expires(string key) => key[0] is 'x' or 'y';
 
     public string Pick(Prng random) => _keys[random.Next(_keys.Length)];
 
-    /// <summary>A value that nobody wrote before, and a number far from all others.</summary>
+    /// <summary>Returns a unique number, far enough from all others that increments do not collide.</summary>
     public string NextValue() => (_value += 1_000).ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>A value that some client saw there last.</summary>
+    /// <summary>Returns the value of the key that a client saw most recently.</summary>
     public string? LastSeen(string key) => _seen.GetValueOrDefault(key);
 
     public void RecordSeen(string key, string? value) => _seen[key] = value;
@@ -56,7 +56,7 @@ internal sealed class KeySpace
 
     private void Renew(int index)
     {
-        // The last one expires, as a key or as a field.
+        // The last register expires, either as a key or as a hash field.
         var kind = index == _keys.Length - 1 ? "xy"[index % 2] : _kinds[index % _kinds.Length];
         _keys[index] = string.Create(CultureInfo.InvariantCulture, $"{kind}{index}.{_generations[index]++}");
         _reference.Watch(_keys[index]);

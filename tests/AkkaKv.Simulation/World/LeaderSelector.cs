@@ -4,13 +4,14 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// Says who leads, as a cluster singleton would, and is wrong as often as the plan wants: nobody, somebody else, several at once.
+/// Decides which server runs a leader, in place of the cluster singleton. Depending on the plan, it may pick none, move the leader, or pick
+/// several at once.
 /// </summary>
 internal sealed class LeaderSelector(SimulatedCluster cluster, Prng random)
 {
     public void Begin() => cluster.Timeline.After(Timeline.Milliseconds(1 + random.Next(50)), Act);
 
-    /// <summary>From now on there is one leader, on a server whose store votes if there is one.</summary>
+    /// <summary>Leaves exactly one leader, preferably on a server whose store is a voter.</summary>
     public void Settle()
     {
         var chosen = Array.Find(cluster.Servers, static server => server.Leader?.Phase == LeaderPhase.Leading) ?? Candidate();

@@ -1,22 +1,22 @@
 namespace AkkaKv.Simulation.World;
 
-/// <summary>What waits for one part of a server, and when that part wants to be woken.</summary>
+/// <summary>The queued messages and the timer of a server's replica or leader.</summary>
 internal sealed class Mailbox
 {
     private readonly Queue<Action> _waiting = new();
 
-    /// <summary>An event that empties this box is planned.</summary>
+    /// <summary>Whether an event that drains this mailbox is scheduled.</summary>
     public bool IsScheduled { get; set; }
 
-    /// <summary>The next event includes a tick.</summary>
+    /// <summary>Whether the next event includes a tick.</summary>
     public bool TickDue { get; set; } = true;
 
-    /// <summary>True time of the earliest wake that is planned.</summary>
+    /// <summary>The true time of the earliest scheduled wake-up.</summary>
     public long WakeAt { get; set; } = long.MaxValue;
 
     public void Post(Action action) => _waiting.Enqueue(action);
 
-    /// <summary>Does everything that waits.</summary>
+    /// <summary>Runs all queued actions.</summary>
     public void Drain()
     {
         while (_waiting.TryDequeue(out var action)) action();

@@ -1,7 +1,7 @@
 
 namespace AkkaKv.Simulation.World;
 
-/// <summary>Makes go wrong what the plan allows, and repairs it after a while.</summary>
+/// <summary>Injects the faults that the plan allows, and repairs them after a while.</summary>
 internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
 {
     private static readonly Faults[] Kinds =
@@ -9,7 +9,7 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
 
     private SimulatedServer? _withWrongClock;
 
-    /// <summary>Things that were made go wrong.</summary>
+    /// <summary>The number of injected faults.</summary>
     public int Count { get; private set; }
 
     public void Begin() => ScheduleNext();
@@ -40,7 +40,7 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
             case Faults.ClockRate: server.Clock.SetRate(cluster.Plan.DrawRate(random)); break;
             case Faults.WallClock: SetClock(server); break;
             case Faults.CleanStop: server.StopCleanly(); break;
-            default: break; // Of the network, or of the leadership: those act by themselves.
+            default: break; // The network, the leader selector and the servers inject the other faults.
         }
     }
 
@@ -49,11 +49,11 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
         var count = cluster.Servers.Length;
         if (random.Chance(0.4))
         {
-            cluster.Network.Cut(random.Next(count), random.Next(count)); // One link, one way.
+            cluster.Network.Cut(random.Next(count), random.Next(count)); // One link, in one direction.
         }
         else
         {
-            // One side and the other; some links across may stay.
+            // Splits the servers into two groups. Some links between them may stay up.
             var side = random.Next(1 << count);
             for (var from = 0; from < count; from++)
             {
@@ -67,8 +67,8 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
     }
 
     /// <summary>
-    /// The clock of one server, always the same, is hours off, ahead or behind, or right again. Before the log has a stamp, two servers
-    /// could not know which of them is wrong.
+    /// Sets one server's wall clock hours ahead or behind, or corrects it. It is always the same server, and only once the log has a
+    /// timestamp: before that, two servers cannot determine which clock is wrong.
     /// </summary>
     private void SetClock(SimulatedServer server)
     {
@@ -81,7 +81,7 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
     {
         server.LosePower();
         if (!random.Chance(0.15)) return;
-        foreach (var other in cluster.Servers) other.LosePower(); // The whole room.
+        foreach (var other in cluster.Servers) other.LosePower(); // A power failure of all machines.
     }
 
     private void SlowDisk(SimulatedServer server)

@@ -27,19 +27,19 @@ internal enum Faults
     Snapshots = 65536,
     All = (1 << 17) - 1,
 
-    /// <summary>A server dies inside a start, a snapshot or the tidying after it.</summary>
+    /// <summary>A server crashes during a start, a snapshot or the cleanup after a snapshot.</summary>
     CrashInside = 1 << 17,
 
-    /// <summary>An older copy of its files is put back under a server.</summary>
+    /// <summary>A server's disk is rolled back to an older copy.</summary>
     OlderCopy = 1 << 18,
 
-    /// <summary>Those that came later: they are drawn on their own, and <see cref="All"/> is all the others.</summary>
+    /// <summary>The faults of <see cref="FileNemesis"/>. They are drawn separately and are not part of <see cref="All"/>.</summary>
     OfFiles = CrashInside | OlderCopy,
 }
 
 /// <summary>
-/// What a seed draws before its run begins. Each run has some of the faults and other figures (swarm testing, Groce and others 2012):
-/// a run with everything at once seldom gets anywhere near the corners that one fault alone reaches.
+/// The parameters that a seed draws before its run. Each run enables a random subset of the faults (swarm testing, Groce and others 2012),
+/// because a run with all faults rarely reaches the corner cases that a single fault does.
 /// </summary>
 internal sealed record Plan
 {
@@ -50,41 +50,41 @@ internal sealed record Plan
 
     public required Faults Faults { get; init; }
 
-    /// <summary>Events of the part with faults.</summary>
+    /// <summary>The number of events in the phase with faults.</summary>
     public required int Steps { get; init; }
 
     public required int ClientsPerServer { get; init; }
 
-    /// <summary>Clients that move money between accounts, beside the others.</summary>
+    /// <summary>The number of additional clients that transfer money between accounts.</summary>
     public int Transfers { get; init; }
 
-    /// <summary>Additional clients that watch an absent key.</summary>
+    /// <summary>The number of additional clients that watch an absent key.</summary>
     public int Watchers { get; init; }
 
-    /// <summary>Clients that run scripts, beside the others.</summary>
+    /// <summary>The number of additional clients that run Lua scripts.</summary>
     public int Scripters { get; init; }
 
-    /// <summary>A client replaces all data again and again, in place of the ordinary clients.</summary>
+    /// <summary>Whether a client repeatedly restores all data, instead of the ordinary clients.</summary>
     public bool Restores { get; init; }
 
     public required int Keys { get; init; }
 
     public required double ThinkMilliseconds { get; init; }
 
-    /// <summary>Share of operations that only read.</summary>
+    /// <summary>The fraction of operations that are reads.</summary>
     public required double Reads { get; init; }
 
-    /// <summary>Mean time between two things that go wrong.</summary>
+    /// <summary>The mean time between two faults.</summary>
     public required double MillisecondsBetweenFaults { get; init; }
 
     public required double DelayMilliseconds { get; init; }
 
     public required double SyncMilliseconds { get; init; }
 
-    /// <summary>A replica takes a snapshot of itself after so many entries.</summary>
+    /// <summary>The number of entries after which a replica takes a snapshot.</summary>
     public required int EntriesPerSnapshot { get; init; }
 
-    /// <summary>The same, and often enough for what goes wrong with snapshots.</summary>
+    /// <summary><see cref="EntriesPerSnapshot"/>, lowered if the plan has crashes during snapshots.</summary>
     public int EffectiveEntriesPerSnapshot =>
         Has(Faults.CrashInside) ? Math.Min(EntriesPerSnapshot, EntriesPerSnapshotToCrash) : EntriesPerSnapshot;
 
@@ -92,7 +92,9 @@ internal sealed record Plan
 
     public required int LogTailBytes { get; init; }
 
-    /// <summary>The same, and so little that who falls behind is sent a snapshot, for what goes wrong with those.</summary>
+    /// <summary>
+    /// <see cref="LogTailBytes"/>, lowered if the plan has crashes during snapshots, so that a lagging replica is sent a snapshot.
+    /// </summary>
     public int EffectiveLogTailBytes =>
         Has(Faults.CrashInside) && Scripters == 0 ? Math.Min(LogTailBytes, LogTailBytesToCrash) : LogTailBytes;
 
@@ -100,24 +102,24 @@ internal sealed record Plan
 
     public required int SnapshotChunkBytes { get; init; }
 
-    /// <summary>None lets three entries be under way at all times, the product's figure hardly ever more than one.</summary>
+    /// <summary>With 0, three entries can always be in flight. With the product's default, there is rarely more than one.</summary>
     public required int OverlapBytes { get; init; }
 
     public required bool CountReceived { get; init; }
 
-    /// <summary>What one entry may do: in a third of all plans so little that requests are broken off all the time.</summary>
+    /// <summary>The work budget of one entry. In a third of all plans it is so small that requests are frequently cut short.</summary>
     public EntryBudget Budget { get; init; } = EntryBudget.Default;
 
-    /// <summary>What makes room, in some plans: only keys that vanish by themselves anyway, as no other may for the checkers.</summary>
+    /// <summary>The eviction policy. Only volatile policies are used, because the checkers do not expect other keys to disappear.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }
 
-    /// <summary>The data is always too much then.</summary>
+    /// <summary>The memory limit. With an eviction policy, it is always exceeded.</summary>
     public long MemoryBytesMax => EvictionPolicy == EvictionPolicy.NoEviction ? 0 : 1;
 
-    /// <summary>The servers get the next version of the software, one after another.</summary>
+    /// <summary>Whether the servers get a rolling upgrade to the next version.</summary>
     public bool Upgrades { get; init; }
 
-    /// <summary>The servers start with this build's feature level, and not with the first.</summary>
+    /// <summary>Whether the servers start with this build's feature level instead of level 1.</summary>
     public bool IsCurrentLevel { get; init; }
 
     /// <summary>The first replica that reaches this index applies an entry differently; null for none.</summary>
@@ -125,10 +127,10 @@ internal sealed record Plan
 
     public required ReadMode ReadMode { get; init; }
 
-    /// <summary>A quiet world for a script.</summary>
-    public static Plan Scripted(int servers) => new()
+    /// <summary>Creates a plan without faults or clients, for a scenario.</summary>
+    public static Plan ForScenario(int servers) => new()
     {
-        IsScripted = true,
+        IsScenario = true,
         Servers = servers,
         Faults = Faults.None,
         Steps = 0,
@@ -180,16 +182,16 @@ internal sealed record Plan
         };
     }
 
-    /// <summary>Share of messages that are seconds late, if there are delays.</summary>
+    /// <summary>The fraction of messages that arrive seconds late, if delays are enabled.</summary>
     public double LateShare { get; init; } = 0.01;
 
-    /// <summary>How far clocks are from true time at most.</summary>
+    /// <summary>The maximum clock drift, in parts per million.</summary>
     public int ClockSpreadPerMillion { get; init; } = 100_000;
 
-    /// <summary>Nothing happens by chance: a script says what goes wrong, who leads and what clients ask.</summary>
-    public bool IsScripted { get; init; }
+    /// <summary>Whether a scenario controls the faults, the leaders and the client requests.</summary>
+    public bool IsScenario { get; init; }
 
-    /// <summary>The rate of a clock: true, or as wrong as the plan lets it be.</summary>
+    /// <summary>Draws a clock rate: exact, or slow or fast by the maximum drift.</summary>
     public long DrawRate(Prng random) => 1_000_000 + ((long)ClockSpreadPerMillion * (random.Next(3) - 1));
 
     public bool Has(Faults fault) => (Faults & fault) != 0;

@@ -8,8 +8,8 @@ using AkkaKv.Verification;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// How what clients fight over is kept: as a key, as a field of one hash, as a member of one set or its score in a sorted set, as a list,
-/// or as the one entry of a stream. The same in other words, so that what holds for keys is shown for these as well.
+/// Maps a register to a data type: a string key, a hash field, a set member, a sorted set score, a list, or the single entry of a stream.
+/// This lets the same linearizability checks cover every type.
 /// </summary>
 internal abstract class Register
 {
@@ -21,7 +21,7 @@ internal abstract class Register
     private static readonly Register List = new ListRegister();
     private static readonly Register Entry = new EntryRegister();
 
-    /// <summary>The first letter of a name says what it is.</summary>
+    /// <summary>Returns the register kind that the first letter of the name selects.</summary>
     public static Register Of(string name) => name[0] switch
     {
         'f' or 'y' => Field,
@@ -33,18 +33,18 @@ internal abstract class Register
         _ => Key,
     };
 
-    /// <summary>It is a key of its own, and may hold any string.</summary>
+    /// <summary>Whether the register is a string key, which can hold any value.</summary>
     public virtual bool IsString => false;
 
-    /// <summary>The key that holds it.</summary>
+    /// <summary>Returns the key that stores the register.</summary>
     public virtual byte[] KeyOf(string name) => Encoding.ASCII.GetBytes(name);
 
-    /// <summary>What it holds, by what its key holds; null for nothing.</summary>
+    /// <summary>Extracts the register's value from the item of its key; null if it is absent.</summary>
     public abstract string? ValueOf(Item? item, string name);
 
-    /// <summary>One of the writes there are.</summary>
-    /// <param name="number">Decides: from 0 to 5.</param>
-    /// <param name="wasSeen">Somebody saw a value there.</param>
+    /// <summary>Selects a kind of write.</summary>
+    /// <param name="number">A random number from 0 to 5.</param>
+    /// <param name="wasSeen">Whether a client has seen a value in the register.</param>
     public virtual OperationKind Choose(int number, bool wasSeen) => number switch
     {
         0 => OperationKind.Delete,
@@ -54,11 +54,11 @@ internal abstract class Register
     };
 
     /// <summary>Writes the command for an operation.</summary>
-    /// <param name="milliseconds">After which it expires; null for never.</param>
+    /// <param name="milliseconds">The time to live; null for none.</param>
     public abstract void Write(
         OperationWriter commands, OperationKind kind, string name, string value, string? expected, int? milliseconds);
 
-    /// <summary>What came back, in the words of the checker.</summary>
+    /// <summary>Converts a reply to the output that the linearizability checker expects.</summary>
     public virtual string? OutputOf(OperationKind kind, string? reply) =>
         kind == OperationKind.SetIfAbsent ? (reply == "1" ? "OK" : null) : reply;
 
@@ -89,8 +89,8 @@ internal abstract class Register
         public override string? OutputOf(OperationKind kind, string? reply) => reply;
 
         /// <summary>
-        /// The same by a script that names the key or does not. It draws, walks and joins before, and keeps what came of that: replicas
-        /// that do not agree on it differ.
+        /// Performs the write in a Lua script, which may or may not declare its key. The script first uses random numbers, table iteration
+        /// and concatenation, and sometimes stores the result, so that nondeterminism makes the replicas diverge.
         /// </summary>
         private static void WriteScript(OperationWriter commands, OperationKind kind, string name, string value)
         {
@@ -128,7 +128,7 @@ internal abstract class Register
         }
     }
 
-    /// <param name="memberBytes">Names are filled up to so many.</param>
+    /// <param name="memberBytes">The length to which member names are padded.</param>
     private sealed class ScoreRegister(int memberBytes) : Register
     {
         private const string SortedSet = "zset";
@@ -154,7 +154,7 @@ internal abstract class Register
         }
     }
 
-    /// <summary>It is there or not, and says nothing else.</summary>
+    /// <summary>A set member, which is either present or absent.</summary>
     private sealed class MemberRegister : Register
     {
         private const string Set = "set";
@@ -171,7 +171,7 @@ internal abstract class Register
             commands.Add(kind == OperationKind.Delete ? "SREM" : "SADD", Set, name);
     }
 
-    /// <summary>Clients put elements in at one end and take them out at the other.</summary>
+    /// <summary>A list that clients use as a FIFO queue.</summary>
     private sealed class ListRegister : Register
     {
         public override string? ValueOf(Item? item, string name)
@@ -194,10 +194,10 @@ internal abstract class Register
         }
     }
 
-    /// <summary>A stream is written and emptied; its entry is delivered to a group, whose consumers take it from each other.</summary>
+    /// <summary>A stream with at most one entry. The entry is delivered to a group, whose consumers claim it from each other.</summary>
     private sealed class EntryRegister : Register
     {
-        /// <summary>In an entry with one field of one letter.</summary>
+        /// <summary>The offset of the value in an entry with one single-letter field.</summary>
         private const int BytesBeforeValue = 4;
 
         public override string? ValueOf(Item? item, string name)

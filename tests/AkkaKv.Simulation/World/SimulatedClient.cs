@@ -4,8 +4,8 @@ using AkkaKv.Verification;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// One client: one operation after another at one server, as its session there would do it: reads from local memory if they can be
-/// served there, else through the replica. It remembers what it asked and what it was told.
+/// A client that issues one request at a time, as a client session does: it reads from local memory if possible, and otherwise through the
+/// replica. Its requests and replies are recorded in the history.
 /// </summary>
 internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int home, Prng random)
 {
@@ -13,14 +13,14 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
     private SimulatedRequest? _request;
     private SimulatedServer? _server;
 
-    /// <summary>Operations that were answered with a result since the faults ended.</summary>
+    /// <summary>The number of requests that got a result since the faults ended.</summary>
     public int RepliesSinceHeal { get; private set; }
 
     public bool IsIdle => _request is null;
 
     public void Begin() => ScheduleNext();
 
-    /// <summary>The server died, and with it the connection: what a write did is not known.</summary>
+    /// <summary>Handles the loss of the connection. The outcome of a pending write is unknown.</summary>
     public void OnServerDied(SimulatedServer server)
     {
         if (_request is null || _server != server) return;

@@ -2,7 +2,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Simulation.World;
 
-/// <summary>One machine's clocks: they start anywhere and run at a rate of their own.</summary>
+/// <summary>The clocks of one machine, with an arbitrary start and their own rate.</summary>
 internal sealed class SimulatedClock(Timeline timeline, long bootNanoseconds, long wallOffsetMilliseconds) : IClock
 {
     private const long Million = 1_000_000;
@@ -11,20 +11,20 @@ internal sealed class SimulatedClock(Timeline timeline, long bootNanoseconds, lo
     private long _since;
     private long _local = bootNanoseconds;
 
-    /// <summary>Nanoseconds that this clock counts in a millisecond of true time; the protocol stands 900,000 to 1,100,000.</summary>
+    /// <summary>The nanoseconds that this clock counts per millisecond of true time. The protocol tolerates 900,000 to 1,100,000.</summary>
     public long RatePerMillion { get; private set; } = Million;
 
-    /// <summary>How far the wall clock is off. It may jump.</summary>
+    /// <summary>The error of the wall clock, which may jump.</summary>
     public long WallOffsetMilliseconds { get; private set; } = wallOffsetMilliseconds;
 
     public Instant Now => new(_local + ((timeline.Now - _since) * RatePerMillion / Million));
 
     public long UnixMilliseconds => TrueMilliseconds(timeline) + WallOffsetMilliseconds;
 
-    /// <summary>What wall clocks should say.</summary>
+    /// <summary>Returns the correct wall clock time.</summary>
     public static long TrueMilliseconds(Timeline timeline) => 1_750_000_000_000 + (timeline.Now / Million);
 
-    /// <summary>Somebody sets the wall clock: wrong by so much, or back to what it was.</summary>
+    /// <summary>Sets the error of the wall clock; null restores the initial error.</summary>
     public void SetWall(long? offsetMilliseconds) => WallOffsetMilliseconds = offsetMilliseconds ?? _wallOffset;
 
     public void SetRate(long ratePerMillion)
@@ -34,7 +34,7 @@ internal sealed class SimulatedClock(Timeline timeline, long bootNanoseconds, lo
         RatePerMillion = ratePerMillion;
     }
 
-    /// <summary>The first moment of true time at which this clock shows <paramref name="instant"/> or more.</summary>
+    /// <summary>Returns the earliest true time at which this clock shows <paramref name="instant"/> or later.</summary>
     public long TrueTimeOf(Instant instant)
     {
         var distance = instant.Nanoseconds - _local;

@@ -9,8 +9,8 @@ using AkkaKv.Verification;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// A whole cluster, its machines, its network, its clients and what befalls them, made from a seed and on one thread: the same seed
-/// gives the same run, event by event, in every process.
+/// A whole cluster with its machines, network, clients and faults. It is created from a seed and runs on one thread, so the same seed gives
+/// the same events in every process.
 /// </summary>
 internal sealed class SimulatedCluster
 {
@@ -20,17 +20,17 @@ internal sealed class SimulatedCluster
     private readonly LeaderSelector _leaderSelector;
     private readonly SimulatedClient[] _clients;
     private readonly List<RecordedOperation> _history = [];
-    private readonly Lie _mutant;
+    private readonly Mutant _mutant;
     private long _logicalTime;
 
-    /// <param name="seed">Decides everything.</param>
-    /// <param name="mutant">What is broken on purpose; nothing by default.</param>
-    /// <param name="recordsLines">Keeps lines of the trace for people.</param>
-    /// <param name="change">Changes the plan that the seed drew.</param>
-    public SimulatedCluster(ulong seed, Lie? mutant = null, bool recordsLines = false, Func<Plan, Plan>? change = null)
+    /// <param name="seed">Determines the whole run.</param>
+    /// <param name="mutant">The bug to inject, if any.</param>
+    /// <param name="recordsLines">Whether to record a readable trace.</param>
+    /// <param name="change">Adjusts the plan that the seed drew.</param>
+    public SimulatedCluster(ulong seed, Mutant? mutant = null, bool recordsLines = false, Func<Plan, Plan>? change = null)
     {
         _random = new Prng(seed);
-        _mutant = mutant ?? Lie.None;
+        _mutant = mutant ?? Mutant.None;
         var files = new Prng(~seed);
         Plan = Plan.Draw(_random.Fork());
         Plan = Plan with { Faults = Plan.Faults | ((Faults)files.NextBits() & Faults.OfFiles) };
@@ -49,7 +49,7 @@ internal sealed class SimulatedCluster
         for (byte slot = 0; slot < Servers.Length; slot++) Servers[slot] = new SimulatedServer(this, new ReplicaId(slot), _random.Fork());
         _clients = new SimulatedClient[Plan.Servers * Plan.ClientsPerServer];
         for (var i = 0; i < _clients.Length; i++) _clients[i] = new SimulatedClient(this, i, i % Plan.Servers, _random.Fork());
-        var transfers = new Prng(seed + 1); // Of their own: what the others draw does not depend on them.
+        var transfers = new Prng(seed + 1); // A separate generator, so that these clients do not change the other draws.
         Transfers = new SimulatedTransfer[Plan.Transfers];
         for (var i = 0; i < Transfers.Length; i++) Transfers[i] = new SimulatedTransfer(this, i % Plan.Servers, transfers.Fork());
         var scripters = new Prng(seed + 3);
@@ -90,13 +90,13 @@ internal sealed class SimulatedCluster
 
     public Upgrades Upgrades { get; }
 
-    /// <summary>What is broken on purpose.</summary>
-    public Lie Mutant => _mutant;
+    /// <summary>The injected bug.</summary>
+    public Mutant Mutant => _mutant;
 
-    /// <summary>What each store had promised before each of its promises. No server knows that of another one; a liar does.</summary>
+    /// <summary>For each promise of each store, its previous promise. Only a mutant uses this; a real server cannot know it.</summary>
     public Dictionary<(StoreId Store, Epoch Promised), Epoch> PromisedBefore { get; } = [];
 
-    /// <summary>Nothing goes wrong any more.</summary>
+    /// <summary>Whether fault injection has ended.</summary>
     public bool IsHealed { get; private set; }
 
     public bool ClientsStop { get; private set; }
@@ -105,24 +105,24 @@ internal sealed class SimulatedCluster
 
     public int FaultCount => _nemesis.Count + _fileNemesis.Count;
 
-    /// <summary>Deaths in the middle of work on files, by <see cref="FileWork"/>.</summary>
+    /// <summary>The number of crashes during file operations, indexed by <see cref="FileWork"/>.</summary>
     public int[] Crashes { get; } = new int[Enum.GetValues<FileWork>().Length];
 
-    /// <summary>Older copies of its files that were put back under a server.</summary>
+    /// <summary>The number of disks that were rolled back to an older copy.</summary>
     public int DiskRollbacks { get; set; }
 
-    /// <summary>How many of them the leader noticed, so that the server ended itself; the others caught up.</summary>
+    /// <summary>The number of rollbacks that were detected, so that the server exited. The other servers caught up.</summary>
     public int DiskRollbacksDetected { get; set; }
 
-    /// <summary>From when nothing went wrong any more to when every client had two answers.</summary>
+    /// <summary>The time from the end of the faults until every client had two replies.</summary>
     public double MillisecondsToRecover { get; private set; }
 
-    /// <summary>Snapshots that replicas took of themselves.</summary>
+    /// <summary>The number of snapshots that replicas took of their own state.</summary>
     public int Snapshots { get; set; }
 
-    /// <summary>Runs the plan: faults, then peace, then the checks of the end.</summary>
-    /// <exception cref="SafetyViolationException">A checker found something.</exception>
-    /// <exception cref="InvariantException">The product found something itself.</exception>
+    /// <summary>Runs the plan: a phase with faults, a phase without, and the final checks.</summary>
+    /// <exception cref="SafetyViolationException">A checker found a violation.</exception>
+    /// <exception cref="InvariantException">An assertion in the product failed.</exception>
     public void Run()
     {
         Start();
@@ -148,14 +148,14 @@ internal sealed class SimulatedCluster
         Finish();
     }
 
-    /// <summary>Nothing goes wrong any more, and somebody leads.</summary>
+    /// <summary>Ends all faults and selects one leader.</summary>
     public void Heal()
     {
         IsHealed = Network.IsHealed = true;
         Network.RestoreLinks();
         Trace.Log("everything is healed");
         foreach (var server in Servers) server.Heal();
-        if (Plan.IsScripted)
+        if (Plan.IsScenario)
         {
             foreach (var server in Servers) server.Start();
             _leaderSelector.Begin();
@@ -164,7 +164,7 @@ internal sealed class SimulatedCluster
         _leaderSelector.Settle();
     }
 
-    /// <summary>Nobody asks for anything any more: all replicas become the same, and the history is what a single map could tell.</summary>
+    /// <summary>Runs the final checks after the clients have stopped: all replicas converge, and the history is linearizable.</summary>
     public void Finish()
     {
         if (Corruption.Count > 0) RunUntil(() => Servers.All(IsCorrect) || Corruption.IsDisputed, "the wrong state is replaced");
@@ -173,7 +173,7 @@ internal sealed class SimulatedCluster
         CheckEnd();
     }
 
-    /// <summary>Lets events happen until something is so.</summary>
+    /// <summary>Runs events until the condition holds. A timeout is a liveness violation.</summary>
     public void RunUntil(Func<bool> condition, string description, double millisecondsMax = 60_000)
     {
         var deadline = Timeline.Now + Timeline.Milliseconds(millisecondsMax);
@@ -184,11 +184,11 @@ internal sealed class SimulatedCluster
         }
     }
 
-    /// <summary>Starts the servers and the clients, and whatever goes wrong.</summary>
+    /// <summary>Starts the servers, the clients and fault injection.</summary>
     public void Start()
     {
         foreach (var server in Servers) server.Start();
-        if (Plan.IsScripted) return;
+        if (Plan.IsScenario) return;
         if (Plan.Has(Faults.ClockRate))
             foreach (var server in Servers) server.Clock.SetRate(Plan.DrawRate(_random));
         _leaderSelector.Begin();
@@ -209,16 +209,16 @@ internal sealed class SimulatedCluster
         foreach (var client in Watchers) client.OnServerDied(server);
         foreach (var client in Scripters) client.OnServerDied(server);
         Restorer.OnServerDied(server);
-        if (Plan.IsScripted && !IsHealed) return;
+        if (Plan.IsScenario && !IsHealed) return;
         Timeline.After(Timeline.Milliseconds(5 + _random.Next(_random.Chance(0.3) ? 3_000 : 200)), server.Start);
     }
 
-    /// <summary>A message is about to leave: liars learn from it.</summary>
+    /// <summary>Adds a sent message to the trace hash.</summary>
     public void OnSent(ReplicaId from, Outgoing sent) =>
         Trace.Add(8, (from.Slot * 16) + sent.To.Slot, (long)sent.Message.Epoch.Round,
             sent.Message is Message.Replicate r ? r.Entries.Length : -1);
 
-    /// <summary>At most a minority of disks may be gone at a time, and only once there is something to lose.</summary>
+    /// <summary>Returns whether the server may lose its disk. Only a voter may, and at most a minority at a time.</summary>
     public bool MayLoseDisk(SimulatedServer server)
     {
         if (server.Durable?.Mode != StoreMode.Voter || server.IsDamaged) return false;
@@ -227,8 +227,8 @@ internal sealed class SimulatedCluster
     }
 
     /// <summary>
-    /// Whether nothing rests on what this server forgets when an older copy of its files is put back: so many others have its log and have
-    /// promised as much that every majority has one of them, as with a disk that is lost.
+    /// Returns whether the server's disk can be rolled back safely. That requires a majority of other servers that have its whole log and a
+    /// promise at least as high, so that every quorum includes one of them.
     /// </summary>
     public bool MayRollBackDisk(SimulatedServer server)
     {
@@ -241,7 +241,7 @@ internal sealed class SimulatedCluster
         return others * 2 > Servers.Length;
     }
 
-    /// <summary>Moments of calls and answers: a clock that never stands still.</summary>
+    /// <summary>Returns a strictly increasing time for the invocations and responses in the history.</summary>
     public long NextLogicalTime() => ++_logicalTime;
 
     public ulong NextNonce() => _mutant.Nonce ?? _random.NextBits();

@@ -4,8 +4,8 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// Carries messages between servers: late, twice, never, in any order, and not at all over a link that is cut in one direction
-/// or in both. Within one server they arrive soon and in order, as between two actors.
+/// Carries messages between servers. It may delay, duplicate, drop and reorder them, and a link may be cut in one or both directions.
+/// Messages within one server arrive quickly and in order, as between two actors.
 /// </summary>
 internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng random)
 {
@@ -18,10 +18,10 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
 
     public long Repeated { get; private set; }
 
-    /// <summary>Changes a message on its way, or drops it (null): for liars.</summary>
+    /// <summary>Lets a mutant change a message in flight, or drop it by returning null.</summary>
     public Func<Outgoing, Outgoing?>? Tamper { get; set; }
 
-    /// <summary>Takes a message out of the network's hands (false): a script delivers it when it wants to, or never.</summary>
+    /// <summary>Lets a scenario intercept a message by returning false, to deliver it later or never.</summary>
     public Func<ReplicaId, Outgoing, bool>? Filter { get; set; }
 
     public void Cut(int from, int to, bool isCut = true) => _cut[(from * plan.Servers) + to] = isCut;
@@ -63,7 +63,7 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
         return Timeline.Milliseconds(milliseconds);
     }
 
-    /// <summary>Delivers a message soon, whatever the network would do with it.</summary>
+    /// <summary>Delivers a message after one network delay, bypassing filters, loss and partitions.</summary>
     public void DeliverSoon(ReplicaId from, Outgoing sent) => Deliver(from, sent, Delay());
 
     private void Deliver(ReplicaId from, Outgoing sent, long delay) =>

@@ -10,10 +10,10 @@ using Operation = AkkaKv.Verification.RecordedOperation;
 
 namespace AkkaKv.Simulation.World;
 
-/// <summary>What one submission of a client asked; receives its one answer, and says at once if that cannot be.</summary>
-/// <param name="cluster">Where it is asked.</param>
-/// <param name="client">Who asks.</param>
-/// <param name="done">Called with the answer: whether it was a result.</param>
+/// <summary>One client request. It receives exactly one reply, and checks that reply immediately.</summary>
+/// <param name="cluster">The cluster that serves the request.</param>
+/// <param name="client">The number of the client.</param>
+/// <param name="done">Called on completion, with whether the request has a result.</param>
 internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Action<bool> done) : IClientReplySink, IClientReadSink
 {
     private readonly List<Operation> _operations = [];
@@ -23,16 +23,16 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
 
     public List<byte[]> Keys { get; } = [];
 
-    /// <summary>It was answered, or will never be.</summary>
+    /// <summary>Whether the request was answered or abandoned.</summary>
     public bool IsDone { get; private set; }
 
-    /// <summary>It was answered with what it asked for.</summary>
+    /// <summary>Whether the request succeeded.</summary>
     public bool HasResult { get; private set; }
 
-    /// <summary>Why it has no result; null if it has one, or no answer yet.</summary>
+    /// <summary>The reason why the request failed; null if it succeeded or is pending.</summary>
     public ReplyStatus? Refusal { get; private set; }
 
-    /// <summary>Asks as a session of this server does: local memory first, if it can serve the read, else the replica.</summary>
+    /// <summary>Reads as a client session does: from local memory if possible, and otherwise through the replica.</summary>
     public void ReadAt(SimulatedServer server)
     {
         _server = server;
@@ -66,13 +66,13 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         server.PostToReplica(() => replica.Read(clientRead));
     }
 
-    /// <summary>Submits the commands that belong to what was added.</summary>
+    /// <summary>Submits the encoded commands for the operations that were added.</summary>
     public void WriteAt(SimulatedServer server, ReadOnlyMemory<byte> commands)
     {
         (_server, _commands) = (server, commands);
         var replica = server.Replica!;
 
-        // As a session does with long requests: logs and messages share this memory, however often the request is sent or submitted anew.
+        // As with a session's large requests, logs and messages share this buffer, however often the request is sent or resubmitted.
         byte[] frame = [.. new byte[RequestCodec.HeaderBytes], .. commands.Span];
         var submission = new ClientRequest(frame.AsMemory(RequestCodec.HeaderBytes), _operations.Count, this) { Frame = frame };
         server.LastSubmission = (submission, frame);
@@ -95,7 +95,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         done(false);
     }
 
-    /// <summary>A read was answered from the state at an index: not older than what was visible when it began, and true.</summary>
+    /// <summary>Checks a read that was served at an index: it must be correct, and no older than what was visible when it began.</summary>
     public void OnRead(LogIndex index, List<string?> values)
     {
         cluster.Corruption.OnServed(_server!);
@@ -123,7 +123,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         var results = reply.Results.Span;
         if (reply.Status == ReplyStatus.Committed && RecordResults(ref results) is var executed && executed < _operations.Count)
         {
-            // The entry's budget was used up, or a script went beyond its keys. What was not executed is asked for again, as sessions do.
+            // The entry's budget ran out, or a script used undeclared keys. Resubmit the remaining commands, as a session does.
             _operations.RemoveRange(0, executed);
             _fresh.RemoveRange(0, executed);
             WriteAt(_server!, new OperationReader(Upgrades.Next).RemainderOf(_commands, executed, results, new UndeclaredKeyScripts()));
@@ -154,7 +154,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         }
     }
 
-    /// <returns>How many operations have a result.</returns>
+    /// <returns>The number of operations that have a result.</returns>
     private int RecordResults(ref ReadOnlySpan<byte> results)
     {
         var reader = new ReplyReader();
@@ -180,7 +180,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     private IEnumerable<string?> ValuesIn(KeyValueState state) =>
         _operations.Select((operation, i) => ValueOf(StartLongRead(state.Find(Keys[i]), operation), operation));
 
-    /// <summary>Long reads go on with a collection while others write to it.</summary>
+    /// <summary>Simulates a long read, which keeps using a collection while other clients write to it.</summary>
     private Item? StartLongRead(Item? item, Operation operation)
     {
         if (item is not CollectionItem) return item;

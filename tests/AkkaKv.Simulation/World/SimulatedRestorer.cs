@@ -31,7 +31,7 @@ internal sealed class SimulatedRestorer(SimulatedCluster cluster, Prng random) :
 
     public int Committed { get; private set; }
 
-    /// <summary>Commands that were repeated because their server died or could not tell their outcome.</summary>
+    /// <summary>The number of commands that were retried because their server died or their outcome was unknown.</summary>
     public int Repeated { get; private set; }
 
     /// <summary>Adapts a plan to restores: they replace all keys, which the histories of ordinary clients do not allow for.</summary>

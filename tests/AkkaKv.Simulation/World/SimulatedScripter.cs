@@ -7,15 +7,15 @@ using AkkaKv.Resp;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// A client that runs scripts which nobody thought of, on keys of all types: by their source, by their hash, as functions, in transactions,
-/// with their keys named or not. What they do and answer makes no sense, but it is the same at every replica, and so is what it costs.
+/// A client that runs random Lua scripts on keys of all types: by source, by hash, as functions and in transactions, with and without
+/// declared keys. The scripts are meaningless, but their effects, replies and costs must be the same on every replica.
 /// </summary>
 internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng random) : IClientReplySink
 {
-    /// <summary>What one may do: so little that many ask for more.</summary>
+    /// <summary>The work budget of one script, small enough that many scripts exceed it.</summary>
     private const int WorkBytesMax = 512 * 1024;
 
-    /// <summary>More than a script may have.</summary>
+    /// <summary>A statement that exceeds a script's memory limit.</summary>
     private const string ExcessiveAllocation = "\na = ('x'):rep(2 ^ 26)\n";
 
     private static readonly string[] Keys = ["p string", "p hash", "p list", "p set", "p zset", "p stream"];
@@ -41,10 +41,10 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
 
     public bool IsIdle { get; private set; } = true;
 
-    /// <summary>Commands that were answered with a value, and with an error.</summary>
+    /// <summary>The numbers of commands that returned a value and an error.</summary>
     public (int Values, int Errors) Replies { get; private set; }
 
-    /// <summary>A plan in which there is room for scripts: they are twenty times as long as what others write.</summary>
+    /// <summary>Adapts a plan to scripts, which are about twenty times as large as other commands.</summary>
     public static Plan AdjustPlan(Plan plan) => plan with
     {
         Budget = plan.Budget with { AtomicWorkBytes = WorkBytesMax },
@@ -55,7 +55,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
 
     public void Begin() => ScheduleNext();
 
-    /// <summary>The server died, and with it the connection.</summary>
+    /// <summary>Handles the loss of the connection.</summary>
     public void OnServerDied(SimulatedServer server)
     {
         if (!IsIdle && _server == server) ScheduleNext();
@@ -71,7 +71,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
             return;
         }
 
-        // The entry's budget was used up, or a script went beyond its keys.
+        // The entry's budget ran out, or a script used undeclared keys.
         _commands = new OperationReader(Upgrades.Next).RemainderOf(_commands, executed, results, new UndeclaredKeyScripts());
         _count -= executed;
         Submit();
@@ -136,7 +136,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
 
     private void Write(OperationWriter to)
     {
-        // Few programs, so that some are known and others are not.
+        // Use few distinct programs, so that EVALSHA finds some and misses others.
         var number = random.Next(20);
         var program = "local K = #KEYS > 0 and KEYS or ARGV\n" + RandomProgram.Of(_firstProgram + (ulong)number, Commands);
         if (number == 7) program = program.Replace("\nreturn {", ExcessiveAllocation + "return {", StringComparison.Ordinal);

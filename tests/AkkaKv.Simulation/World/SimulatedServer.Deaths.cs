@@ -7,27 +7,27 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Simulation.World;
 
-/// <content>How it dies, and what becomes of its disk then.</content>
+/// <content>Crashes, and their effect on the disk.</content>
 internal sealed partial class SimulatedServer
 {
     private FileCrash? _crash;
 
-    /// <summary>The process dies. What it wrote stays in the page cache.</summary>
+    /// <summary>Kills the process. Its unsynced writes stay in the page cache.</summary>
     public void Kill() => Die("is killed", static disk => disk.Kill());
 
-    /// <summary>The machine loses power.</summary>
+    /// <summary>Cuts the power to the machine.</summary>
     public void LosePower()
     {
         var loss = (PowerLoss)_random.Next(3);
         Die($"loses power ({loss})", disk => disk.LosePower(loss));
     }
 
-    /// <summary>It will die in the middle of work on its files.</summary>
+    /// <summary>Arms a crash in the middle of a later file operation.</summary>
     public void CrashInside(FileCrash crash) => _crash = crash;
 
     public void FailNextSync() => _failsNextSync = true;
 
-    /// <summary>The disk is replaced by an empty one.</summary>
+    /// <summary>Kills the process and replaces its disk with an empty one.</summary>
     public void LoseDisk()
     {
         Die("loses its disk", static disk => disk.Kill());
@@ -37,7 +37,7 @@ internal sealed partial class SimulatedServer
         Disk = new SimulatedFileSystem(_random.NextBits());
     }
 
-    /// <summary>The process dies, and before it starts again somebody puts an older image of its disk back.</summary>
+    /// <summary>Kills the process and replaces its disk with an older image.</summary>
     public void RollBackDisk(SimulatedFileSystem image)
     {
         Die("is killed, and an older image of its disk is put back", static disk => disk.Kill());
@@ -51,14 +51,14 @@ internal sealed partial class SimulatedServer
     }
 
     /// <summary>
-    /// A bit flips on the disk of a server that is down. A start and an end come first, as a disk says only with its next batch that the
-    /// one before was synced: a bit of the very last batch is told from a torn write by nothing.
+    /// Kills the process and flips a bit on its disk. The store is first opened and closed, because only the next batch records that the
+    /// previous one was synced: a flipped bit in the last batch is indistinguishable from a torn write.
     /// </summary>
     public void FlipBit()
     {
         Die("is killed, and its disk rots", static disk => disk.Kill());
         var capacity = Disk.CapacityBytes;
-        Disk.CapacityBytes = long.MaxValue; // A start on a full disk may get nowhere.
+        Disk.CapacityBytes = long.MaxValue; // Opening a store on a full disk may fail.
         var store = DurableStore.Open(Disk, Options());
         var recovered = store.Load(LoadState);
         _cluster.Checks.OnRecovered(this, recovered, _writing);
@@ -106,14 +106,14 @@ internal sealed partial class SimulatedServer
 
         _cluster.Trace.Log($"{Id} {how}");
         _cluster.Trace.Add(3, Id.Slot);
-        if (_isWriting && _writing.Count > 0 && !_cluster.Plan.IsScripted && _random.Chance(0.6)) WritePartially();
+        if (_isWriting && _writing.Count > 0 && !_cluster.Plan.IsScenario && _random.Chance(0.6)) WritePartially();
         Disk.Inject = null;
         loses(Disk);
         EndProcess();
     }
 
-    /// <summary>Work on its files in which the process may die.</summary>
-    /// <exception cref="SimulatedCrashException">It did.</exception>
+    /// <summary>Runs a file operation during which an armed crash can happen.</summary>
+    /// <exception cref="SimulatedCrashException">The process crashed.</exception>
     private void RunFileWork(FileWork kind, Action work)
     {
         if (_crash is not { } crash || crash.Work != kind)
@@ -135,8 +135,8 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    /// <summary>Does what touches the files of a process that runs.</summary>
-    /// <returns>False if it ended itself because its disk failed, or died in the middle.</returns>
+    /// <summary>Runs work that accesses the files of the running process.</summary>
+    /// <returns>False if the process crashed, or exited because its disk failed.</returns>
     private bool TryRun(Action work)
     {
         try
@@ -146,7 +146,7 @@ internal sealed partial class SimulatedServer
         }
         catch (StorageFailureException failure)
         {
-            _isWriting = false; // What is on disk of it, the next start finds out.
+            _isWriting = false; // Recovery determines how much of the batch reached the disk.
             Die($"ends itself: {failure.Message}", static disk => disk.Kill());
         }
         catch (SimulatedCrashException)
@@ -159,7 +159,7 @@ internal sealed partial class SimulatedServer
         return false;
     }
 
-    /// <summary>The death that was to come has come.</summary>
+    /// <summary>Disarms and counts the crash that has just happened.</summary>
     private FileCrash TakeCrash()
     {
         var crash = _crash!;
@@ -168,7 +168,7 @@ internal sealed partial class SimulatedServer
         return crash;
     }
 
-    /// <summary>The batch that was under way got to some call of the file system, and not further.</summary>
+    /// <summary>Writes the batch in flight up to a random file system call.</summary>
     private void WritePartially()
     {
         var left = 1 + _random.Next(6);
@@ -180,7 +180,7 @@ internal sealed partial class SimulatedServer
         }
         catch (SimulatedCrashException)
         {
-            // It died there.
+            // The expected crash.
         }
     }
 }

@@ -10,7 +10,7 @@ using AkkaKv.Storage.Snapshots;
 
 namespace AkkaKv.Simulation.World;
 
-/// <content>The disk: what is waiting for it, how it fails, and what a start finds on it.</content>
+/// <content>The disk: pending writes, failures and recovery.</content>
 internal sealed partial class SimulatedServer
 {
     private const int NoSpaceRetryMilliseconds = 1_000;
@@ -30,31 +30,31 @@ internal sealed partial class SimulatedServer
 
     public SimulatedFileSystem Disk { get; private set; }
 
-    /// <summary>What the replica's log is in memory.</summary>
+    /// <summary>The mirror of the replica's log in memory.</summary>
     public MirrorLog? Memory { get; private set; }
 
-    /// <summary>What the disk has been seen to hold: everything that was reported as durable.</summary>
+    /// <summary>The mirror of the disk: everything that was reported as durable.</summary>
     public MirrorLog? Durable { get; private set; }
 
-    /// <summary>What a disk that is lost had; null when nothing is lost, or when the loss was healed.</summary>
+    /// <summary>The content of the lost disk; null if none was lost, or if the server is a voter again.</summary>
     public MirrorLog? Lost { get; private set; }
 
-    /// <summary>Somebody damaged the files: the next start may refuse them.</summary>
+    /// <summary>Whether the files were corrupted, so that the next start may refuse them.</summary>
     public bool IsDamaged { get; private set; }
 
-    /// <summary>Its files are those of a replica that votes, as far as anybody knows.</summary>
+    /// <summary>Whether the disk holds an undamaged store of a voter.</summary>
     public bool HasVoterOnDisk => Durable?.Mode == StoreMode.Voter && !IsDamaged;
 
-    /// <summary>An older copy of its files was put back, and it has not got as far again as it was.</summary>
+    /// <summary>Whether the disk was rolled back to an older copy and has not caught up yet.</summary>
     public bool WasRolledBack { get; private set; }
 
-    /// <summary>Syncs take this much longer.</summary>
+    /// <summary>The factor by which syncs are slowed down.</summary>
     public double DiskSlowness { get; set; } = 1;
 
-    /// <summary>It noticed that its disk went back, and ended itself.</summary>
+    /// <summary>Whether the server detected that its disk was rolled back, and exited.</summary>
     public bool HasRefusedDisk { get; private set; }
 
-    /// <summary>Starts the process on what the disk holds; a start that is refused is repeated as an operator would.</summary>
+    /// <summary>Starts the process on the current disk. A failed start is retried, as an operator would.</summary>
     public void Start()
     {
         if (IsUp) return;
@@ -95,14 +95,14 @@ internal sealed partial class SimulatedServer
         Recover(store!);
     }
 
-    /// <summary>Somebody else takes all the room that is left on the disk, or gives it back.</summary>
+    /// <summary>Simulates another process that takes all free disk space, or releases it.</summary>
     public void Fill(bool isFull)
     {
         Disk.CapacityBytes = isFull ? Disk.UsedBytes : long.MaxValue;
         if (!isFull) StartWriting();
     }
 
-    /// <summary>Everything is in order with this machine from now on.</summary>
+    /// <summary>Ends all faults of this machine.</summary>
     public void Heal()
     {
         Fill(isFull: false);
@@ -118,7 +118,7 @@ internal sealed partial class SimulatedServer
         _storeOnDisk = store.Identity.StoreId;
         var recovered = store.Load(LoadState);
 
-        // A start that set the damaged files aside may have found no room for a new store, which a later one made.
+        // A start that quarantined damaged files may have had no space for a new store, which a later start then created.
         var discarded = store.DiscardedInto is not null || (_discards && recovered.Mode == StoreMode.Blank);
         if (discarded && Durable is not null)
         {
@@ -143,7 +143,7 @@ internal sealed partial class SimulatedServer
         TryRun(CleanUp);
     }
 
-    /// <summary>What it holds and has promised is as good as what it had before an older copy of the same store was put back.</summary>
+    /// <summary>Returns whether the log and the promise are at least as recent as before the same store was rolled back.</summary>
     private bool HasCaughtUp() => Lost is null
         || (_storeBeforeRollback == _storeOnDisk && Lost.Promised <= Durable!.Promised && Durable.Last.IsAtLeast(Lost.Last));
 
@@ -189,7 +189,7 @@ internal sealed partial class SimulatedServer
         }
 
         if (!TryRun(Write)) return;
-        Disk.Inject = null; // A fault that found nothing to sync.
+        Disk.Inject = null; // Disarms a sync fault that was not triggered.
         _isWriting = false;
         if (!_isFull) StartWriting();
     }
@@ -234,7 +234,7 @@ internal sealed partial class SimulatedServer
 
     private void SetFull(bool isFull)
     {
-        if (isFull) RetryLater(StartWriting); // Nothing fits: what waits is tried again later, or when something new comes.
+        if (isFull) RetryLater(StartWriting); // Retry the pending records later, or when new ones arrive.
         _isFull = isFull;
         ReportDiskSpace();
     }

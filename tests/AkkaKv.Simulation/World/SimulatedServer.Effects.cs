@@ -7,7 +7,7 @@ using AkkaKv.Storage.Snapshots;
 
 namespace AkkaKv.Simulation.World;
 
-/// <content>Slow work for the replica: reads of the log, snapshots made, sent and received.</content>
+/// <content>The replica's slow effects: reading the log, and writing, sending and receiving snapshots.</content>
 internal sealed partial class SimulatedServer
 {
     private readonly Dictionary<SnapshotTransfer, SnapshotFileReader> _readers = [];
@@ -21,7 +21,7 @@ internal sealed partial class SimulatedServer
     {
         var generation = Generation;
         var duration = Timeline.Milliseconds(_random.NextDouble() * (_random.Chance(0.1) ? 50 : 2));
-        _effectsUntil = Math.Max(_effectsUntil, Timeline.Now + duration); // In order, as on one thread.
+        _effectsUntil = Math.Max(_effectsUntil, Timeline.Now + duration); // Effects run in order, as on one thread.
         Timeline.At(_effectsUntil, () =>
         {
             if (generation == Generation) TryRun(() => ExecuteEffect(effect, Replica!));
@@ -74,7 +74,7 @@ internal sealed partial class SimulatedServer
         LogPosition? previous = null;
         if (entries.Count > 0 && entries[0].Index == read.After)
         {
-            // One that is large leaves no room for those that are wanted.
+            // A large previous entry can use up the byte limit, so that the requested entries need a second read.
             previous = entries[0].Position;
             entries = entries.Count > 1 ? [.. entries.Skip(1)] : _store!.Log.Read(read.After.Next, read.BytesMax);
         }
@@ -101,7 +101,7 @@ internal sealed partial class SimulatedServer
         }
 
         BeginSnapshot(replica);
-        ScheduleEffect(open); // Until there is one.
+        ScheduleEffect(open); // Retry until a snapshot exists.
     }
 
     private void WriteSnapshot(Effect.WriteSnapshot write, Replica replica)
@@ -142,13 +142,13 @@ internal sealed partial class SimulatedServer
 
     private void ConsiderSnapshot(Replica replica)
     {
-        // In peace there are none, or who fell behind never catches up with the end of so short a log.
+        // Take no snapshots after healing. With such a short log tail, a lagging replica would otherwise never catch up.
         if (_cluster.IsHealed && _cluster.Plan.Has(Faults.CrashInside)) return;
         var isShort = _reportedSpace <= DiskSpace.Short && replica.State.AppliedIndex > _snapshotAt;
         if (isShort || replica.State.AppliedIndex - _snapshotAt >= _cluster.Plan.EffectiveEntriesPerSnapshot) BeginSnapshot(replica);
     }
 
-    /// <summary>Captures the state now; it is written a while later, when the state has moved on.</summary>
+    /// <summary>Opens a point-in-time view now, and writes it later, after the state has changed.</summary>
     private void BeginSnapshot(Replica replica)
     {
         if (replica.State.IsMetadataOnly || _view is not null || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
@@ -184,7 +184,7 @@ internal sealed partial class SimulatedServer
         catch (StorageFailureException failure) when (failure.IsDiskFull)
         {
             view.Dispose();
-            return; // The next one tries again.
+            return; // The next snapshot tries again.
         }
 
         _cluster.Snapshots++;
@@ -197,7 +197,9 @@ internal sealed partial class SimulatedServer
         ActivateCheckpoint();
     }
 
-    /// <summary>Not while the log on disk still waits to get as far as the snapshot, or to lose other entries in its place.</summary>
+    /// <summary>
+    /// Activates the pending snapshot, unless the log on disk has not reached it or a pending write replaces entries that it covers.
+    /// </summary>
     private void ActivateCheckpoint()
     {
         if (_checkpoint is not { } position || _store!.Log.Last < position.Index) return;

@@ -7,9 +7,8 @@ using AkkaKv.Simulation.Checks;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// One server: the real replica, at times a real leader, and the real storage on a simulated disk. It does for them what the
-/// product's actors do: hand in what has arrived, flush, carry out what they ask for, tick when they want it. It dies and
-/// starts again at any moment.
+/// One server: the real replica, at times a real leader, and the real storage on a simulated disk. It takes the role of the product's
+/// actors: it delivers messages, flushes, executes the resulting work and runs timers. It can crash and restart at any time.
 /// </summary>
 internal sealed partial class SimulatedServer
 {
@@ -37,16 +36,16 @@ internal sealed partial class SimulatedServer
 
     public SimulatedClock Clock { get; }
 
-    /// <summary>Outlives the process, as clients do that come back.</summary>
+    /// <summary>The change feed. It outlives the process, like a client that reconnects.</summary>
     public ChangeFeed Changes { get; }
 
-    /// <summary>Counts starts and deaths: what belongs to an earlier life means nothing any more.</summary>
+    /// <summary>Incremented at each start and each exit, so that events scheduled by an earlier process are ignored.</summary>
     public int Generation { get; private set; }
 
-    /// <summary>What the process that runs knows.</summary>
+    /// <summary>The commands that the running process supports.</summary>
     public OperationSet Software { get; private set; } = OperationSet.Supported;
 
-    /// <summary>It has the next version from its next start on.</summary>
+    /// <summary>Whether the server runs the next version from its next start on.</summary>
     public bool IsUpgraded { get; private set; }
 
     /// <summary>See <see cref="ReplicationSettings.Build"/>. It takes effect at the next start.</summary>
@@ -61,12 +60,12 @@ internal sealed partial class SimulatedServer
 
     public Replica? Replica { get; private set; }
 
-    /// <summary>What a client has submitted last, and the frame that it came with.</summary>
+    /// <summary>The most recently submitted request and its original frame.</summary>
     public (ClientRequest Request, byte[] Frame)? LastSubmission { get; set; }
 
     public LeaderInstance? Leader { get; private set; }
 
-    /// <summary>What this run of the leader has committed, as far as the checkers have seen.</summary>
+    /// <summary>The last commit of the current leader instance that the checkers have seen.</summary>
     public LogPosition LeaderCommitSeen { get; set; }
 
     private Timeline Timeline => _cluster.Timeline;
@@ -85,7 +84,7 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    /// <summary>Something for the replica's thread.</summary>
+    /// <summary>Queues an action for the replica's thread.</summary>
     public void PostToReplica(Action action)
     {
         _replicaMailbox.Post(action);
@@ -104,7 +103,7 @@ internal sealed partial class SimulatedServer
         Schedule(_leaderMailbox, ProcessLeader);
     }
 
-    /// <summary>The leadership ends here: cleanly, or because its actor is gone.</summary>
+    /// <summary>Stops the leader, either cleanly or as if its actor had died.</summary>
     public void StopLeader(bool cleanly)
     {
         if (Leader is not { } leader || IsPaused) return;
@@ -119,19 +118,18 @@ internal sealed partial class SimulatedServer
     }
 
     /// <summary>
-    /// The process stands still inside its next step: before the disk has anything of it, before any message of it leaves, or when some
-    /// have left.
+    /// Pauses the process during its next step: before it writes to disk, before it sends messages, or after it has sent some.
     /// </summary>
     public void PauseSoon(double milliseconds) => _pauseMilliseconds = milliseconds;
 
-    /// <summary>The process stands still from now on, as after SIGSTOP, until <see cref="Resume"/>.</summary>
+    /// <summary>Pauses the process, as SIGSTOP does, until <see cref="Resume"/>.</summary>
     public void Pause()
     {
         IsPaused = true;
         _cluster.Trace.Log($"{Id} stands still");
     }
 
-    /// <summary>A process that stands still goes on.</summary>
+    /// <summary>Resumes a paused process.</summary>
     public void Resume()
     {
         IsPaused = false;
@@ -144,7 +142,7 @@ internal sealed partial class SimulatedServer
         Schedule(_leaderMailbox, ProcessLeader);
     }
 
-    /// <summary>Gets the next version of the software, and a restart.</summary>
+    /// <summary>Restarts the server with the next version of the software.</summary>
     public void Upgrade(bool cleanly)
     {
         IsUpgraded = true;
@@ -153,7 +151,7 @@ internal sealed partial class SimulatedServer
         else Kill();
     }
 
-    /// <summary>A clean stop of the whole process (rule R16).</summary>
+    /// <summary>Shuts the process down cleanly (rule R16).</summary>
     public void StopCleanly()
     {
         if (Replica is not { } replica || IsPaused || _isLeaving) return;
@@ -171,7 +169,7 @@ internal sealed partial class SimulatedServer
     {
         _cluster.Trace.Log($"{Id} has stopped");
         FinishWriting();
-        FinishWriting(); // What came while the first batch was under way.
+        FinishWriting(); // Writes the records that arrived during the first batch.
         if (!IsUp) return;
         Disk.Kill();
         EndProcess();
@@ -231,7 +229,7 @@ internal sealed partial class SimulatedServer
         _cluster.Checks.OnLeaderStep(this, leader);
         MaybePause();
         SendAll(leader.Ready);
-        if (leader.ShouldStepDown) StopLeader(cleanly: true); // Another server must have the leadership.
+        if (leader.ShouldStepDown) StopLeader(cleanly: true); // Another server has to lead.
     }
 
     private void Wake(Mailbox mailbox, Instant instant, Action process)

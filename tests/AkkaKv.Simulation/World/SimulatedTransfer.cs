@@ -9,8 +9,8 @@ using AkkaKv.Simulation.Checks;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// A client that moves money between accounts, each in a database of its own: it watches two of them, looks what they hold, and writes both
-/// in one transaction. Whatever goes wrong, nobody ever sees more money than there is, or less.
+/// A client that transfers money between accounts, each in its own database. It watches two accounts, reads them, and writes both in one
+/// transaction. No reader may ever see the total change.
 /// </summary>
 internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng random) : IClientReplySink, IClientReadSink
 {
@@ -22,13 +22,13 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
 
     public bool IsIdle { get; private set; } = true;
 
-    /// <summary>Transfers that took effect.</summary>
+    /// <summary>The number of transfers that took effect.</summary>
     public int Committed { get; private set; }
 
-    /// <summary>Transfers that came too late.</summary>
+    /// <summary>The number of transfers that aborted because a watched account had changed.</summary>
     public int Aborted { get; private set; }
 
-    /// <summary>The sum of all accounts is 0 at every moment.</summary>
+    /// <summary>Checks that the sum of all accounts is 0.</summary>
     public static void Check(KeyValueState state)
     {
         var sum = Accounts.Select((account, database) => BalanceOf(state.Find(account, database))).Sum();
@@ -37,7 +37,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
 
     public void Begin() => ScheduleNext();
 
-    /// <summary>The server died, and with it the connection.</summary>
+    /// <summary>Handles the loss of the connection.</summary>
     public void OnServerDied(SimulatedServer server)
     {
         if (IsIdle || _server != server) return;
@@ -56,7 +56,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
     {
         if (reply.Status == ReplyStatus.Committed && reply.Results.IsEmpty)
         {
-            Submit(); // The entry's budget was used up by others. A session asks again.
+            Submit(); // Other requests used up the entry's budget. Resubmit, as a session does.
             return;
         }
 
@@ -113,7 +113,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
         Write(commands, to, _seen[to].Balance + amount);
         _request = Compose(commands, cluster.Mutant.IgnoresWatchedKeys ? [] : [from, to]);
 
-        // The client thinks, and others are faster.
+        // The think time lets other clients change the watched accounts.
         var generation = _server!.Generation;
         cluster.Timeline.After(Timeline.Milliseconds(random.NextDouble()), () =>
         {

@@ -12,27 +12,27 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
 {
     private static readonly byte[] Key = "stray key"u8.ToArray();
 
-    /// <summary>The run of each server that has raised the alarm and has not reported a repair.</summary>
+    /// <summary>For each server, the generation in which it raised the alarm; null once it has reported a repair.</summary>
     private readonly int?[] _alarmedGeneration = new int?[cluster.Plan.Servers];
 
     private readonly List<SimulatedServer> _victims = [];
 
-    /// <summary>The replicas that were corrupted.</summary>
+    /// <summary>The number of corrupted replicas.</summary>
     public int Count => _victims.Count;
 
     public int Alarms { get; private set; }
 
     public int Repairs { get; private set; }
 
-    /// <summary>A snapshot has copied a wrong state to another server before the difference was found.</summary>
+    /// <summary>Whether a snapshot copied the wrong state to another server before the divergence was detected.</summary>
     public bool HasSpread { get; private set; }
 
-    /// <summary>No majority agrees. Only an operator can end that.</summary>
+    /// <summary>Whether no majority agrees on a checksum, which only an operator can resolve.</summary>
     public bool IsDisputed => Count > 0 && cluster.Servers.All(static server => server.Replica is { Status.IsChecksumDisputed: true });
 
     public static bool IsIn(KeyValueState state) => state.Find(Key) is not null;
 
-    /// <summary>Makes the entry that this replica applied last write one key more.</summary>
+    /// <summary>Writes an extra key, as if the replica had applied its last entry differently.</summary>
     public void Corrupt(SimulatedServer server)
     {
         var state = server.Replica!.State;
@@ -46,7 +46,7 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
     {
         if (server.Replica is not { } replica) return;
 
-        // Only a later entry shows the difference, so it is not made at the end of a run.
+        // Only a later entry reveals the divergence, so do not corrupt a replica near the end of a run.
         var isDue = Count == 0 && cluster.Timeline.Steps < cluster.Plan.Steps * 3 / 4
             && cluster.Plan.CorruptedAt <= replica.State.AppliedIndex.Value;
         if (isDue && replica.State is { IsMetadataOnly: false, Checksum: not null }) Corrupt(server);
@@ -80,7 +80,7 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
     /// <summary>Checks a result that a server gives to a client.</summary>
     public void OnServed(SimulatedServer server)
     {
-        // The alarm is handed over at the end of a step, and the repair too.
+        // Notices of alarms and repairs are only delivered at the end of a step.
         var isRepaired = server.Replica!.Ready.Notices.Exists(static notice => notice is Notice.StateRepaired);
         if (IsAlarmed(server) && !isRepaired) throw new SafetyViolationException($"R25: {server.Id} has diverged, and serves a client");
     }

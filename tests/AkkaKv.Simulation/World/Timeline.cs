@@ -1,8 +1,8 @@
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// True time and everything that will happen, in one order: by time, and at equal times by when it was planned. There is no other
-/// source of order in the simulation, so a seed replays a run exactly.
+/// True time and the event queue, ordered by time and then by scheduling order. The simulation has no other source of order, so a seed
+/// replays a run exactly.
 /// </summary>
 internal sealed class Timeline
 {
@@ -12,7 +12,7 @@ internal sealed class Timeline
     /// <summary>True time in nanoseconds from the beginning of the run. No server can see it.</summary>
     public long Now { get; private set; }
 
-    /// <summary>Events so far.</summary>
+    /// <summary>The number of events executed so far.</summary>
     public long Steps { get; private set; }
 
     public static long Milliseconds(double milliseconds) => (long)(milliseconds * 1_000_000);
@@ -21,7 +21,7 @@ internal sealed class Timeline
 
     public void After(long nanoseconds, Action action) => At(Now + nanoseconds, action);
 
-    /// <summary>Lets the next event happen; false when nothing is planned.</summary>
+    /// <summary>Executes the next event. Returns false if none is scheduled.</summary>
     public bool Step()
     {
         if (!_planned.TryDequeue(out var action, out var when)) return false;

@@ -2,9 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Simulation.World;
 
-/// <summary>
-/// What happened: always as a hash, which tells whether two runs were the same, and on demand as lines for people.
-/// </summary>
+/// <summary>The record of a run: always a hash, which shows whether two runs were identical, and optionally readable lines.</summary>
 internal sealed class Trace(Timeline timeline, bool recordsLines)
 {
     private const int LinesMax = 20_000;
@@ -18,7 +16,7 @@ internal sealed class Trace(Timeline timeline, bool recordsLines)
 
     public IReadOnlyCollection<string> Lines => _lines;
 
-    /// <summary>Where lines go as they come; null for nowhere.</summary>
+    /// <summary>Called with each new line, if set.</summary>
     public Action<string>? LineWritten { get; set; }
 
     public void Add(long kind, long a = 0, long b = 0, long c = 0)
@@ -30,7 +28,7 @@ internal sealed class Trace(Timeline timeline, bool recordsLines)
         Fold(c);
     }
 
-    /// <summary>A line; not part of the hash.</summary>
+    /// <summary>Records a readable line, which is not part of the hash.</summary>
     public void Log(string line)
     {
         if (!recordsLines) return;

@@ -5,22 +5,23 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// Rule R22: the next version of the software, which has one command more, comes to one server after another while everything else goes on.
-/// Clients of a server that has it say the new command in place of SET as soon as they may. It has draws of its own, as
-/// <see cref="FileNemesis"/> has.
+/// Rule R22: a rolling upgrade, under load and faults, to a next version that has one more command. Clients of an upgraded server send the
+/// new command instead of SET as soon as the feature level allows. Like <see cref="FileNemesis"/>, this class has its own random generator.
 /// </summary>
 internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
 {
-    /// <summary>What the first version knew. Servers begin with it where nobody needs more: so seeds on record mean the same.</summary>
+    /// <summary>
+    /// The commands of feature level 1. Servers start with these unless the plan needs more, so that recorded seeds stay valid.
+    /// </summary>
     public static OperationSet First { get; } = new([.. OperationTable.All.Where(static operation => operation.Level == 1)]);
 
-    /// <summary>What the next version knows.</summary>
+    /// <summary>The commands of the next version.</summary>
     public static OperationSet Next { get; } = new([.. OperationTable.All, new NextVersionCommand()]);
 
-    /// <summary>How often clients said the new command.</summary>
+    /// <summary>The number of times that clients sent the new command.</summary>
     public int NewCommandsSent { get; private set; }
 
-    /// <summary>Servers that have the next version, or will have it when they start again.</summary>
+    /// <summary>The number of servers that run the next version, or will after their next start.</summary>
     public int Count { get; private set; }
 
     public void Begin()
@@ -28,7 +29,9 @@ internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
         if (cluster.Plan.Upgrades) ScheduleNext();
     }
 
-    /// <summary>Writes a value with the new command, if this server's clients may say it. It does what SET does.</summary>
+    /// <summary>
+    /// Writes a value with the new command, which acts like SET. Returns false if the server cannot accept that command yet.
+    /// </summary>
     public bool TryWriteNewCommand(SimulatedServer server, OperationWriter commands, string name, string value)
     {
         if (server.Software != Next || server.Replica!.State.Level < Next.Level) return false;

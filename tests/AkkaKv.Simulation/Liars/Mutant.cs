@@ -8,51 +8,51 @@ using AkkaKv.Storage;
 namespace AkkaKv.Simulation;
 
 /// <summary>
-/// One thing that is broken on purpose: a rule of the protocol, or a promise of the machine below it. A simulation that does not
-/// notice it is wrong.
+/// One deliberately injected bug: a broken protocol rule, or a violated assumption about the environment. The simulation must detect every
+/// mutant.
 /// </summary>
-internal sealed record Lie(string Name)
+internal sealed record Mutant(string Name)
 {
-    /// <summary>Everything is as it should be.</summary>
-    public static Lie None { get; } = new("none");
+    /// <summary>The unmodified product.</summary>
+    public static Mutant None { get; } = new("none");
 
-    /// <summary>A seed with which it is noticed; null when none is known.</summary>
+    /// <summary>A seed that catches this mutant; null if none is recorded.</summary>
     public ulong? CatchingSeed => CatchingSeeds.GetValueOrDefault(Name) is var seed && seed > 0 ? seed : null;
 
-    /// <summary>The rules of a replica or a leader that starts in a world, at a moment of its own clock.</summary>
+    /// <summary>Creates the rules for a replica or leader, given the cluster and the local time at which it starts.</summary>
     public Func<SimulatedCluster, Instant, ProtocolRules> Rules { get; init; } = static (_, _) => ProtocolRules.Default;
 
-    /// <summary>What is between the storage and its disk.</summary>
+    /// <summary>Wraps the disk that the storage layer uses.</summary>
     public Func<SimulatedFileSystem, IFileSystem> Disk { get; init; } = static disk => disk;
 
-    /// <summary>Older copies are put back under servers whose word others rely on.</summary>
+    /// <summary>Whether a disk may be rolled back even if a majority depends on its acknowledgements.</summary>
     public bool AllowsUnsafeRollback { get; init; }
 
-    /// <summary>What an entry may do on a replica, if that is not what the others let it do.</summary>
+    /// <summary>Overrides the entry budget of a replica; a null result means no override.</summary>
     public Func<ReplicaId, EntryBudget?>? Budget { get; init; }
 
-    /// <summary>Transactions take effect whatever became of the keys that were watched.</summary>
+    /// <summary>Whether transactions execute even if a watched key has changed.</summary>
     public bool IgnoresWatchedKeys { get; init; }
 
-    /// <summary>Transactions compare only the versions of watched keys, not the removal history.</summary>
+    /// <summary>Whether transactions compare only the versions of watched keys, and not the removal history.</summary>
     public bool IgnoresRemovals { get; init; }
 
-    /// <summary>What a transaction holds is executed one by one.</summary>
+    /// <summary>Whether the commands of a transaction are executed separately.</summary>
     public bool SplitsTransactions { get; init; }
 
-    /// <summary>What a server does beside the protocol, after each step of its replica.</summary>
+    /// <summary>Runs after each step of a server's replica, to change its state outside the protocol.</summary>
     public Action<SimulatedServer>? AfterReplicaStep { get; init; }
 
-    /// <summary>The nonce of all leaders, if it is not drawn.</summary>
+    /// <summary>The nonce that all leaders use; null for random nonces.</summary>
     public ulong? Nonce { get; init; }
 
-    /// <summary>Makes, for one run, what changes messages on their way.</summary>
+    /// <summary>Creates, once per run, the function that modifies or drops messages in flight.</summary>
     public Func<Func<Outgoing, Outgoing?>>? Tamper { get; init; }
 
-    /// <summary>What the plan must be for the lie to have a chance.</summary>
+    /// <summary>Adjusts the plan so that the bug is likely to show.</summary>
     public Func<Plan, Plan> AdjustPlan { get; init; } = static plan => plan;
 
-    /// <summary>Found by <c>--liars</c>; look again when the draws of a plan change.</summary>
+    /// <summary>The seeds that <c>--mutants</c> found. Run it again when the random draws of a plan change.</summary>
     private static SortedDictionary<string, ulong> CatchingSeeds { get; } = new(StringComparer.Ordinal)
     {
         ["1 lease counted from the grant"] = 120,
