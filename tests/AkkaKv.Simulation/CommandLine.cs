@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using AkkaKv.Simulation.Mutants;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;

@@ -1,7 +1,8 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Simulation.Checks;
-using AkkaKv.Simulation.Scripts;
+using AkkaKv.Simulation.Mutants;
+using AkkaKv.Simulation.Scenarios;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;

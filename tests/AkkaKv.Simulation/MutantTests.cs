@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.Mutants;
 
 namespace AkkaKv.Simulation;
 

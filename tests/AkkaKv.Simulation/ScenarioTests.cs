@@ -1,6 +1,7 @@
 using AkkaKv.Core.Replication;
 using AkkaKv.Simulation.Checks;
-using AkkaKv.Simulation.Scripts;
+using AkkaKv.Simulation.Mutants;
+using AkkaKv.Simulation.Scenarios;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;

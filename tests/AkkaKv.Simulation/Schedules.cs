@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.Mutants;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;

@@ -3,6 +3,7 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.Mutants;
 using AkkaKv.Storage;
 using AkkaKv.Verification;
 

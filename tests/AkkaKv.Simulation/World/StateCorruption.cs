@@ -1,6 +1,7 @@
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.Mutants;
 
 namespace AkkaKv.Simulation.World;
 

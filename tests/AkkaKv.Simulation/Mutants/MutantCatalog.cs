@@ -4,7 +4,7 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.World;
 
-namespace AkkaKv.Simulation;
+namespace AkkaKv.Simulation.Mutants;
 
 /// <summary>
 /// All mutants: each protocol rule broken on its own, numbered as in docs/protocol.md, and environments that violate the protocol's

@@ -3,7 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.World;
 
-namespace AkkaKv.Simulation;
+namespace AkkaKv.Simulation.Mutants;
 
 /// <summary>Mutants of staging (rule R26).</summary>
 internal static class StagingMutants

@@ -1,7 +1,7 @@
 using AkkaKv.SimulatedStorage;
 using AkkaKv.Storage;
 
-namespace AkkaKv.Simulation;
+namespace AkkaKv.Simulation.Mutants;
 
 /// <summary>Forwards all calls to a simulated disk. Mutants override some of them.</summary>
 internal abstract class DiskDecorator(SimulatedFileSystem disk) : IFileSystem

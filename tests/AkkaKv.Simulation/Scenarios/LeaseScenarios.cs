@@ -1,6 +1,6 @@
 using AkkaKv.Core.Replication;
 
-namespace AkkaKv.Simulation.Scripts;
+namespace AkkaKv.Simulation.Scenarios;
 
 /// <summary>
 /// Scenarios in which a broken lease rule lets a lease outlive its safety condition, each based on a counterexample from the model. Server

@@ -2,10 +2,11 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.SimulatedStorage;
+using AkkaKv.Simulation.Mutants;
 using AkkaKv.Simulation.World;
 using AkkaKv.Verification;
 
-namespace AkkaKv.Simulation.Scripts;
+namespace AkkaKv.Simulation.Scenarios;
 
 /// <summary>
 /// Drives a simulated cluster without random faults. A scenario holds and releases messages, stops and starts servers, and acts as a

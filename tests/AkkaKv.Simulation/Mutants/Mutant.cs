@@ -5,7 +5,7 @@ using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.World;
 using AkkaKv.Storage;
 
-namespace AkkaKv.Simulation;
+namespace AkkaKv.Simulation.Mutants;
 
 /// <summary>
 /// One deliberately injected bug: a broken protocol rule, or a violated assumption about the environment. The simulation must detect every

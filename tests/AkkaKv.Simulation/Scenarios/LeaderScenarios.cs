@@ -1,7 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 
-namespace AkkaKv.Simulation.Scripts;
+namespace AkkaKv.Simulation.Scenarios;
 
 /// <summary>Scenarios with successive leaders, each based on a counterexample from the model.</summary>
 internal static class LeaderScenarios

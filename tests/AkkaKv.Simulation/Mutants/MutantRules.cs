@@ -1,7 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 
-namespace AkkaKv.Simulation;
+namespace AkkaKv.Simulation.Mutants;
 
 /// <summary>Protocol rules of which any can be replaced. A property that is null or false leaves its rule unchanged.</summary>
 internal sealed class MutantRules : ProtocolRules

@@ -3,7 +3,7 @@ using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Lua;
 using AkkaKv.Simulation.World;
 
-namespace AkkaKv.Simulation;
+namespace AkkaKv.Simulation.Mutants;
 
 /// <summary>Mutants in which one Lua library function behaves differently on one server.</summary>
 internal static class LuaMutants

@@ -1,7 +1,7 @@
 using AkkaKv.SimulatedStorage;
 using AkkaKv.Storage;
 
-namespace AkkaKv.Simulation;
+namespace AkkaKv.Simulation.Mutants;
 
 /// <summary>
 /// A disk that acknowledges syncs without performing them, as some cheap drives do. Newly created files are still synced, so that a store

@@ -2,7 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.World;
 
-namespace AkkaKv.Simulation.Scripts;
+namespace AkkaKv.Simulation.Scenarios;
 
 /// <summary>Scenarios with disks that are rolled back, lost or full.</summary>
 internal static class DiskScenarios
