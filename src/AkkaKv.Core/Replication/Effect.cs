@@ -1,0 +1,51 @@
+namespace AkkaKv.Core.Replication;
+
+/// <summary>An asynchronous operation that a replica requests from its host.</summary>
+public abstract record Effect
+{
+    /// <summary>
+    /// Reads the entries after an index from disk: as many as fit in <see cref="BytesMax"/>, but at least one. Result:
+    /// <see cref="Replica.OnLogRead"/>.
+    /// </summary>
+    public sealed record ReadLog(long Ticket, LogIndex After, int BytesMax) : Effect;
+
+    /// <summary>
+    /// Opens a snapshot that covers <see cref="AtLeast"/>, and takes one if there is none. It stays readable until
+    /// <see cref="CloseSnapshot"/>. Result: <see cref="Replica.OnSnapshotOpened"/>.
+    /// </summary>
+    public sealed record OpenSnapshot(SnapshotTransfer Transfer, LogIndex AtLeast) : Effect;
+
+    /// <summary>Reads a chunk of an open snapshot. Result: <see cref="Replica.OnSnapshotRead"/>.</summary>
+    public sealed record ReadSnapshot(SnapshotTransfer Transfer, long Offset, int Length) : Effect;
+
+    /// <summary>Closes an open snapshot. There is no result.</summary>
+    public sealed record CloseSnapshot(SnapshotTransfer Transfer) : Effect;
+
+    /// <summary>
+    /// Writes a chunk of an incoming snapshot to a temporary file, without fsync. Offset 0 restarts the file. Result:
+    /// <see cref="Replica.OnSnapshotWritten"/>.
+    /// </summary>
+    public sealed record WriteSnapshot(
+        SnapshotTransfer Transfer, ClusterId Cluster, LogPosition Position, long Offset, ReadOnlyMemory<byte> Bytes) : Effect;
+
+    /// <summary>
+    /// Verifies the complete file and makes it a durable snapshot of this store. The log is restarted only by a later record. Result:
+    /// <see cref="Replica.OnSnapshotInstalled"/>.
+    /// </summary>
+    public sealed record InstallSnapshot(SnapshotTransfer Transfer, LogPosition Position) : Effect;
+
+    /// <summary>
+    /// Loads the snapshot that was installed last; the old state is already released. If loading fails, the process exits and recovers from
+    /// disk. Result: <see cref="Replica.OnSnapshotLoaded"/>.
+    /// </summary>
+    public sealed record LoadSnapshot(LogPosition Position) : Effect;
+
+    /// <summary>
+    /// Makes the snapshot that was installed last the starting point of recovery, and retains the log after it, as for a snapshot of the
+    /// replica's own state (rule R25). Result: <see cref="Replica.OnSnapshotTaken"/>.
+    /// </summary>
+    public sealed record CheckpointSnapshot(LogPosition Position) : Effect;
+}
+
+/// <summary>Identifies a snapshot transfer by its epoch, its number in that epoch, and the other replica.</summary>
+public readonly record struct SnapshotTransfer(Epoch Epoch, long Number, ReplicaId Peer);
