@@ -3,8 +3,8 @@ using AkkaKv.Core.Tests.State;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>
-/// Short random runs: messages lost, repeated and reordered, servers killed and restarted, leaders started anywhere. The simulation
-/// does this at length; these say at once that something broke.
+/// Short random runs with lost, duplicated and reordered messages, crashes and rival leaders. The simulation covers this in depth; these
+/// runs give quick feedback.
 /// </summary>
 public sealed class ChaosTests
 {
@@ -50,7 +50,7 @@ public sealed class ChaosTests
         for (var slot = 0; slot < 3; slot++) Assert.Equal($"{last.Integer}", cluster.LocalGet(slot, "n"));
     }
 
-    /// <summary>Whatever was answered or read anywhere is seen by every read that begins afterwards.</summary>
+    /// <summary>Asserts that every read sees the largest value that was committed or read before, and returns that value.</summary>
     private static long Read(TestCluster cluster, List<TestReply> replies, long seen)
     {
         foreach (var reply in replies)
@@ -82,7 +82,7 @@ public sealed class ChaosTests
                 if (server.IsRunning) server.Lead();
                 break;
             case 2:
-                cluster.Loses = (_, _) => random.Below(100) < 20;
+                cluster.Drops = (_, _) => random.Below(100) < 20;
                 break;
             case 3:
                 cluster.Isolate(server.Id.Slot);
@@ -104,7 +104,7 @@ public sealed class ChaosTests
         if (!Array.Exists(cluster.Servers, static each => each.Leader is not null)) cluster.Servers[random.Below(3)].Lead();
     }
 
-    /// <summary>Loses a disk, if all others are whole.</summary>
+    /// <summary>Wipes a server's disk, unless another store is uninitialized.</summary>
     private static void Wipe(TestCluster cluster, TestServer server)
     {
         if (Array.Exists(cluster.Servers, other => other != server && other.Store.Mode == StoreMode.Blank)) return;

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Tests.Replication;
 public sealed class CleanStopTests
 {
     [Fact]
-    public void A_clean_handover_waits_for_nothing()
+    public void Clean_handover_does_not_wait_for_leases()
     {
         var cluster = TestCluster.Running();
         cluster.Servers[0].StandDown();
@@ -16,7 +16,7 @@ public sealed class CleanStopTests
     }
 
     [Fact]
-    public void A_server_that_stops_cleanly_with_its_leader_stays_until_the_next_leader_need_not_wait_for_it()
+    public void Replica_that_stops_with_its_leader_stays_until_it_has_promised_the_next_leader()
     {
         var cluster = TestCluster.Running();
         cluster.Run(500);
@@ -44,7 +44,8 @@ public sealed class CleanStopTests
     {
         var cluster = TestCluster.Running();
         cluster.Servers[0].StandDown();
-        cluster.Loses = static (from, mail) => from.Slot == 1 && mail is { To.Slot: 0, Message: Message.Replicate or Message.Heartbeat };
+        cluster.Drops = static (from, outgoing) =>
+            from.Slot == 1 && outgoing is { To.Slot: 0, Message: Message.Replicate or Message.Heartbeat };
         cluster.Servers[0].Replica!.Stop();
         cluster.Servers[1].Lead();
         cluster.Run(300);
@@ -59,7 +60,7 @@ public sealed class CleanStopTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_server_that_stops_cleanly_and_is_followed_by_nobody_does_not_stay_for_long(int servers)
+    public void Stopping_replica_leaves_after_the_lease_wait_when_no_leader_follows(int servers)
     {
         var cluster = TestCluster.Running(servers);
         cluster.Servers[0].StandDown();
@@ -70,7 +71,7 @@ public sealed class CleanStopTests
     }
 
     [Fact]
-    public void A_follower_that_stops_cleanly_holds_up_no_write()
+    public void Follower_that_stops_cleanly_delays_no_write()
     {
         var cluster = TestCluster.Running();
         cluster.Servers[2].Replica!.Stop();

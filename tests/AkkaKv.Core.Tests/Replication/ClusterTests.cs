@@ -8,7 +8,7 @@ public sealed class ClusterTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(5)]
-    public void Blank_servers_become_one_cluster_and_keep_what_is_written(int servers)
+    public void Uninitialized_servers_bootstrap_a_cluster_and_replicate_writes(int servers)
     {
         var cluster = TestCluster.Running(servers);
         var reply = cluster.Put(servers - 1, "color", "blue");
@@ -23,7 +23,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void Nobody_founds_a_cluster_while_a_server_was_not_heard_from()
+    public void Bootstrap_waits_until_every_server_has_replied()
     {
         var cluster = new TestCluster();
         cluster.Servers[0].Start();
@@ -38,11 +38,11 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void Genesis_that_stops_halfway_is_finished_by_another_leader()
+    public void Interrupted_bootstrap_is_finished_by_another_leader()
     {
         var cluster = new TestCluster();
         foreach (var server in cluster.Servers) server.Start();
-        cluster.Loses = static (_, mail) => mail.Message is Message.Promote && mail.To.Slot != 0;
+        cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Promote && outgoing.To.Slot != 0;
         cluster.Servers[0].Lead();
         cluster.Run(50);
         Assert.Equal(StoreMode.Voter, cluster.Servers[0].Store.Mode);
@@ -58,7 +58,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_new_leader_has_every_write_that_was_answered_and_a_waiting_one_takes_effect_once()
+    public void Failover_keeps_acknowledged_writes_and_executes_a_pending_write_once()
     {
         var cluster = TestCluster.Running();
         var before = cluster.Submit(1, static writer => writer.IncrementBy("n"u8, 1));
@@ -79,15 +79,15 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void An_outcome_that_a_dead_leader_took_with_it_is_told_by_the_next_and_counted_once()
+    public void Uncommitted_write_of_a_dead_leader_is_completed_once_by_the_next_leader()
     {
         var cluster = TestCluster.Running();
         var first = cluster.Submit(1, static writer => writer.IncrementBy("n"u8, 1));
         cluster.Run(50);
         Assert.Equal(1, first.Integer);
 
-        // Everybody has the entry; nobody hears that it is committed.
-        cluster.Loses = static (_, mail) => mail.Message is Message.Acknowledged or Message.HeartbeatAcknowledged;
+        // Every replica gets the entry, but the leader receives no acknowledgement.
+        cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Acknowledged or Message.HeartbeatAcknowledged;
         var second = cluster.Submit(1, static writer => writer.IncrementBy("n"u8, 1));
         cluster.Run(10);
         Assert.Null(second.Status);
@@ -103,7 +103,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_leader_waits_out_leases_of_the_dead_but_not_of_those_who_promised()
+    public void New_leader_waits_for_the_lease_of_a_dead_server_to_expire()
     {
         var cluster = TestCluster.Running();
         cluster.Run(500);
@@ -117,7 +117,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_deposed_leader_leaves_the_cluster_alone_while_there_is_another_and_returns_when_there_is_none()
+    public void Deposed_leader_yields_to_its_rival_and_returns_when_the_rival_dies()
     {
         var cluster = TestCluster.Running();
         cluster.Servers[1].Lead();
@@ -131,7 +131,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_follower_that_vanishes_holds_up_writes_for_no_longer_than_its_lease()
+    public void Unreachable_follower_delays_writes_only_until_its_lease_expires()
     {
         var cluster = TestCluster.Running();
         cluster.Isolate(2);
@@ -149,7 +149,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_slow_disk_loses_its_lease_and_then_holds_up_nobody()
+    public void Slow_disk_loses_its_lease_and_stops_delaying_writes()
     {
         var cluster = TestCluster.Running();
         cluster.Servers[2].DiskHangs = true;
@@ -167,7 +167,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void With_received_entries_counted_a_slow_disk_delays_nobody()
+    public void Slow_disk_delays_no_write_with_count_received()
     {
         var cluster = TestCluster.Running(configure: static settings => settings with { CountReceived = true });
         cluster.Servers[2].DiskHangs = true;
@@ -178,7 +178,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void Killing_all_servers_at_once_loses_nothing_that_was_answered()
+    public void Killing_all_servers_loses_no_acknowledged_write()
     {
         var cluster = TestCluster.Running();
         var reply = cluster.Put(2, "k", "v");
@@ -202,7 +202,7 @@ public sealed class ClusterTests
         cluster.Run(1000);
         if (snapshot)
         {
-            // A new leader has no old entries in memory, and with snapshots taken nobody has them at all.
+            // A new leader has no old entries in memory, and the snapshots remove them from disk.
             foreach (var slot in (int[])[0, 1])
             {
                 cluster.Servers[slot].TakeSnapshot();
@@ -224,7 +224,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_lost_disk_is_filled_in_a_new_epoch_and_votes_only_then()
+    public void Wiped_store_is_seeded_and_votes_only_in_a_new_epoch()
     {
         var cluster = TestCluster.Running();
         cluster.Put(1, "k", "v");
@@ -243,7 +243,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_lost_disk_is_not_filled_while_another_server_was_not_asked()
+    public void Wiped_store_is_not_seeded_while_another_server_is_down()
     {
         var cluster = TestCluster.Running();
         cluster.Servers[1].Kill();
@@ -258,7 +258,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_leader_beside_a_lost_disk_says_that_it_cannot_lead()
+    public void Leader_on_a_wiped_store_is_blocked()
     {
         var cluster = TestCluster.Running();
         cluster.Servers[0].Kill();
@@ -275,11 +275,11 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_second_leader_at_the_birth_of_the_cluster_does_not_take_an_old_look_at_its_store_for_a_lost_disk()
+    public void Second_leader_during_bootstrap_is_not_blocked_by_a_stale_inspection_of_its_store()
     {
         var cluster = new TestCluster
         {
-            Loses = static (from, mail) => mail is { To.Slot: 1, Message: Message.Inspected } && from.Slot != 1,
+            Drops = static (from, outgoing) => outgoing is { To.Slot: 1, Message: Message.Inspected } && from.Slot != 1,
         };
         foreach (var server in cluster.Servers) server.Start();
         cluster.Servers[1].Lead();
@@ -295,7 +295,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_server_of_another_configuration_is_refused_with_a_word()
+    public void Server_with_another_configuration_is_refused_with_a_notice()
     {
         var odd = 0UL;
         var cluster = new TestCluster(configure: settings => settings with { Configuration = settings.Self.Slot == 2 ? odd : 42 });
@@ -308,13 +308,13 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void Answers_say_what_is_known_when_time_runs_out()
+    public void Timed_out_requests_report_whether_they_may_have_been_executed()
     {
         var cluster = TestCluster.Running();
         cluster.Run(100);
         cluster.Put(1, "warm", "up");
         cluster.Run(100);
-        cluster.Loses = static (from, mail) => from.Slot == 1 && mail.Message is Message.Forward;
+        cluster.Drops = static (from, outgoing) => from.Slot == 1 && outgoing.Message is Message.Forward;
         var sent = cluster.Put(1, "k", "v");
         cluster.Run(50);
         cluster.Servers[0].Kill();
@@ -333,7 +333,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_blank_server_answers_loading()
+    public void Uninitialized_server_replies_loading()
     {
         var cluster = new TestCluster();
         cluster.Servers[0].Start();
@@ -342,7 +342,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void Without_leases_every_read_asks_the_leader()
+    public void Read_index_mode_confirms_every_read_with_the_leader()
     {
         var cluster = TestCluster.Running(configure: static settings => settings with { Reads = ReadMode.ReadIndex });
         cluster.Put(1, "k", "v");
@@ -352,7 +352,7 @@ public sealed class ClusterTests
         cluster.Run(5);
         Assert.All(reads, static read => Assert.Equal("v", read.Value));
 
-        // A leader that was cut off confirms nothing.
+        // An isolated leader confirms no read.
         cluster.Isolate(0);
         cluster.Servers[1].Lead();
         cluster.Run(1000);
@@ -366,7 +366,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void A_key_disappears_when_its_time_has_come_on_all_servers()
+    public void Key_expires_on_all_servers()
     {
         var cluster = TestCluster.Running();
         cluster.Submit(1, static writer => writer.Add("SET", "k", "v", "PX", "100"));

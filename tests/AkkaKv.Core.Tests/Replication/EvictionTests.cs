@@ -3,7 +3,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Rule R23 with a policy: keys make room for others, on all servers the same.</summary>
+/// <summary>Tests rule R23 with an eviction policy.</summary>
 public sealed class EvictionTests
 {
     private const int Max = 1_000_000;
@@ -14,7 +14,7 @@ public sealed class EvictionTests
 
     [Theory]
     [MemberData(nameof(Policies))]
-    public void Keys_make_room_and_all_servers_agree_which(EvictionPolicy policy)
+    public void All_servers_evict_the_same_keys(EvictionPolicy policy)
     {
         var cluster = Running(policy);
         for (var i = 0; i < 3 * Fits; i++) Write(cluster, i % 3, $"k{i}", "EX", $"{10_000 + i}");
@@ -27,10 +27,10 @@ public sealed class EvictionTests
         Assert.Equal(3 * Fits, keys.Count + cluster.Servers[2].Replica!.State.EvictedCount);
     }
 
-    /// <summary>The third server is away, and the log that it lacks is gone when it comes back.</summary>
+    /// <summary>The third server is down during the writes, and needs a snapshot when it returns.</summary>
     [Theory]
     [MemberData(nameof(Policies))]
-    public void Keys_of_all_types_make_room_and_who_takes_a_snapshot_in_keeps_to_the_limit(EvictionPolicy policy)
+    public void Keys_of_all_types_are_evicted_and_a_server_that_installs_a_snapshot_respects_the_limit(EvictionPolicy policy)
     {
         string[][] types = [["SET"], ["RPUSH"], ["SADD"], ["HSET", "field"], ["ZADD", "1"], ["XADD", "*", "field"]];
         var cluster = Running(policy);
@@ -67,7 +67,7 @@ public sealed class EvictionTests
     [Theory]
     [InlineData(EvictionPolicy.AllKeysLru)]
     [InlineData(EvictionPolicy.AllKeysLfu)]
-    public void What_is_read_all_the_time_stays(EvictionPolicy policy)
+    public void Frequently_read_keys_are_not_evicted(EvictionPolicy policy)
     {
         var cluster = Running(policy);
         for (var i = 0; i < 4 * Fits; i++)
@@ -81,7 +81,7 @@ public sealed class EvictionTests
     }
 
     [Fact]
-    public void What_was_read_often_outlives_what_was_written_last()
+    public void Lfu_prefers_frequently_read_keys_to_recently_written_ones()
     {
         var cluster = Running(EvictionPolicy.AllKeysLfu);
         for (var i = 0; i < 20; i++) Write(cluster, 0, $"k{i}");
@@ -92,7 +92,7 @@ public sealed class EvictionTests
     }
 
     [Fact]
-    public void Those_that_expire_first_go_first_and_without_any_left_writes_are_refused()
+    public void Volatile_ttl_evicts_by_expiry_and_refuses_writes_when_no_candidate_is_left()
     {
         var cluster = Running(EvictionPolicy.VolatileTtl);
         for (var i = 0; i < Fits / 2; i++) Write(cluster, 0, $"t{i}", "EX", $"{20_000 - i}");
@@ -101,7 +101,7 @@ public sealed class EvictionTests
         {
             refused += Write(cluster, 1, $"k{i}") == ReplyStatus.OutOfMemory ? 1 : 0;
             var left = KeysOf(cluster, 0).Where(static key => key[0] == 't').Select(static key => int.Parse(key[1..])).ToList();
-            Assert.True(left.Count == 0 || left.Max() < left.Count + 20, "Others went before those that expire first.");
+            Assert.True(left.Count == 0 || left.Max() < left.Count + 20, "Keys were not evicted in order of expiry.");
         }
 
         Assert.InRange(refused, Fits * 0.9, Fits * 1.1);
@@ -111,7 +111,7 @@ public sealed class EvictionTests
     [Theory]
     [InlineData(EvictionPolicy.VolatileTtl)]
     [InlineData(EvictionPolicy.VolatileRandom)]
-    public void A_hash_of_which_only_fields_expire_stays(EvictionPolicy policy)
+    public void Hash_with_only_field_expiries_is_not_evicted_by_volatile_policies(EvictionPolicy policy)
     {
         var cluster = Running(policy);
         cluster.Submit(0, static writer => writer.Add("HSETEX", "hash", "EX", "50", "FIELDS", "1", "field", "value"));
@@ -120,7 +120,7 @@ public sealed class EvictionTests
     }
 
     [Fact]
-    public void A_key_that_was_written_since_it_was_chosen_stays()
+    public void Key_written_after_it_was_chosen_is_not_evicted()
     {
         var log = new State.TestLog();
         log.Do("SET", "a", "1");
@@ -143,12 +143,12 @@ public sealed class EvictionTests
         return reply.Status;
     }
 
-    /// <summary>As a client's GET does.</summary>
-    private static void Use(TestCluster cluster, string key, int chance)
+    /// <summary>Records an access to a key, as GET does.</summary>
+    private static void Use(TestCluster cluster, string key, int seed)
     {
         var state = cluster.Servers[0].Replica!.State;
         if (state.Find(TestCluster.Bytes(key)) is { } item)
-            item.Usage = item.Usage.AfterAccess(state.UsageClock, (ulong)(chance * 2654435761) >> 13);
+            item.Usage = item.Usage.AfterAccess(state.UsageClock, (ulong)(seed * 2654435761) >> 13);
     }
 
     private static List<string> KeysOf(TestCluster cluster, int slot)

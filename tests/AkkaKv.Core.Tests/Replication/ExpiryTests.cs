@@ -2,7 +2,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Rule R14: when keys expire, for clients of all servers.</summary>
+/// <summary>Tests that keys expire at the same point for the clients of all servers (rule R14).</summary>
 public sealed class ExpiryTests
 {
     [Fact]
@@ -18,7 +18,7 @@ public sealed class ExpiryTests
         Assert.All(replies, static reply => Assert.Equal(ReplyStatus.Committed, reply.Status));
         Assert.Equal("v", cluster.LocalGet(2, "k7"));
 
-        // Removing them takes many entries; the first of them ends the time of all.
+        // Removing the keys takes many entries, but the timestamp of the first expires them all.
         cluster.Latency = TimeSpan.FromMilliseconds(5);
         cluster.Run(220);
         Assert.InRange(cluster.Servers[2].Replica!.State.Count, 1, Keys);
@@ -31,21 +31,21 @@ public sealed class ExpiryTests
         Assert.All(cluster.Servers, static server => Assert.Equal(0, server.Replica!.State.Count));
     }
 
-    /// <summary>What a client of any server sees of a key that lives for three seconds, whoever leads meanwhile.</summary>
+    /// <summary>A key with a three-second TTL lives for three seconds at every server, across two failovers.</summary>
     [Theory]
     [InlineData(24)]
     [InlineData(-24)]
-    public void A_leader_whose_clock_is_a_day_off_changes_no_lifetime(int hours)
+    public void Leader_with_a_skewed_clock_does_not_change_key_lifetimes(int hours)
     {
         var cluster = TestCluster.Running();
         cluster.Servers[1].Clock.Ahead = TimeSpan.FromHours(hours);
         cluster.Put(0, "other", "v");
-        var before = Live(cluster, "before", seconds: 3);
+        var before = WriteExpiring(cluster, "before", seconds: 3);
         cluster.Run(1000);
         cluster.Servers[0].Kill();
         cluster.Servers[1].Lead();
         cluster.Run(600);
-        var during = Live(cluster, "during", seconds: 3);
+        var during = WriteExpiring(cluster, "during", seconds: 3);
         cluster.Run(400);
         cluster.Servers[1].Kill();
         cluster.Servers[0].Start();
@@ -63,7 +63,7 @@ public sealed class ExpiryTests
     [Theory]
     [InlineData(24)]
     [InlineData(-24)]
-    public void A_cluster_that_starts_anew_goes_by_the_clocks_that_agree(int hours)
+    public void Restarted_cluster_follows_the_wall_clocks_that_agree(int hours)
     {
         var cluster = TestCluster.Running();
         cluster.Servers[0].Clock.Ahead = TimeSpan.FromHours(hours);
@@ -80,14 +80,14 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void A_server_says_once_that_its_clock_is_off_and_once_that_it_is_right()
+    public void Clock_skew_and_recovery_are_each_reported_once()
     {
         var cluster = TestCluster.Running();
         cluster.Run(3000);
         cluster.Servers[0].Clock.Ahead = TimeSpan.FromDays(1);
         cluster.Run(10_000);
-        var off = Assert.Single(cluster.Servers[0].Notices.OfType<Notice.ClockSkewed>());
-        Assert.InRange(off.Ahead.TotalSeconds, 86_399, 86_401);
+        var skew = Assert.Single(cluster.Servers[0].Notices.OfType<Notice.ClockSkewed>());
+        Assert.InRange(skew.Ahead.TotalSeconds, 86_399, 86_401);
 
         cluster.Servers[0].Clock.Ahead = default;
         cluster.Run(10_000);
@@ -100,35 +100,37 @@ public sealed class ExpiryTests
     [InlineData(30)]
     [InlineData(90)]
     [InlineData(4000)]
-    public void A_server_that_stood_still_knows_the_time_and_finds_no_fault_with_its_clock(int seconds)
+    public void Paused_server_keeps_cluster_time_and_reports_no_skew(int seconds)
     {
         var cluster = TestCluster.Running();
         var frozen = cluster.Servers[2];
-        var waiting = new List<(ReplicaId From, Outgoing Mail)>();
-        cluster.Loses = (from, mail) =>
+        var waiting = new List<(ReplicaId From, Outgoing Outgoing)>();
+        cluster.Drops = (from, outgoing) =>
         {
-            if (mail.To == frozen.Id && mail.Message is Message.Heartbeat) waiting.Add((from, mail));
-            return mail.To == frozen.Id || from == frozen.Id;
+            if (outgoing.To == frozen.Id && outgoing.Message is Message.Heartbeat) waiting.Add((from, outgoing));
+            return outgoing.To == frozen.Id || from == frozen.Id;
         };
         cluster.Run(3000);
-        cluster.Loses = (from, mail) => mail.To == frozen.Id || from == frozen.Id;
+        cluster.Drops = (from, outgoing) => outgoing.To == frozen.Id || from == frozen.Id;
         cluster.Run((seconds * 1000) - 3000);
 
-        foreach (var (from, mail) in waiting)
+        foreach (var (from, outgoing) in waiting)
         {
-            frozen.Step(from, mail);
+            frozen.Step(from, outgoing);
             Assert.InRange((frozen.Replica!.UnixMicroseconds / 1000) - cluster.Clock.UnixMilliseconds, -200, 10);
         }
 
-        cluster.Run(3000); // Until it is connected again.
+        cluster.Run(3000); // The server stays disconnected for a while.
         cluster.Heal();
         cluster.Run(3000);
         Assert.NotEmpty(waiting);
         Assert.Empty(frozen.Notices.OfType<Notice.ClockSkewed>());
     }
 
-    /// <summary>Writes a key, and returns how many of the running servers still have it, which must agree.</summary>
-    private static Func<int> Live(TestCluster cluster, string key, int seconds)
+    /// <summary>
+    /// Writes a key. The returned function gives 1 if all running servers have it and 0 if none does, and fails otherwise.
+    /// </summary>
+    private static Func<int> WriteExpiring(TestCluster cluster, string key, int seconds)
     {
         var reply = cluster.Submit(2, writer => writer.Add("SET", key, "v", "EX", $"{seconds}"));
         cluster.Run(20);

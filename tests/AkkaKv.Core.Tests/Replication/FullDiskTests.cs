@@ -2,7 +2,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Rule R19: what goes on when disks have no room for more data.</summary>
+/// <summary>Tests what continues to work when disks are full (rule R19).</summary>
 public sealed class FullDiskTests
 {
     private readonly TestCluster _cluster = TestCluster.Running();
@@ -13,7 +13,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public void With_all_disks_full_deletions_and_reads_go_on_and_later_everything()
+    public void Deletes_and_reads_continue_while_all_disks_are_full_and_writes_resume_later()
     {
         Fill(0, 1, 2);
         Assert.Equal(ReplyStatus.DiskFull, _cluster.Put(1, "k", "w").Status);
@@ -28,7 +28,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public void With_all_disks_full_another_leader_is_found_when_the_first_dies()
+    public void Failover_works_while_all_disks_are_full()
     {
         Fill(0, 1, 2);
         _cluster.Servers[0].Kill();
@@ -42,7 +42,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public void One_full_disk_holds_up_nobody_and_what_is_left_of_it_is_kept_for_when_it_is_needed()
+    public void One_full_disk_delays_no_write_and_reserves_its_space_for_when_it_is_needed()
     {
         Fill(2);
         for (var i = 0; i < 5; i++) Assert.Equal(ReplyStatus.Committed, Settle(_cluster.Put(1, "k", $"{i}")));
@@ -50,7 +50,7 @@ public sealed class FullDiskTests
         Assert.True(last.Index < _cluster.Servers[1].Replica!.Status.Last.Index);
         Assert.Null(_cluster.LocalGet(2, "k"));
 
-        // Now there is no majority without it.
+        // Now the full server is needed for a majority.
         _cluster.Servers[1].Kill();
         _cluster.Run(3_000);
         Assert.Equal("4", _cluster.LocalGet(2, "k"));
@@ -59,7 +59,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public void A_leader_whose_disk_alone_is_full_should_be_somewhere_else()
+    public void Leader_should_step_down_when_only_its_own_disk_is_full()
     {
         Fill(0);
         Assert.False(_cluster.Servers[0].Leader!.ShouldStepDown);
@@ -70,10 +70,10 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public void What_waits_to_be_sent_when_the_disks_fill_up_is_refused_and_certainly_not_executed()
+    public void Unsent_requests_are_refused_when_the_disks_fill_up()
     {
         var sent = new List<TestReply>();
-        _cluster.Loses = static (from, mail) => mail.Message is Message.Forward && from.Slot == 1;
+        _cluster.Drops = static (from, outgoing) => outgoing.Message is Message.Forward && from.Slot == 1;
         for (var i = 0; i < 3; i++) sent.Add(_cluster.Put(1, $"large{i}", new string('x', Limits.ForwardedBytesInFlightMax)));
         _cluster.Run(50);
         Fill(0, 1, 2);

@@ -2,7 +2,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Large values of many clients: slow, but within bounds, and every client gets its answer.</summary>
+/// <summary>Tests that large values from many clients stay within the flow-control limits, and that every client gets a reply.</summary>
 public sealed class LargeValueTests
 {
     private const int ValueBytes = 1_000_000;
@@ -10,16 +10,16 @@ public sealed class LargeValueTests
     private static readonly string Value = new('v', ValueBytes);
 
     [Fact]
-    public void No_more_than_a_bound_is_under_way_to_the_leader_and_all_of_it_is_answered()
+    public void Bytes_in_flight_to_the_leader_are_bounded_and_all_requests_complete()
     {
         var cluster = TestCluster.Running();
         cluster.Put(1, "session", "open");
         cluster.Run(100);
         var forwarded = 0L;
-        cluster.Loses = (from, mail) =>
+        cluster.Drops = (from, outgoing) =>
         {
-            if (mail.Message is Message.Forward forward && from.Slot == 1) forwarded += forward.Requests.Length;
-            return mail.Message is Message.Replicate && mail.To.Slot != 0; // Nothing can commit.
+            if (outgoing.Message is Message.Forward forward && from.Slot == 1) forwarded += forward.Requests.Length;
+            return outgoing.Message is Message.Replicate && outgoing.To.Slot != 0; // Nothing can commit.
         };
         var replies = Enumerable.Range(0, 20).Select(number => cluster.Put(1, $"k{number}", Value)).ToList();
         cluster.Run(100);
@@ -31,14 +31,18 @@ public sealed class LargeValueTests
     }
 
     [Fact]
-    public void No_more_than_a_bound_is_under_way_to_a_replica_that_does_not_answer()
+    public void Bytes_in_flight_to_an_unresponsive_replica_are_bounded()
     {
         var cluster = TestCluster.Running();
         var sent = 0L;
-        cluster.Loses = (from, mail) =>
+        cluster.Drops = (from, outgoing) =>
         {
-            if (mail is { To.Slot: 2, Message: Message.Replicate replicate }) sent += replicate.Entries.Sum(static e => e.EncodedLength);
-            return from.Slot == 2 && mail.Message is Message.Acknowledged or Message.HeartbeatAcknowledged;
+            if (outgoing is { To.Slot: 2, Message: Message.Replicate replicate })
+            {
+                sent += replicate.Entries.Sum(static e => e.EncodedLength);
+            }
+
+            return from.Slot == 2 && outgoing.Message is Message.Acknowledged or Message.HeartbeatAcknowledged;
         };
         cluster.Run(1000);
         sent = 0;

@@ -2,7 +2,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>They run alone: collections that other tests cause may show in the count of what this thread has allocated.</summary>
+/// <summary>Runs alone, because garbage collections caused by other tests can distort this thread's allocation count.</summary>
 [CollectionDefinition(nameof(LocalReadTests), DisableParallelization = true)]
 [Collection(nameof(LocalReadTests))]
 public sealed class LocalReadTests

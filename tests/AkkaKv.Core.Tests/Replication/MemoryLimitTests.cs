@@ -1,13 +1,13 @@
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Rule R23.</summary>
+/// <summary>Tests rule R23 without eviction.</summary>
 public sealed class MemoryLimitTests
 {
     private const int Empty = 140_000;
     private const int Max = 1_000_000;
 
     [Fact]
-    public void Who_fills_the_memory_is_refused_and_others_read_and_delete()
+    public void Writes_are_refused_at_the_limit_while_reads_and_deletes_continue()
     {
         var cluster = TestCluster.Running(configure: static settings => settings with { MemoryBytesMax = Max });
         var written = Fill(cluster, slot: 1, valueBytes: 10_000);
@@ -27,7 +27,7 @@ public sealed class MemoryLimitTests
     }
 
     [Fact]
-    public void The_smallest_limit_of_the_servers_that_run_counts_for_all()
+    public void Smallest_limit_of_the_running_servers_applies_to_all()
     {
         var cluster = TestCluster.Running(configure: static settings =>
             settings with { MemoryBytesMax = settings.Self.Slot == 2 ? Max : settings.Self.Slot == 1 ? 2 * Max : 0 });
@@ -40,7 +40,7 @@ public sealed class MemoryLimitTests
     }
 
     [Fact]
-    public void A_burst_at_all_servers_passes_the_limit_by_no_more_than_one_request_each()
+    public void Burst_exceeds_the_limit_by_at_most_one_request_per_server()
     {
         var cluster = TestCluster.Running(configure: static settings => settings with { MemoryBytesMax = Max });
         var replies = new List<TestReply>();
@@ -52,7 +52,7 @@ public sealed class MemoryLimitTests
     }
 
     [Fact]
-    public void A_server_that_restarts_keeps_to_the_limit()
+    public void Restarted_server_respects_the_limit()
     {
         var cluster = TestCluster.Running(configure: static settings => settings with { MemoryBytesMax = Max });
         Fill(cluster, slot: 0, valueBytes: 10_000);

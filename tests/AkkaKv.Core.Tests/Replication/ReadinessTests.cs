@@ -3,7 +3,7 @@ namespace AkkaKv.Core.Tests.Replication;
 public sealed class ReadinessTests
 {
     [Fact]
-    public void A_new_cluster_does_not_wait_until_a_question_is_repeated()
+    public void New_cluster_is_ready_before_the_retry_interval()
     {
         var cluster = new TestCluster { Latency = TimeSpan.FromMilliseconds(1) };
         foreach (var server in cluster.Servers) server.Start();
@@ -13,7 +13,7 @@ public sealed class ReadinessTests
     }
 
     [Fact]
-    public void A_leader_that_hears_only_itself_is_not_ready()
+    public void Isolated_leader_is_not_ready()
     {
         var cluster = TestCluster.Running();
         cluster.Run(300);
@@ -29,7 +29,7 @@ public sealed class ReadinessTests
     }
 
     [Fact]
-    public void A_write_at_a_leader_that_is_no_longer_ready_was_certainly_not_executed()
+    public void Write_at_an_isolated_leader_fails_as_not_executed()
     {
         var cluster = TestCluster.Running();
         cluster.Put(0, "key", "before");
@@ -52,9 +52,9 @@ public sealed class ReadinessTests
         Assert.Equal(ReplyStatus.Committed, after.Status);
     }
 
-    /// <summary>It is heard at once, and has to wait for the leases of the one that died.</summary>
+    /// <summary>The new leader is heard at once, but must wait for the old leases to expire.</summary>
     [Fact]
-    public void Nobody_is_ready_before_the_new_leader_commits()
+    public void No_server_is_ready_before_the_new_leader_commits()
     {
         var cluster = TestCluster.Running();
         cluster.Run(300);
@@ -72,9 +72,9 @@ public sealed class ReadinessTests
         Assert.NotEqual(LogIndex.Zero, cluster.Servers[1].Leader!.CommitIndex);
     }
 
-    /// <summary>What was ready before is asked again at once, before anything else has happened.</summary>
+    /// <summary>The status is read right after the pause, before the replica has processed anything.</summary>
     [Fact]
-    public void A_server_that_has_slept_is_not_ready()
+    public void Paused_server_is_not_ready()
     {
         var cluster = TestCluster.Running();
         cluster.Run(300);

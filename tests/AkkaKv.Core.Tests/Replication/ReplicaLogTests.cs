@@ -5,16 +5,16 @@ namespace AkkaKv.Core.Tests.Replication;
 
 public sealed class ReplicaLogTests
 {
-    /// <summary>Payloads below, at and above the length of a block, and above what is copied into blocks.</summary>
+    /// <summary>Payload sizes around the block size, and around the limit up to which payloads are copied into blocks.</summary>
     private static readonly int[] Lengths = [0, 1, 100, 5_000, 32 * 1024, 70_000, 80_000, 80_001, 200_000];
 
-    /// <summary>Entries that are settled, which live on as bytes, cannot be told from those that are not.</summary>
+    /// <summary>Settled entries, which are stored as bytes, behave like the others.</summary>
     [Theory]
     [InlineData(1, 1_000)]
     [InlineData(2, 100_000)]
     [InlineData(3, 1_000_000)]
     [InlineData(4, int.MaxValue)]
-    public void It_gives_back_what_was_appended_until_it_lets_go(ulong seed, int bytesMax)
+    public void Log_returns_appended_entries_until_they_are_trimmed(ulong seed, int bytesMax)
     {
         var random = new TestRandom(seed);
         var start = new LogPosition(new Epoch(1, 0, 5), new LogIndex(1_000));
@@ -52,12 +52,12 @@ public sealed class ReplicaLogTests
         }
     }
 
-    private static Entry NextEntry(TestRandom random, LogPosition last, long stamp)
+    private static Entry NextEntry(TestRandom random, LogPosition last, long timestamp)
     {
         var payload = new byte[random.Pick<int>(Lengths) + random.Below(3)];
         Array.Fill(payload, (byte)random.Below(256));
         var epoch = random.OneIn(10) ? last.Epoch with { Round = last.Epoch.Round + 1 } : last.Epoch;
-        return new Entry(new LogPosition(epoch, last.Index.Next), stamp, EntryKind.Requests, payload);
+        return new Entry(new LogPosition(epoch, last.Index.Next), timestamp, EntryKind.Requests, payload);
     }
 
     private static void Check(ReplicaLog log, List<Entry> model, TestRandom random)
@@ -67,21 +67,21 @@ public sealed class ReplicaLogTests
         Assert.Equal(model[^1].Position, log.Last);
         Assert.Equal(model[^1].Timestamp, log.LastTimestamp);
 
-        var place = random.Below(model.Count);
-        var expected = model[place];
+        var position = random.Below(model.Count);
+        var expected = model[position];
         Assert.True(log.KnowsPosition(expected.Index));
         Assert.Equal(expected.Position, log.PositionOf(expected.Index));
         AssertSame(expected, log[expected.Index]);
 
         var after = expected.Index.Previous;
-        var bytesAfter = model.Skip(place).Sum(entry => (long)entry.EncodedLength);
+        var bytesAfter = model.Skip(position).Sum(entry => (long)entry.EncodedLength);
         Assert.Equal(bytesAfter, log.BytesAfter(after));
 
         var read = log.Read(after, 100_000);
-        for (var i = 0; i < read.Length; i++) AssertSame(model[place + i], read[i]);
+        for (var i = 0; i < read.Length; i++) AssertSame(model[position + i], read[i]);
         var bytes = read.Sum(entry => entry.EncodedLength);
         Assert.True(read.Length == 1 || bytes <= 100_000);
-        var next = place + read.Length;
+        var next = position + read.Length;
         Assert.True(read.Length > 0 && (next == model.Count || bytes + model[next].EncodedLength > 100_000));
     }
 

@@ -2,12 +2,12 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <content>What a replica that starts does with its log.</content>
+/// <content>Applying the log after a start.</content>
 public sealed partial class ReplicaRuleTests
 {
-    /// <summary>A start finds a long log whose end is committed: between its pieces the replica answers its leader.</summary>
+    /// <summary>The replica starts with a long committed log, and replies to its leader between batches.</summary>
     [Fact]
-    public void A_long_log_is_applied_piece_by_piece()
+    public void Long_log_is_applied_in_batches()
     {
         var entries = Enumerable.Range(1, 5).Select(static index => Put(E1, index, "k")).ToArray();
         var replica = Recover(entries, E1, 1, messageBytes: entries[0].EncodedLength + 1);
@@ -18,7 +18,7 @@ public sealed partial class ReplicaRuleTests
         Assert.True(replica.MustFlushAgain);
         replica.Step(Leader, Heartbeat(E1, 1, commit: 5));
         Assert.Equal(new LogIndex(4), replica.State.AppliedIndex);
-        Assert.Contains(replica.Ready.Send, static mail => mail.Message is Message.HeartbeatAcknowledged { Match.Value: 5 });
+        Assert.Contains(replica.Ready.Send, static outgoing => outgoing.Message is Message.HeartbeatAcknowledged { Match.Value: 5 });
 
         replica.Flush();
         Assert.Equal(new LogIndex(5), replica.State.AppliedIndex);
@@ -40,18 +40,18 @@ public sealed partial class ReplicaRuleTests
         {
             replica.Ready.Clear();
             replica.Step(Leader, Heartbeat(E1, sequence, commit: 1000));
-            return replica.Ready.Send.Any(static mail => mail.Message is Message.DeclineLease);
+            return replica.Ready.Send.Any(static outgoing => outgoing.Message is Message.DeclineLease);
         }
     }
 
-    /// <summary>Piece by piece, too, where a few bytes ask for much: a message may bring thousands of such entries.</summary>
+    /// <summary>Batches are also bounded by work, because one message may carry thousands of small but expensive entries.</summary>
     [Fact]
-    public void A_short_log_that_takes_long_is_applied_piece_by_piece()
+    public void Short_but_expensive_log_is_applied_in_batches()
     {
         var entries = Enumerable.Range(1, 5).Select(static index => Request(E1, index, static commands =>
         {
             commands.Add("DEL", "k");
-            commands.Add("SETBIT", "k", "33554432", "1"); // 4 MiB of zeroes and a bit.
+            commands.Add("SETBIT", "k", "33554432", "1"); // Allocates 4 MiB.
         })).ToArray();
         var replica = Recover(entries, E1, 1);
         replica.Step(Leader, Replicate(E1, At(E1, 5), 5));

@@ -2,18 +2,17 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <content>What others know of this replica's store, and what it may give on of its log.</content>
+/// <content>Serving fetches, and detecting a store that was rolled back.</content>
 public sealed partial class ReplicaRuleTests
 {
     /// <summary>
-    /// What a replica has beyond that may be of an older epoch, and in this one something else stands there: given on to a third, which
-    /// has nothing to compare it with, it would be acknowledged as this leader's.
+    /// Entries beyond the limit may be stale. A third replica that received them would acknowledge them as this leader's.
     /// </summary>
     [Theory]
     [InlineData(1, 0)]
     [InlineData(2, 1)]
     [InlineData(9, 2)]
-    public void A_leader_gets_no_entry_that_is_not_known_to_be_its_own(long upTo, int count)
+    public void Fetch_returns_only_entries_known_to_match_the_leader(long upTo, int count)
     {
         Promise(E1);
         Step(Replicate(E1, LogPosition.Start, 0, Put(E1, 1, "a"), Put(E1, 2, "b"), Put(E1, 3, "c")));
@@ -39,14 +38,14 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void A_store_that_is_taken_to_have_promised_what_it_does_not_know_ends_the_process()
+    public void Store_that_lost_a_promise_ends_the_process()
     {
         Promise(E1);
         Assert.Throws<StoreRolledBackException>(() => Step(Heartbeat(E2, 1)));
     }
 
     [Fact]
-    public void A_store_in_whose_place_there_is_another_one_ends_the_process()
+    public void Replaced_store_ends_the_process()
     {
         Promise(E1);
         var other = new StoreId(new Guid(4, 5, 6, new byte[8]));
@@ -56,7 +55,7 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void What_a_leader_of_the_past_says_of_a_store_ends_nothing()
+    public void Heartbeat_of_an_older_epoch_does_not_trigger_rollback_detection()
     {
         Promise(E2);
         Assert.IsType<Message.Refused>(Assert.Single(Step(Heartbeat(E1, 1) with { Peers = [Of(2, 7)] })));

@@ -4,7 +4,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>One replica, slot 2 of three, and a test that plays everybody else.</summary>
+/// <summary>Tests one replica, slot 2 of three. The test plays the other servers.</summary>
 public sealed partial class ReplicaRuleTests
 {
     private static readonly ReplicaId Leader = new(0);
@@ -20,7 +20,7 @@ public sealed partial class ReplicaRuleTests
     public ReplicaRuleTests() => _replica = Recover([], Epoch.None, 1);
 
     [Fact]
-    public void A_promise_is_spoken_when_the_disk_has_it_and_not_before()
+    public void Promise_is_sent_only_when_it_is_durable()
     {
         Assert.Empty(Step(Prepare(E1)));
         var promised = Assert.IsType<Message.Promised>(Assert.Single(Persist()));
@@ -30,7 +30,7 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void An_older_leader_is_refused_and_a_newer_one_is_not_obeyed_before_its_promise()
+    public void Older_leader_is_refused_and_newer_leader_is_ignored_until_promised()
     {
         Promise(E2);
         Assert.Equal(E2, Assert.IsType<Message.Refused>(Assert.Single(Step(Prepare(E1)))).Later);
@@ -50,7 +50,7 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void The_completion_of_a_write_from_an_older_epoch_acknowledges_nothing_in_the_new_one()
+    public void Disk_write_from_an_older_epoch_is_not_acknowledged_in_the_new_one()
     {
         Promise(E1);
         Step(Replicate(E1, LogPosition.Start, 0, Put(E1, 1, "k")));
@@ -59,7 +59,7 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void A_commit_index_beyond_what_this_leader_has_checked_exposes_nothing()
+    public void Commit_index_beyond_the_verified_log_applies_nothing()
     {
         Promise(E1);
         Step(Replicate(E1, LogPosition.Start, 0, Put(E1, 1, "stale"), Put(E1, 2, "stale")));
@@ -68,7 +68,7 @@ public sealed partial class ReplicaRuleTests
         Step(Heartbeat(E2, 1, commit: 2));
         Assert.Equal(LogIndex.Zero, _replica.State.AppliedIndex);
 
-        // The new leader has another entry at 1.
+        // The new leader has a different entry at index 1.
         Step(Replicate(E2, LogPosition.Start, 1, Put(E2, 1, "k")));
         Persist();
         Assert.Equal(new LogIndex(1), _replica.State.AppliedIndex);
@@ -77,7 +77,7 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void A_gap_and_a_conflict_are_answered_with_a_place_to_try_again()
+    public void Gap_and_conflict_are_rejected_with_a_hint()
     {
         Promise(E1);
         Step(Replicate(E1, LogPosition.Start, 1, Put(E1, 1, "a"), Put(E1, 2, "b"), Put(E1, 3, "c")));
@@ -116,7 +116,7 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void A_repeated_heartbeat_moves_no_lease()
+    public void Duplicate_heartbeat_does_not_move_the_anchor()
     {
         Promise(E1);
         Step(Heartbeat(E1, 1));
@@ -127,7 +127,7 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void A_repeated_heartbeat_after_a_revoke_brings_no_lease_back()
+    public void Duplicate_heartbeat_after_a_revoke_does_not_revive_the_lease()
     {
         Promise(E1);
         Step(Heartbeat(E1, 1));
@@ -143,7 +143,7 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void A_grant_to_an_earlier_run_is_none_even_if_its_heartbeat_is_repeated()
+    public void Grant_to_an_earlier_incarnation_is_ignored_even_if_its_heartbeat_is_duplicated()
     {
         var replica = Recover([], E1, incarnation: 2);
         replica.Step(Leader, Heartbeat(E1, 1));
@@ -165,7 +165,7 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void A_promise_tells_how_long_ago_a_heartbeat_was_acknowledged_and_after_a_restart_since_the_start()
+    public void Promise_reports_the_time_since_the_last_acknowledged_heartbeat_or_the_start()
     {
         Promise(E1);
         Step(Heartbeat(E1, 1));
@@ -195,28 +195,28 @@ public sealed partial class ReplicaRuleTests
         _replica.Read(new ClientRead(ReadScope.Key, "k"u8.ToArray(), read));
         Assert.Null(read.Value);
 
-        // Parked, it is answered by the commit alone, lease or not.
+        // A parked read needs only the commit, even if the lease has expired.
         Pass(1000);
         Step(new Message.Advance(E1, new LogIndex(1)));
         Assert.Equal("v", read.Value);
     }
 
-    /// <summary>The leader may have kept it until its barrier was committed, and the server started anew in the meantime.</summary>
+    /// <summary>The leader may hold a request until its barrier is committed, and the server may restart meanwhile.</summary>
     [Fact]
-    public void An_answer_to_a_question_of_an_earlier_run_answers_no_read()
+    public void Read_index_for_an_earlier_incarnation_serves_no_read()
     {
-        var (_, _, earlier) = Ask(Recover([], E1, incarnation: 1, nonce: 1_000));
-        var (replica, read, question) = Ask(Recover([], E1, incarnation: 2, nonce: 2_000));
+        var (_, _, earlier) = StartRead(Recover([], E1, incarnation: 1, nonce: 1_000));
+        var (replica, read, requestId) = StartRead(Recover([], E1, incarnation: 2, nonce: 2_000));
         replica.Step(Leader, new Message.ReadIndexed(E1, earlier, LogIndex.Zero));
         Assert.Null(read.Value);
-        replica.Step(Leader, new Message.ReadIndexed(E1, question, LogIndex.Zero));
+        replica.Step(Leader, new Message.ReadIndexed(E1, requestId, LogIndex.Zero));
         Assert.NotNull(read.Value);
     }
 
     [Fact]
-    public void A_blank_store_counts_for_nothing()
+    public void Uninitialized_store_promises_and_acknowledges_nothing()
     {
-        var blank = new Replica(
+        var uninitialized = new Replica(
             Settings(),
             new RecoveredReplica
             {
@@ -233,15 +233,15 @@ public sealed partial class ReplicaRuleTests
             _clock);
         foreach (Message message in (Message[])[Prepare(E1), Heartbeat(E1, 1), Replicate(E1, LogPosition.Start, 0, Put(E1, 1, "k"))])
         {
-            blank.Ready.Clear();
-            blank.Step(Leader, message);
-            Assert.IsType<Message.Uninitialized>(Assert.Single(blank.Ready.Send).Message);
-            Assert.Empty(blank.Ready.Persist);
+            uninitialized.Ready.Clear();
+            uninitialized.Step(Leader, message);
+            Assert.IsType<Message.Uninitialized>(Assert.Single(uninitialized.Ready.Send).Message);
+            Assert.Empty(uninitialized.Ready.Persist);
         }
     }
 
     [Fact]
-    public void Messages_that_no_leader_sends_are_ignored()
+    public void Malformed_replicate_messages_are_ignored()
     {
         Promise(E1);
         Assert.Empty(Step(Replicate(E1, LogPosition.Start, 0, Put(E1, 2, "k"))));
@@ -260,15 +260,15 @@ public sealed partial class ReplicaRuleTests
             var message = (Message)System.Runtime.CompilerServices.RuntimeHelpers.GetUninitializedObject(type);
             var leader = new LeaderInstance(Settings(), 1, Cluster, _clock);
             leader.Tick();
-            var forReplica = Takes(() => Recover([], E1, 1).Step(Leader, message));
-            var forLeader = Takes(() => leader.Step(Leader, message with { Epoch = leader.Epoch }));
+            var forReplica = IsDispatched(() => Recover([], E1, 1).Step(Leader, message));
+            var forLeader = IsDispatched(() => leader.Step(Leader, message with { Epoch = leader.Epoch }));
             if (forReplica == forLeader) unhandled.Add(type.Name);
         }
 
         Assert.Empty(unhandled);
     }
 
-    private static bool Takes(Action step)
+    private static bool IsDispatched(Action step)
     {
         try
         {
@@ -281,7 +281,7 @@ public sealed partial class ReplicaRuleTests
         }
         catch (NullReferenceException)
         {
-            return true; // It was taken; there is nothing in it.
+            return true; // The message was dispatched, and its fields are null.
         }
     }
 
@@ -308,13 +308,13 @@ public sealed partial class ReplicaRuleTests
         nonce,
         _clock);
 
-    private static (Replica Replica, TestRead Read, long Question) Ask(Replica replica)
+    private static (Replica Replica, TestRead Read, long RequestId) StartRead(Replica replica)
     {
         var read = new TestRead("k");
         replica.Step(Leader, Heartbeat(E1, 1));
         replica.Read(new ClientRead(ReadScope.Key, "k"u8.ToArray(), read));
         replica.Flush();
-        return (replica, read, replica.Ready.Send.Select(static mail => mail.Message).OfType<Message.ReadIndex>().Single().Id);
+        return (replica, read, replica.Ready.Send.Select(static outgoing => outgoing.Message).OfType<Message.ReadIndex>().Single().Id);
     }
 
     private List<Message> Step(Message message)
@@ -331,7 +331,7 @@ public sealed partial class ReplicaRuleTests
 
     private List<Message> Take()
     {
-        var messages = _replica.Ready.Send.Select(static mail => mail.Message).ToList();
+        var messages = _replica.Ready.Send.Select(static outgoing => outgoing.Message).ToList();
         if (_replica.Ready.Persist.Count > 0) _ticket = _replica.Ready.Persist[^1].Ticket;
         _replica.Ready.Clear();
         return messages;
@@ -369,7 +369,7 @@ public sealed partial class ReplicaRuleTests
         var payload = new System.Buffers.ArrayBufferWriter<byte>();
         RequestCodec.Write(payload, 1, index, 0, commands.Count, commands.Written);
 
-        // A session for the request: opened in front of it.
+        // The entry first opens a session for the request.
         var open = new OperationWriter();
         open.OpenSession(new ReplicaId(1), 99);
         var all = new System.Buffers.ArrayBufferWriter<byte>();

@@ -1,14 +1,14 @@
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>A script that waits for a leader can be withdrawn, and is never executed then.</summary>
+/// <summary>Tests that a script which has not been sent to a leader can be cancelled, and is then never executed.</summary>
 public sealed class ScriptKillTests
 {
     [Fact]
-    public void Only_what_no_leader_has_seen_is_withdrawn()
+    public void Only_unsent_scripts_are_killed()
     {
         var cluster = TestCluster.Running();
         Assert.Equal((0, 0), Kill());
-        cluster.Servers[0].Kill(); // It led.
+        cluster.Servers[0].Kill(); // This server is the leader.
         cluster.Run(2_000);
         var write = cluster.Put(2, "a", "1");
         var script = cluster.Submit(2, static writer => writer.Add("EVAL", "return redis.call('append', KEYS[1], 'x')", "1", "a"));
@@ -23,7 +23,7 @@ public sealed class ScriptKillTests
         Assert.Equal("1", cluster.LocalGet(2, "a"));
 
         script = cluster.Submit(2, static writer => writer.Add("EVAL", "return redis.call('append', KEYS[1], 'x')", "1", "a"));
-        cluster.Servers[2].Replica!.Flush(); // It is on its way.
+        cluster.Servers[2].Replica!.Flush(); // Sends the script.
         Assert.Equal((0, 1), Kill());
         cluster.Run(1_000);
         Assert.Equal(ReplyStatus.Committed, script.Status);

@@ -3,17 +3,17 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>A snapshot on its way that meets a disk with no room, and a blank store that becomes a voter by one.</summary>
+/// <summary>Tests snapshot transfer: failed installs, competing senders, and seeding an uninitialized store.</summary>
 public sealed class SnapshotTransferTests
 {
     private static readonly ReplicaId Sender = new(0);
     private static readonly ReplicaId Other = new(1);
     private static readonly ReplicaId Receiver = new(2);
-    private static readonly Epoch Reign = new(2, 0, 7);
+    private static readonly Epoch CurrentEpoch = new(2, 0, 7);
     private static readonly LogPosition Position = new(new Epoch(1, 0, 6), new LogIndex(5));
     private static readonly LogPosition LaterPosition = Position with { Index = new LogIndex(9) };
-    private static readonly SnapshotTransfer AtSender = new(Reign, 1, Receiver);
-    private static readonly SnapshotTransfer AtReceiver = new(Reign, 1, Sender);
+    private static readonly SnapshotTransfer AtSender = new(CurrentEpoch, 1, Receiver);
+    private static readonly SnapshotTransfer AtReceiver = new(CurrentEpoch, 1, Sender);
 
     private readonly ReplicationSettings _settings = new()
     {
@@ -27,7 +27,7 @@ public sealed class SnapshotTransferTests
     private readonly Ready _received = new();
     private Instant _now = new(1_000_000_000);
 
-    /// <summary>The receiver forgets what arrived when it cannot install it: the sender has to begin anew.</summary>
+    /// <summary>The receiver discards a snapshot that it cannot install, so the sender must start again.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
@@ -35,22 +35,22 @@ public sealed class SnapshotTransferTests
     {
         var sender = new SnapshotSender(_settings, _sent);
         var receiver = new SnapshotReceiver(_settings, _received);
-        sender.OnOrder(new Message.SendSnapshot(Reign, Receiver, 1, StoreId.None), ClusterId.None, LogIndex.Zero, _now);
+        sender.OnOrder(new Message.SendSnapshot(CurrentEpoch, Receiver, 1, StoreId.None), ClusterId.None, LogIndex.Zero, _now);
         sender.OnOpened(AtSender, Position, 35, _now);
 
         for (var round = 0; round < failures; round++)
         {
-            Assert.True(Carry(sender, receiver), "The whole snapshot arrives.");
+            Assert.True(Transfer(sender, receiver), "The whole snapshot arrives.");
             Assert.True(receiver.Finish(AtReceiver, done: false));
         }
 
-        Assert.True(Carry(sender, receiver), "The whole snapshot arrives again.");
+        Assert.True(Transfer(sender, receiver), "The whole snapshot arrives again.");
         Assert.True(receiver.Finish(AtReceiver, done: true));
     }
 
-    /// <summary>The leader had the first one send, and then the second: each has a snapshot of its own.</summary>
+    /// <summary>The leader has ordered a snapshot from one server and then from another, and the two snapshots differ.</summary>
     [Fact]
-    public void One_of_two_that_send_a_snapshot_gets_through_and_the_other_ends()
+    public void First_of_two_competing_senders_completes_and_the_second_is_stopped()
     {
         var receiver = new SnapshotReceiver(_settings, _received);
         for (var offset = 0; offset < 30; offset += 10)
@@ -76,7 +76,7 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
-    public void A_server_whose_disk_had_no_room_for_a_snapshot_catches_up_when_it_has()
+    public void Server_catches_up_after_a_snapshot_install_fails_for_lack_of_space()
     {
         var cluster = TestCluster.Running(3, static settings => settings with { SnapshotChunkBytes = 1_000 });
         cluster.Servers[2].Kill();
@@ -98,14 +98,14 @@ public sealed class SnapshotTransferTests
         Assert.Equal(new string('x', 1_000), cluster.LocalGet(2, "k19"));
     }
 
-    /// <summary>A server may have memory for one map, not for two.</summary>
+    /// <summary>A server may not have the memory for two states.</summary>
     [Fact]
-    public void The_old_map_is_gone_before_that_of_a_snapshot_is_loaded_and_nobody_reads_meanwhile()
+    public void Old_state_is_released_before_a_snapshot_is_loaded_and_reads_are_refused_meanwhile()
     {
         var cluster = TestCluster.Running(3);
         cluster.Put(1, "k", "old");
         cluster.Run(100);
-        var old = MapOf(cluster.Servers[2]);
+        var old = StateOf(cluster.Servers[2]);
         cluster.Isolate(2);
         cluster.Put(1, "k", "new");
         cluster.Run(1_000);
@@ -121,7 +121,7 @@ public sealed class SnapshotTransferTests
         {
             loadings++;
             GC.Collect();
-            Assert.False(old.IsAlive, "Two maps are in memory.");
+            Assert.False(old.IsAlive, "Two states are in memory.");
             Assert.Null(cluster.LocalGet(2, "k"));
             Assert.Equal(ReplyStatus.Loading, cluster.Get(2, "k").Refusal);
         };
@@ -133,11 +133,11 @@ public sealed class SnapshotTransferTests
         Assert.Equal("new", cluster.LocalGet(2, "k"));
     }
 
-    /// <summary>Option R acknowledges what is in memory, but a blank store may say nothing before its disk says that it votes.</summary>
+    /// <summary>Option R acknowledges entries in memory, but a seeded store must first be a voter on disk.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_filled_store_acknowledges_nothing_before_its_disk_says_that_it_votes(bool countReceived)
+    public void Seeded_store_acknowledges_nothing_before_it_is_durably_a_voter(bool countReceived)
     {
         var cluster = TestCluster.Running(3, settings => settings with { CountReceived = countReceived });
         cluster.Put(1, "k", "v");
@@ -145,11 +145,11 @@ public sealed class SnapshotTransferTests
         cluster.Servers[2].Kill();
         cluster.Servers[2].Store.Wipe(cluster.NewStore());
         cluster.Run(1_000);
-        var spoke = false;
-        cluster.Loses = (from, mail) =>
+        var acknowledged = false;
+        cluster.Drops = (from, outgoing) =>
         {
-            var counts = mail.Message is Message.Acknowledged or Message.HeartbeatAcknowledged or Message.Promised;
-            spoke |= from.Slot == 2 && counts && cluster.Servers[2].Store.Mode == StoreMode.Blank;
+            var counts = outgoing.Message is Message.Acknowledged or Message.HeartbeatAcknowledged or Message.Promised;
+            acknowledged |= from.Slot == 2 && counts && cluster.Servers[2].Store.Mode == StoreMode.Blank;
             return false;
         };
         cluster.Servers[2].DiskHangs = true;
@@ -157,20 +157,20 @@ public sealed class SnapshotTransferTests
         cluster.Run(3_000);
         Assert.Contains(cluster.Servers[2].Notices, static notice => notice is Notice.StoreSeeded);
         Assert.Equal(StoreMode.Blank, cluster.Servers[2].Store.Mode);
-        Assert.False(spoke);
+        Assert.False(acknowledged);
 
         cluster.Servers[2].DiskHangs = false;
         cluster.Run(3_000);
         Assert.Equal(StoreMode.Voter, cluster.Servers[2].Store.Mode);
         Assert.Equal("v", cluster.LocalGet(2, "k"));
-        Assert.False(spoke);
+        Assert.False(acknowledged);
     }
 
-    /// <summary>The epoch that lets it in has no older lease to wait for.</summary>
+    /// <summary>The epoch that seeds the store has no older lease to wait for.</summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void Nobody_waits_while_a_server_that_lost_its_disk_is_let_in(int servers)
+    public void Writes_are_not_delayed_while_a_wiped_store_is_seeded(int servers)
     {
         var cluster = TestCluster.Running(servers);
         cluster.Servers[2].Kill();
@@ -188,26 +188,26 @@ public sealed class SnapshotTransferTests
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static WeakReference MapOf(TestServer server) => new(server.Replica!.State);
+    private static WeakReference StateOf(TestServer server) => new(server.Replica!.State);
 
-    /// <summary>A piece of 10 bytes out of 30 arrives and is written.</summary>
+    /// <summary>Delivers and writes one 10-byte chunk of a 30-byte snapshot.</summary>
     private void Arrive(SnapshotReceiver receiver, ReplicaId from, LogPosition position, long offset)
     {
-        var chunk = new Message.SnapshotChunk(Reign, 1, position, 30, offset, new byte[10], StoreId.None, ClusterId.None);
+        var chunk = new Message.SnapshotChunk(CurrentEpoch, 1, position, 30, offset, new byte[10], StoreId.None, ClusterId.None);
         var writes = _received.Effects.Count;
         receiver.OnChunk(from, chunk, _now);
-        if (writes < _received.Effects.Count) receiver.OnWritten(new SnapshotTransfer(Reign, 1, from), offset + 10);
+        if (writes < _received.Effects.Count) receiver.OnWritten(new SnapshotTransfer(CurrentEpoch, 1, from), offset + 10);
     }
 
     private int EndsOf(ReplicaId sender) =>
-        _received.Send.Count(mail => mail.To == sender && mail.Message is Message.SnapshotAcknowledged { Done: true });
+        _received.Send.Count(outgoing => outgoing.To == sender && outgoing.Message is Message.SnapshotAcknowledged { Done: true });
 
-    /// <summary>Carries pieces and answers to and fro until the receiver wants to install.</summary>
-    private bool Carry(SnapshotSender sender, SnapshotReceiver receiver)
+    /// <summary>Exchanges chunks and acknowledgements until the receiver requests the install.</summary>
+    private bool Transfer(SnapshotSender sender, SnapshotReceiver receiver)
     {
         for (var round = 0; round < 20; round++)
         {
-            if (CarryOnce(sender, receiver)) return true;
+            if (TransferOnce(sender, receiver)) return true;
             _now += _settings.RetryInterval;
             sender.Tick(_now);
         }
@@ -215,19 +215,19 @@ public sealed class SnapshotTransferTests
         return false;
     }
 
-    private bool CarryOnce(SnapshotSender sender, SnapshotReceiver receiver)
+    private bool TransferOnce(SnapshotSender sender, SnapshotReceiver receiver)
     {
         foreach (var read in _sent.Effects.OfType<Effect.ReadSnapshot>())
             sender.OnRead(read.Transfer, read.Offset, new byte[read.Length]);
         _sent.Effects.Clear();
-        foreach (var chunk in _sent.Send.Select(static mail => mail.Message).OfType<Message.SnapshotChunk>())
+        foreach (var chunk in _sent.Send.Select(static outgoing => outgoing.Message).OfType<Message.SnapshotChunk>())
             receiver.OnChunk(Sender, chunk, _now);
         _sent.Send.Clear();
         foreach (var write in _received.Effects.OfType<Effect.WriteSnapshot>().ToList())
             receiver.OnWritten(write.Transfer, write.Offset + write.Bytes.Length);
         var installs = _received.Effects.Exists(static effect => effect is Effect.InstallSnapshot);
         _received.Effects.Clear();
-        foreach (var answer in _received.Send.Select(static mail => mail.Message).OfType<Message.SnapshotAcknowledged>())
+        foreach (var answer in _received.Send.Select(static outgoing => outgoing.Message).OfType<Message.SnapshotAcknowledged>())
             sender.OnAcknowledged(Receiver, answer, _now);
         _received.Send.Clear();
         return installs;

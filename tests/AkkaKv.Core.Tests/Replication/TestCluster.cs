@@ -7,12 +7,12 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>
-/// Servers in one thread, with a clock, a network and disks that the test controls. After every delivery it checks that whatever was
-/// applied anywhere at an index is the same entry everywhere, for ever.
+/// A single-threaded cluster whose clock, network and disks the test controls. After every delivery it checks that all servers have only
+/// ever applied the same entry at each index.
 /// </summary>
 internal sealed class TestCluster
 {
-    private readonly Queue<(Instant Due, ReplicaId From, Outgoing Mail)> _wire = new();
+    private readonly Queue<(Instant Due, ReplicaId From, Outgoing Outgoing)> _wire = new();
     private readonly Dictionary<long, LogPosition> _applied = [];
     private readonly Func<ReplicationSettings, ReplicationSettings> _configure;
     private long _numbers;
@@ -33,13 +33,13 @@ internal sealed class TestCluster
 
     public ProtocolRules Rules { get; init; } = ProtocolRules.Default;
 
-    /// <summary>True for messages that get lost.</summary>
-    public Func<ReplicaId, Outgoing, bool> Loses { get; set; } = static (_, _) => false;
+    /// <summary>Returns true for the messages to drop.</summary>
+    public Func<ReplicaId, Outgoing, bool> Drops { get; set; } = static (_, _) => false;
 
-    /// <summary>How long a message between two servers is under way.</summary>
+    /// <summary>The delay of a message between two servers.</summary>
     public TimeSpan Latency { get; set; }
 
-    /// <summary>When set: repeats and reorders messages.</summary>
+    /// <summary>When set, the source of random duplication and reordering of messages.</summary>
     public TestRandom? Chaos { get; set; }
 
     public static TestCluster Running(int servers = 3, Func<ReplicationSettings, ReplicationSettings>? configure = null)
@@ -61,20 +61,20 @@ internal sealed class TestCluster
     public ReplicationSettings Settings(ReplicaId self) =>
         _configure(new ReplicationSettings { Self = self, ReplicaCount = Count, Configuration = 42 });
 
-    public void Post(ReplicaId from, Outgoing mail)
+    public void Post(ReplicaId from, Outgoing outgoing)
     {
-        if (Loses(from, mail)) return;
-        var due = from == mail.To ? Clock.Now : Clock.Now + Latency;
-        _wire.Enqueue((due, from, mail));
-        if (Chaos is { } chaos && chaos.OneIn(10)) _wire.Enqueue((due, from, mail));
+        if (Drops(from, outgoing)) return;
+        var due = from == outgoing.To ? Clock.Now : Clock.Now + Latency;
+        _wire.Enqueue((due, from, outgoing));
+        if (Chaos is { } chaos && chaos.OneIn(10)) _wire.Enqueue((due, from, outgoing));
     }
 
-    /// <summary>Cuts a server off from all others.</summary>
-    public void Isolate(int slot) => Loses = (from, mail) => from != mail.To && (from.Slot == slot || mail.To.Slot == slot);
+    /// <summary>Disconnects a server from all others.</summary>
+    public void Isolate(int slot) => Drops = (from, outgoing) => from != outgoing.To && (from.Slot == slot || outgoing.To.Slot == slot);
 
-    public void Heal() => Loses = static (_, _) => false;
+    public void Heal() => Drops = static (_, _) => false;
 
-    /// <summary>Lets time pass, with everything that happens in it.</summary>
+    /// <summary>Advances the clock, running all timers and deliveries that fall due.</summary>
     public void Run(int milliseconds)
     {
         var end = Clock.Now + TimeSpan.FromMilliseconds(milliseconds);
@@ -94,7 +94,7 @@ internal sealed class TestCluster
         Deliver();
     }
 
-    /// <summary>Hands over everything that is under way, and what comes of it, without time passing.</summary>
+    /// <summary>Delivers all due messages, and those that they cause, without advancing the clock.</summary>
     public void Deliver()
     {
         for (var rounds = 0; rounds < 10_000; rounds++)
@@ -106,7 +106,7 @@ internal sealed class TestCluster
             Check();
         }
 
-        Assert.Fail("The servers do not come to rest.");
+        Assert.Fail("The servers are still exchanging messages after 10,000 rounds.");
     }
 
     public TestReply Submit(int slot, Action<OperationWriter> write)
@@ -128,7 +128,7 @@ internal sealed class TestCluster
         return read;
     }
 
-    /// <summary>What the server's own memory says under its lease; null when it cannot say.</summary>
+    /// <summary>Reads a key locally under the lease. Returns null if the server cannot serve the read.</summary>
     public string? LocalGet(int slot, string key)
     {
         string? text = null;
@@ -139,15 +139,15 @@ internal sealed class TestCluster
 
     private void DeliverOne()
     {
-        var (due, from, mail) = _wire.Dequeue();
+        var (due, from, outgoing) = _wire.Dequeue();
         if (Clock.Now < due || (Chaos is { } chaos && chaos.OneIn(4)))
         {
-            _wire.Enqueue((due, from, mail));
+            _wire.Enqueue((due, from, outgoing));
             return;
         }
 
-        Servers[mail.To.Slot].Step(from, mail);
-        Servers[mail.To.Slot].Carry();
+        Servers[outgoing.To.Slot].Step(from, outgoing);
+        Servers[outgoing.To.Slot].ProcessReady();
     }
 
     private void Check()
@@ -168,7 +168,7 @@ internal sealed class TestClock : IClock
     public long UnixMilliseconds => 1_700_000_000_000 + (Now.Nanoseconds / 1_000_000);
 }
 
-/// <summary>The clocks of one server: the wall clock may be off.</summary>
+/// <summary>One server's clocks, whose wall clock may be skewed.</summary>
 internal sealed class ServerClock(TestClock time) : IClock
 {
     public TimeSpan Ahead { get; set; }

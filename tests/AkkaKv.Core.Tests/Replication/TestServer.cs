@@ -2,7 +2,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>One server of a <see cref="TestCluster"/>: carries out what its replica and leader ask for.</summary>
+/// <summary>One server of a <see cref="TestCluster"/>. It acts as the host of a replica and a leader.</summary>
 internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore store)
 {
     private readonly Dictionary<SnapshotTransfer, List<byte>> _arriving = [];
@@ -20,13 +20,13 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
 
     public ChangeFeed Changes { get; } = new();
 
-    /// <summary>The disk takes writes and never finishes them.</summary>
+    /// <summary>Whether the disk accepts writes but never completes them.</summary>
     public bool DiskHangs { get; set; }
 
-    /// <summary>So many arrived snapshots find no room on the disk.</summary>
+    /// <summary>The number of upcoming snapshot installs that fail for lack of disk space.</summary>
     public int InstallsThatFail { get; set; }
 
-    /// <summary>Called when the map of an arrived snapshot is about to be loaded.</summary>
+    /// <summary>Called just before an installed snapshot is loaded.</summary>
     public Action? OnLoading { get; set; }
 
     public List<Notice> Notices { get; } = [];
@@ -40,7 +40,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
     {
         Replica = null;
         Leader = null;
-        Store.Lose();
+        Store.DropUnsynced();
         _arriving.Clear();
         _open.Clear();
     }
@@ -50,13 +50,13 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
         var nonce = (ulong)cluster.NextNumber();
         Leader = new LeaderInstance(cluster.Settings(Id), nonce, new ClusterId(cluster.NextGuid()), Clock, cluster.Rules);
         Leader.Tick();
-        Carry();
+        ProcessReady();
     }
 
     public void StandDown()
     {
         Leader!.StandDown();
-        Carry();
+        ProcessReady();
         Leader = null;
     }
 
@@ -67,24 +67,24 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
         Replica.OnSnapshotTaken(Store.SnapshotPosition);
     }
 
-    public void Step(ReplicaId from, Outgoing mail)
+    public void Step(ReplicaId from, Outgoing outgoing)
     {
-        if (mail.Part == Part.Leader) Leader?.Step(from, mail.Message);
-        else Replica?.Step(from, mail.Message);
+        if (outgoing.Part == Part.Leader) Leader?.Step(from, outgoing.Message);
+        else Replica?.Step(from, outgoing.Message);
     }
 
     public void Flush()
     {
         Replica?.Flush();
         Leader?.Flush();
-        Carry();
+        ProcessReady();
     }
 
     public void Tick()
     {
         if (Replica is { } replica && replica.NextWake <= cluster.Clock.Now) replica.Tick();
         if (Leader is { } leader && leader.NextWake <= cluster.Clock.Now) leader.Tick();
-        Carry();
+        ProcessReady();
     }
 
     public Instant NextWake => Instant.Min(Replica?.NextWake ?? Instant.Never, Leader?.NextWake ?? Instant.Never);
@@ -94,11 +94,11 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
         if (Replica is null || DiskHangs) return;
         var ticket = Store.Sync();
         if (ticket > 0) Replica.OnPersisted(ticket);
-        Carry();
+        ProcessReady();
     }
 
-    /// <summary>Sends, writes and works until nothing is left to do at once.</summary>
-    public void Carry()
+    /// <summary>Processes the work of the replica and the leader until none is left.</summary>
+    public void ProcessReady()
     {
         while (Replica is { Ready.IsEmpty: false } replica)
         {
@@ -106,7 +106,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
             Post(replica.Ready);
             var effects = replica.Ready.Effects.ToArray();
             replica.Ready.Clear();
-            foreach (var effect in effects) Work(replica, effect);
+            foreach (var effect in effects) RunEffect(replica, effect);
         }
 
         if (Leader is not { } leader) return;
@@ -116,11 +116,11 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
 
     private void Post(Ready ready)
     {
-        foreach (var mail in ready.Send) cluster.Post(Id, mail);
+        foreach (var outgoing in ready.Send) cluster.Post(Id, outgoing);
         Notices.AddRange(ready.Notices);
     }
 
-    private void Work(Replica replica, Effect effect)
+    private void RunEffect(Replica replica, Effect effect)
     {
         switch (effect)
         {

@@ -4,7 +4,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>A disk in memory: what was synced survives, in order, and nothing else.</summary>
+/// <summary>An in-memory disk. Only synced records survive a crash.</summary>
 internal sealed class TestStore(StoreId id)
 {
     private readonly Queue<DurableRecord> _unsynced = new();
@@ -33,8 +33,8 @@ internal sealed class TestStore(StoreId id)
 
     public void Write(DurableRecord record) => _unsynced.Enqueue(record);
 
-    /// <summary>Makes everything written durable.</summary>
-    /// <returns>The last ticket; 0 when there was nothing.</returns>
+    /// <summary>Makes all written records durable.</summary>
+    /// <returns>The last ticket; 0 if there was no record.</returns>
     public long Sync()
     {
         long ticket = 0;
@@ -47,9 +47,9 @@ internal sealed class TestStore(StoreId id)
         return ticket;
     }
 
-    public void Lose() => _unsynced.Clear();
+    public void DropUnsynced() => _unsynced.Clear();
 
-    /// <summary>Another disk in its place.</summary>
+    /// <summary>Replaces the disk with an empty one.</summary>
     public void Wipe(StoreId id)
     {
         _unsynced.Clear();
@@ -69,7 +69,7 @@ internal sealed class TestStore(StoreId id)
         _snapshotPosition = position;
     }
 
-    /// <summary>A snapshot of the own state, and the log before it goes.</summary>
+    /// <summary>Takes a snapshot of a state, and removes the entries that it covers.</summary>
     public void Take(KeyValueState state)
     {
         var position = state.Applied;

@@ -3,17 +3,17 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Rule R22: servers of this version beside some that know a command more.</summary>
+/// <summary>Tests rule R22 with a mix of this version and a future one that has an additional command.</summary>
 public sealed class UpgradeTests
 {
-    private static readonly OperationSet Next = new([.. OperationTable.All, new Novelty()]);
+    private static readonly OperationSet Next = new([.. OperationTable.All, new FutureCommand()]);
 
     private readonly bool[] _isUpgraded = new bool[3];
 
     [Theory]
     [InlineData(0, 2)]
     [InlineData(2, 0)]
-    public void A_command_of_the_next_version_works_once_all_servers_have_it_whoever_leads(int leader, int nextLeader)
+    public void New_command_works_once_all_servers_are_upgraded_whichever_leads(int leader, int nextLeader)
     {
         _isUpgraded[2] = true;
         var cluster = Start(leader);
@@ -45,7 +45,7 @@ public sealed class UpgradeTests
     }
 
     [Fact]
-    public void A_server_goes_on_after_an_upgrade_with_one_server_down_but_not_with_its_old_software()
+    public void Upgraded_cluster_survives_a_failure_and_refuses_the_old_build()
     {
         Array.Fill(_isUpgraded, true);
         var cluster = Start(leader: 0);
@@ -64,7 +64,7 @@ public sealed class UpgradeTests
     }
 
     [Fact]
-    public void A_snapshot_tells_the_level_before_anything_that_needs_it()
+    public void Snapshot_stores_the_feature_level_before_data_that_needs_it()
     {
         Array.Fill(_isUpgraded, true);
         var cluster = Start(leader: 0);
@@ -78,7 +78,7 @@ public sealed class UpgradeTests
 
     private static void Write(OperationWriter writer, string key)
     {
-        writer.Begin(Next.Find(Novelty.Number)!, 1);
+        writer.Begin(Next.Find(FutureCommand.Number)!, 1);
         writer.Add(TestCluster.Bytes(key));
     }
 
@@ -99,8 +99,8 @@ public sealed class UpgradeTests
         return cluster;
     }
 
-    private sealed class Novelty() : Operation(
-        Number, "string", "NOVELTY key", "What the next version can do.", CommandFlags.Write, KeySpec.One)
+    private sealed class FutureCommand() : Operation(
+        Number, "string", "NOVELTY key", "A command of the next version.", CommandFlags.Write, KeySpec.One)
     {
         public const int Number = 499;
 

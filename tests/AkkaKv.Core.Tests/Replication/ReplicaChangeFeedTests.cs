@@ -1,10 +1,10 @@
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Every server tells of what it applies; only the one whose client made a change knows that client.</summary>
-public sealed class ChangesOfReplicaTests
+/// <summary>Tests the change feed of replicas. Every server publishes what it applies, but only the origin knows the client.</summary>
+public sealed class ReplicaChangeFeedTests
 {
     [Fact]
-    public void All_servers_tell_of_a_change_and_one_knows_whose_it_is()
+    public void All_servers_publish_a_change_and_only_the_origin_knows_the_client()
     {
         var cluster = TestCluster.Running();
         var listeners = cluster.Servers.Select(server => new Listener(server.Changes)).ToArray();
@@ -12,12 +12,13 @@ public sealed class ChangesOfReplicaTests
         cluster.Run(1_000);
 
         Assert.Equal(ReplyStatus.Committed, reply.Status);
-        Assert.All(listeners, listener => Assert.Equal("new, set", string.Join(", ", listener.Heard.Select(change => change.Event.Name))));
-        Assert.Equal([null, reply, null], listeners.Select(listener => listener.Heard[1].Origin));
+        Assert.All(
+            listeners, listener => Assert.Equal("new, set", string.Join(", ", listener.Received.Select(change => change.Event.Name))));
+        Assert.Equal([null, reply, null], listeners.Select(listener => listener.Received[1].Origin));
     }
 
     [Fact]
-    public void A_server_that_gets_a_snapshot_says_that_anything_may_have_changed()
+    public void Installing_a_snapshot_notifies_listeners_of_a_replacement()
     {
         var cluster = TestCluster.Running(3, static settings => settings with { LogTailBytes = 1_000 });
         cluster.Servers[2].Kill();
@@ -37,31 +38,31 @@ public sealed class ChangesOfReplicaTests
 
         Assert.Equal("x", cluster.LocalGet(2, "k7")?[..1]);
         Assert.True(listener.Replacements > 0);
-        Assert.Empty(listener.Heard);
+        Assert.Empty(listener.Received);
     }
 
     [Fact]
-    public void What_scripts_publish_is_said_once_at_each_server_and_not_again_after_a_restart()
+    public void Script_messages_are_published_once_per_server_and_not_again_after_a_restart()
     {
         var cluster = TestCluster.Running();
-        var audiences = cluster.Servers.Select(server => new Audience(server.Changes)).ToArray();
+        var subscribers = cluster.Servers.Select(server => new ScriptSubscriber(server.Changes)).ToArray();
         Publish("first");
-        Assert.All(audiences, audience => Assert.Equal(["first"], audience.Heard));
+        Assert.All(subscribers, subscriber => Assert.Equal(["first"], subscriber.Received));
 
         cluster.Servers[2].Kill();
-        Publish("while it was away");
+        Publish("while it was down");
         cluster.Servers[2].Start();
         cluster.Run(5_000);
         Publish("last");
-        Assert.Equal(["first", "while it was away", "last"], audiences[0].Heard);
-        Assert.Equal(["first", "last"], audiences[2].Heard);
+        Assert.Equal(["first", "while it was down", "last"], subscribers[0].Received);
+        Assert.Equal(["first", "last"], subscribers[2].Received);
 
         foreach (var server in cluster.Servers) server.Kill();
         foreach (var server in cluster.Servers) server.Start();
         cluster.Servers[0].Lead();
         cluster.Run(5_000);
         Publish("after all");
-        Assert.All(audiences, audience => Assert.Equal(["last", "after all"], audience.Heard[^2..]));
+        Assert.All(subscribers, subscriber => Assert.Equal(["last", "after all"], subscriber.Received[^2..]));
 
         void Publish(string message)
         {
@@ -71,17 +72,17 @@ public sealed class ChangesOfReplicaTests
         }
     }
 
-    private sealed class Audience : IScriptSubscribers
+    private sealed class ScriptSubscriber : IScriptSubscribers
     {
-        public Audience(ChangeFeed feed) => feed.Subscribers = this;
+        public ScriptSubscriber(ChangeFeed feed) => feed.Subscribers = this;
 
-        public List<string> Heard { get; } = [];
+        public List<string> Received { get; } = [];
 
         public bool HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => true;
 
         public void OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages)
         {
-            foreach (var message in messages) Heard.Add(System.Text.Encoding.UTF8.GetString(message.Content));
+            foreach (var message in messages) Received.Add(System.Text.Encoding.UTF8.GetString(message.Content));
         }
     }
 
@@ -91,13 +92,13 @@ public sealed class ChangesOfReplicaTests
 
         public bool IsListening => true;
 
-        public List<KeyChange> Heard { get; } = [];
+        public List<KeyChange> Received { get; } = [];
 
         public int Replacements { get; private set; }
 
         public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) => true;
 
-        public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes) => Heard.AddRange(changes);
+        public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes) => Received.AddRange(changes);
 
         public void OnReplaced() => Replacements++;
     }

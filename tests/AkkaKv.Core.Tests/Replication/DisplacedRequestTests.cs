@@ -1,26 +1,26 @@
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Rule R18, as seen by those who share an entry with somebody who asks for too much.</summary>
-public sealed class CrowdedEntryTests
+/// <summary>Tests rule R18 for requests that share an entry with one that exhausts the budget.</summary>
+public sealed class DisplacedRequestTests
 {
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Who_was_crowded_out_is_in_front_the_next_time(int slot)
+    public void Displaced_requests_are_resubmitted_first(int slot)
     {
         var cluster = TestCluster.Running();
         cluster.Submit(slot, static writer => writer.Set("k"u8, new byte[Limits.EntryWorkBytesMax]));
         cluster.Run(1_000);
 
-        var greedy = cluster.Submit(slot, static writer =>
+        var expensive = cluster.Submit(slot, static writer =>
         {
             for (var i = 0; i < 100; i++) writer.Add("GETEX", "k", "PERSIST");
         });
         var others = Enumerable.Range(0, 10).Select(i => cluster.Put(slot, $"k{i}", "v")).ToList();
         cluster.Run(1_000);
 
-        // One of a hundred was answered, and all those behind it.
-        Assert.InRange(greedy.Reply!.Value.Results.Length, Limits.EntryWorkBytesMax, Limits.EntryWorkBytesMax + 100);
+        // One of the hundred commands was executed, and so were all the later requests.
+        Assert.InRange(expensive.Reply!.Value.Results.Length, Limits.EntryWorkBytesMax, Limits.EntryWorkBytesMax + 100);
         Assert.All(others, static reply => Assert.Equal("+OK\r\n"u8, reply.Reply!.Value.Results.Span));
     }
 }

@@ -4,8 +4,8 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Long values take disks and network for long. Who writes little does not wait for all of them.</summary>
-public sealed class LongRequestTests
+/// <summary>Tests that small writes do not queue behind all large ones (rule R18).</summary>
+public sealed class LargeRequestTests
 {
     private static readonly string Long = new('v', Limits.ValueBytesDefault);
 
@@ -13,7 +13,7 @@ public sealed class LongRequestTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public void Who_writes_little_waits_for_one_long_value_at_most(int slot)
+    public void Small_write_waits_for_at_most_one_large_value(int slot)
     {
         var cluster = StartedCluster();
         var values = Enumerable.Range(0, 6).Select(number => cluster.Put(1, $"long{number}", Long)).ToList();
@@ -31,17 +31,19 @@ public sealed class LongRequestTests
         Assert.All(values, static value => Assert.Equal(ReplyStatus.Committed, value.Status));
     }
 
-    /// <summary>Long values come more slowly while a server lacks 16 MiB, and one that is longer is lacked by all at first.</summary>
+    /// <summary>
+    /// Large requests are throttled while a replica lacks 16 MiB. Every replica initially lacks a value of more than that size.
+    /// </summary>
     [Theory]
     [InlineData(1, false)]
     [InlineData(3, false)]
     [InlineData(1, true)]
-    public void Who_writes_little_does_not_wait_while_long_values_are_held_back(int times, bool isOneBehind)
+    public void Small_write_does_not_wait_while_large_values_are_throttled(int times, bool isOneBehind)
     {
         var cluster = StartedCluster();
         cluster.Servers[2].DiskHangs = isOneBehind;
         cluster.Put(1, "short", "v");
-        cluster.Run(200); // Who does not follow has lost its lease by now.
+        cluster.Run(200); // A lagging replica has lost its lease by now.
         var value = string.Concat(Enumerable.Repeat(Long, times));
         var values = Enumerable.Range(0, 4 / times + 1).Select(_ => cluster.Put(1, "long", value)).ToList();
 
@@ -59,7 +61,7 @@ public sealed class LongRequestTests
     }
 
     [Fact]
-    public void Long_values_that_wait_leave_room_for_short_ones()
+    public void Queued_large_values_leave_capacity_for_small_writes()
     {
         var cluster = StartedCluster();
         for (var i = 0; i < 8; i++) cluster.Put(1, "long", Long[100..]);
@@ -72,7 +74,7 @@ public sealed class LongRequestTests
     }
 
     [Fact]
-    public void A_long_value_has_its_turn_among_any_number_of_short_ones()
+    public void Large_value_is_not_starved_by_small_writes()
     {
         var cluster = StartedCluster();
         var value = cluster.Put(1, "long", Long);
@@ -89,7 +91,7 @@ public sealed class LongRequestTests
     [InlineData(null)]
     [InlineData(1)]
     [InlineData(2)]
-    public void Long_values_leave_half_of_the_time_to_others_if_there_are_any(int? slotOfOther)
+    public void Large_values_use_half_of_the_time_when_other_clients_write(int? slotOfOther)
     {
         var cluster = StartedCluster();
         cluster.Latency = TimeSpan.FromMilliseconds(10);
@@ -114,7 +116,7 @@ public sealed class LongRequestTests
     }
 
     [Fact]
-    public void Long_values_that_wait_are_answered_in_time_when_there_is_no_leader()
+    public void Queued_large_values_time_out_when_there_is_no_leader()
     {
         var cluster = StartedCluster();
         cluster.Isolate(1);
@@ -124,20 +126,20 @@ public sealed class LongRequestTests
     }
 
     [Fact]
-    public void Who_took_long_rests_for_as_long_and_others_go_on()
+    public void Expensive_request_pauses_its_queue_while_other_requests_continue()
     {
         var (now, took, epoch) = (new Instant(1_000_000_000), TimeSpan.FromMilliseconds(40), new Epoch(1, 0, 1));
         var (forwarder, ready) = (NewForwarder(), new Ready());
-        var greedy = new TestReply();
-        forwarder.Add(RequestOf(greedy, givesWay: false), now);
+        var expensive = new TestReply();
+        forwarder.Add(RequestOf(expensive, givesWay: false), now);
         forwarder.Send(epoch, ready, now);
         forwarder.OnResult(0, 7, RequestOutcome.Executed, ":1\r\n"u8.ToArray(), 0);
         forwarder.Send(epoch, ready, now);
         forwarder.OnResult(1, 1, RequestOutcome.Executed, "+OK\r\n"u8.ToArray(), Limits.EntryWorkBytesMax);
-        Assert.True(greedy.Reply!.Value.WasExpensive);
+        Assert.True(expensive.Reply!.Value.WasExpensive);
 
         forwarder.PauseLargeRequests(now, took);
-        forwarder.Add(RequestOf(new TestReply(), greedy.Reply.Value.WasExpensive), now);
+        forwarder.Add(RequestOf(new TestReply(), expensive.Reply.Value.WasExpensive), now);
         forwarder.Add(RequestOf(new TestReply(), givesWay: false), now);
         ready.Clear();
         forwarder.Send(epoch, ready, now);
@@ -145,14 +147,14 @@ public sealed class LongRequestTests
         Assert.Equal(now + took, forwarder.NextWake(leaderHeard: true));
 
         ready.Clear();
-        forwarder.PauseLargeRequests(now + took, took); // Others took long as well.
+        forwarder.PauseLargeRequests(now + took, took); // Other entries were slow too.
         forwarder.Send(epoch, ready, now + took);
         Assert.Single(ready.Send);
     }
 
-    /// <summary>Otherwise an entry that is in a log would change there.</summary>
+    /// <summary>Reusing the buffer for a second send would modify an entry that is already in a log.</summary>
     [Fact]
-    public void A_long_request_is_forwarded_from_where_it_lies_but_only_once()
+    public void Large_request_is_forwarded_without_a_copy_only_the_first_time()
     {
         var (now, epoch) = (new Instant(1_000_000_000), new Epoch(1, 0, 1));
         var (forwarder, ready, writer) = (NewForwarder(), new Ready(), new OperationWriter());
@@ -165,7 +167,7 @@ public sealed class LongRequestTests
         Assert.True(Forwarded(1).Overlaps(frame.Span));
         var logged = frame.ToArray();
 
-        forwarder.OnResult(1, 1, RequestOutcome.Executed, default, 0); // It was crowded out, and gets another number.
+        forwarder.OnResult(1, 1, RequestOutcome.Executed, default, 0); // Displaced, so it gets a new number.
         Assert.False(Forwarded(2).Overlaps(frame.Span));
         Assert.True(frame.Span.SequenceEqual(logged));
 

@@ -3,7 +3,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-public sealed class TableTests
+public sealed class ReplicationPrimitiveTests
 {
     [Theory]
     [InlineData("5", "5")]
@@ -54,7 +54,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public void An_entry_reads_back_from_its_bytes_and_every_prefix_asks_for_more()
+    public void Entry_round_trips_and_every_prefix_needs_more_data()
     {
         var entry = new Entry(new LogPosition(new Epoch(3, 1, 77), new LogIndex(9)), 123, EntryKind.Requests, new byte[] { 1, 2, 3 });
         var bytes = new byte[entry.EncodedLength];
@@ -75,7 +75,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public void The_checksum_is_crc32c_in_one_piece_and_in_several()
+    public void Checksum_is_crc32c_whether_computed_at_once_or_incrementally()
     {
         var data = "123456789"u8;
         Assert.Equal(0xE3069283u, Crc32C.Compute(data));
@@ -83,7 +83,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public void Numbers_wait_in_a_window_until_all_before_them_are_answered()
+    public void Window_advances_only_past_a_completed_prefix()
     {
         var window = new PendingWindow<string>(128);
         for (var i = 1; i <= 100; i++) Assert.Equal(i, window.Add($"{i}"));
