@@ -11,10 +11,21 @@ namespace AkkaKv.Simulation;
 internal static class CommandLine
 {
     private const int SeedsPerMutant = 2_000;
-    private const string Usage =
-        "usage: [--seeds N] [--from S] [--steps M] [--servers 3|5] [--transfers C] [--scripters D] [--seconds T] [--threads P] "
-        + "| --seed X [--liar NAME] [--steps M] [--servers 3|5] [--transfers C] [--scripters D] [--without FAULT,...] [--trace] "
-        + "| --liars | --new-liars";
+    private const string Usage = """
+        Usage:
+          [--seeds N] [--from S] [--seconds T] [--threads P] [OPTIONS]      run many schedules
+          --seed X [--mutant NAME] [--without FAULT,...] [--trace] [OPTIONS]
+                            replay one schedule; NAME is the start of a mutant's name
+          --mutants         find a seed that catches each mutant
+          --new-mutants     do so only for mutants that have no recorded seed
+          model [...]       run the model checker
+        Options:
+          --steps M         events in the phase with faults
+          --servers 3|5     number of servers
+          --transfers C     additional clients that run transactions
+          --scripters D     additional clients that run Lua scripts
+        Exit code: 0 no violation, 1 a seed failed or a mutant was not caught, 2 invalid arguments.
+        """;
 
     private static readonly string[] Numbers =
         ["--seeds", "--from", "--steps", "--servers", "--transfers", "--scripters", "--seconds", "--seed", "--threads"];
@@ -27,11 +38,12 @@ internal static class CommandLine
         var without = Faults.None;
         for (var i = 0; i < args.Length; i++)
         {
-            if (args[i] == "--new-liars")
+            // The flags with "liar" are the former names of those with "mutant".
+            if (args[i] is "--new-mutants" or "--new-liars")
             {
                 return FindCatchingSeeds(all: false, output);
             }
-            else if (args[i] == "--liars")
+            else if (args[i] is "--mutants" or "--liars")
             {
                 return FindCatchingSeeds(all: true, output);
             }
@@ -39,7 +51,7 @@ internal static class CommandLine
             {
                 trace = true;
             }
-            else if (args[i] == "--liar" && i + 1 < args.Length
+            else if (args[i] is "--mutant" or "--liar" && i + 1 < args.Length
                 && MutantCatalog.All.FirstOrDefault(
                     candidate => candidate.Name.StartsWith(args[i + 1], StringComparison.Ordinal)) is { } found)
             {
@@ -95,7 +107,7 @@ internal static class CommandLine
         var failure = Schedules.Run(cluster);
         output.WriteLine($"{cluster.Timeline.Steps} steps, {cluster.Checks.Entries} entries, {cluster.Operations} operations, "
             + $"{cluster.FaultCount} faults, hash {cluster.Trace.Hash:x16}");
-        output.WriteLine(failure is null ? "nothing found" : failure.ToString());
+        output.WriteLine(failure is null ? "no violation found" : failure.ToString());
         return failure is null ? 0 : 1;
     }
 
@@ -162,10 +174,10 @@ internal static class CommandLine
 
         public override string ToString() =>
             $"{Schedules} schedules, {_steps} steps, {_seconds / 3600:F2} simulated hours, {_operations} operations, {_entries} entries, "
-            + $"{_faults} faults (servers died inside "
-            + $"{string.Join(", ", Enum.GetValues<FileWork>().Select(work => $"{work} {_crashes[(int)work]}"))} times; "
-            + $"older copies put back {_rollbacks} times, noticed {_rollbacksDetected} times) and "
-            + $"{_lost} messages lost or repeated, answers at most {_slowest.Milliseconds / 1000:F1} s after "
+            + $"{_faults} faults (crashes during "
+            + $"{string.Join(", ", Enum.GetValues<FileWork>().Select(work => $"{work} {_crashes[(int)work]}"))}; "
+            + $"{_rollbacks} disk rollbacks, {_rollbacksDetected} detected) and "
+            + $"{_lost} messages lost or duplicated, replies at most {_slowest.Milliseconds / 1000:F1} s after "
             + $"healing (seed {_slowest.Seed}), {Failures} failures";
     }
 }

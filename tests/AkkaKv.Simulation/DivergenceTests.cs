@@ -120,7 +120,7 @@ public sealed class DivergenceTests
         Diverge(driver, Leader);
 
         driver.LoseDisk(4);
-        driver.RunUntil(() => StatusOf(driver, 4).Ready, "the empty store is filled");
+        driver.RunUntil(() => StatusOf(driver, 4).Ready, "the empty store is seeded");
 
         Assert.False(driver.Cluster.Corruption.HasSpread);
     }
@@ -155,7 +155,7 @@ public sealed class DivergenceTests
         driver.Run(100);
 
         driver.LoseDisk(2);
-        driver.RunUntil(() => StatusOf(driver, 2).Ready, "the empty store is filled");
+        driver.RunUntil(() => StatusOf(driver, 2).Ready, "the empty store is seeded");
         driver.Run(3_000);
 
         Assert.True(driver.Cluster.Corruption is { HasSpread: true, IsDisputed: true, Alarms: 0 });
@@ -196,7 +196,7 @@ public sealed class DivergenceTests
         var driver = new ScenarioDriver(mutant ?? Mutant.None, plan);
         configure?.Invoke(driver.Servers);
         driver.Begin(Leader);
-        driver.RunUntil(() => driver.Servers.All(static server => server.Replica!.State.Checksum is not null), "checksums are kept");
+        driver.RunUntil(() => driver.Servers.All(static server => server.Replica!.State.Checksum is not null), "checksums are enabled");
         driver.Run(100);
         return driver;
     }

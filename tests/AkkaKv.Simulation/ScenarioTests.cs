@@ -12,21 +12,22 @@ namespace AkkaKv.Simulation;
 /// </summary>
 public sealed class ScenarioTests
 {
-    private static readonly SortedDictionary<string, (Action<ScenarioDriver> Scenario, Plan Plan, string MessagePrefix)> Cases = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, (Action<ScenarioDriver> Scenario, Plan Plan, string MessagePrefix)> Cases = new()
     {
         ["3 evidence not later than the anchor"] = (LeaseScenarios.GrantOnOldEvidence, Plan.ForScenario(3), "I6"),
-        ["5 entries of old epochs are counted"] = (LeaderScenarios.Figure8, Figure8Plan, "I4"),
-        ["6 log of the latest promise is the best"] = (LeaderScenarios.LatePromiseWithOldLog, Plan.ForScenario(3), "I4"),
-        ["new store has its name before its log is synced"] = (DiskScenarios.NewStoreAtEveryCall, Plan.ForScenario(3), "r1 refuses"),
-        ["11b leader counts a little too fast"] = (LeaseScenarios.DriftAtTheBound, Plan.ForScenario(3), "I6"),
-        ["12 start forgets that it acknowledged"] = (LeaseScenarios.TakeoverAfterRestarts, Plan.ForScenario(3), "I6"),
-        ["17 blank store filled by a majority"] = (LeaderScenarios.PromiseFromBeforeTheLoss, Plan.ForScenario(5), "I4"),
+        ["5 commit counts entries of old epochs"] = (LeaderScenarios.Figure8, Figure8Plan, "I4"),
+        ["6 best log chosen by latest promise"] = (LeaderScenarios.LatePromiseWithOldLog, Plan.ForScenario(3), "I4"),
+        ["identity is written before the log is synced"] = (DiskScenarios.NewStoreAtEveryCall, Plan.ForScenario(3), "r1 refuses"),
+        ["11b leader expires leases 5% early"] = (LeaseScenarios.DriftAtTheBound, Plan.ForScenario(3), "I6"),
+        ["12 restart forgets the last acknowledgement"] = (LeaseScenarios.TakeoverAfterRestarts, Plan.ForScenario(3), "I6"),
+        ["17 uninitialized store seeded with only a majority"] = (LeaderScenarios.PromiseFromBeforeTheLoss, Plan.ForScenario(5), "I4"),
         ["19 reads confirmed by old heartbeats"] =
             (LeaderScenarios.ReadAtDeposedLeader, Plan.ForScenario(3) with { ReadMode = ReadMode.ReadIndex }, "stale read"),
-        ["19b questions are numbered anew by every run"] =
+        ["19b read ids reused after a restart"] =
             (LeaderScenarios.ReadIndexOfEarlierIncarnation, Plan.ForScenario(3) with { ReadMode = ReadMode.ReadIndex }, "stale read"),
-        ["21 grants of earlier runs"] = (LeaseScenarios.LeaseAfterRestart, Plan.ForScenario(3) with { CountReceived = true }, "I6"),
-        ["22 repeated heartbeats count again"] = (LeaseScenarios.LateRepetition, Plan.ForScenario(3), "I6"),
+        ["21 grant for an earlier incarnation accepted"] =
+            (LeaseScenarios.LeaseAfterRestart, Plan.ForScenario(3) with { CountReceived = true }, "I6"),
+        ["22 duplicate heartbeats count again"] = (LeaseScenarios.LateRepetition, Plan.ForScenario(3), "I6"),
     };
 
     /// <summary>A plan with one entry per message, as in figure 8 of the Raft paper.</summary>
@@ -39,53 +40,54 @@ public sealed class ScenarioTests
     public void Lease_granted_on_old_evidence_is_caught() => AssertCaught("3 evidence not later than the anchor");
 
     [Fact]
-    public void Counting_an_entry_of_an_old_epoch_is_caught_in_Raft_figure_8() => AssertCaught("5 entries of old epochs are counted");
+    public void Counting_an_entry_of_an_old_epoch_is_caught_in_Raft_figure_8() => AssertCaught("5 commit counts entries of old epochs");
 
     [Fact]
     public void Old_entry_survives_figure_8_when_a_barrier_after_it_reaches_a_majority() =>
         Run(Mutant.None, LeaderScenarios.Figure8WithBarrier, Figure8Plan);
 
     [Fact]
-    public void Choosing_the_best_log_by_promise_is_caught() => AssertCaught("6 log of the latest promise is the best");
+    public void Choosing_the_best_log_by_promise_is_caught() => AssertCaught("6 best log chosen by latest promise");
 
     [Fact]
     public void Lease_wait_that_is_five_percent_too_short_is_caught_at_maximum_clock_drift() =>
-        AssertCaught("11b leader counts a little too fast");
+        AssertCaught("11b leader expires leases 5% early");
 
     [Fact]
-    public void Restart_that_forgets_the_last_acknowledgement_is_caught() => AssertCaught("12 start forgets that it acknowledged");
+    public void Restart_that_forgets_the_last_acknowledgement_is_caught() => AssertCaught("12 restart forgets the last acknowledgement");
 
     [Fact]
     public void Seeding_an_uninitialized_store_with_only_a_majority_of_promises_is_caught() =>
-        AssertCaught("17 blank store filled by a majority");
+        AssertCaught("17 uninitialized store seeded with only a majority");
 
     [Fact]
     public void Read_confirmed_by_earlier_heartbeats_is_caught() => AssertCaught("19 reads confirmed by old heartbeats");
 
     [Fact]
     public void Read_that_uses_the_read_index_of_an_earlier_incarnation_is_caught() =>
-        AssertCaught("19b questions are numbered anew by every run");
+        AssertCaught("19b read ids reused after a restart");
 
     /// <summary>
     /// With durable acknowledgements, a lease that survives a restart is harmless, because its holder's log survives too (see the mutants
     /// in docs/protocol.md). This test therefore uses option R, where it is unsafe.
     /// </summary>
     [Fact]
-    public void Lease_that_survives_a_restart_is_caught_when_received_entries_count() => AssertCaught("21 grants of earlier runs");
+    public void Lease_that_survives_a_restart_is_caught_when_received_entries_count() =>
+        AssertCaught("21 grant for an earlier incarnation accepted");
 
     /// <summary>
     /// Without option R, mutant 21 is unsafe if a duplicate heartbeat arrives after the leader considers the lease expired.
     /// </summary>
     [Fact]
     public void Late_grant_for_an_earlier_incarnation_is_caught() =>
-        AssertCaught("21 grants of earlier runs", LeaseScenarios.LateGrantAfterRestart, Plan.ForScenario(3), "I6");
+        AssertCaught("21 grant for an earlier incarnation accepted", LeaseScenarios.LateGrantAfterRestart, Plan.ForScenario(3), "I6");
 
     [Fact]
-    public void Duplicate_heartbeat_that_restarts_a_lease_is_caught() => AssertCaught("22 repeated heartbeats count again");
+    public void Duplicate_heartbeat_that_restarts_a_lease_is_caught() => AssertCaught("22 duplicate heartbeats count again");
 
     [Fact]
     public void Identity_written_before_the_log_is_synced_is_caught() =>
-        AssertCaught("new store has its name before its log is synced");
+        AssertCaught("identity is written before the log is synced");
 
     [Fact]
     public void Store_rolled_back_within_the_same_epoch_does_not_vote() =>
@@ -124,7 +126,7 @@ public sealed class ScenarioTests
     [Fact]
     public void Reserve_that_allocates_no_space_is_caught()
     {
-        var mutant = new Mutant("the reserve keeps no room") { Disk = static disk => new NoPreallocationDisk(disk) };
+        var mutant = new Mutant("the reserve allocates no space") { Disk = static disk => new NoPreallocationDisk(disk) };
         Assert.Throws<ScenarioFailedException>(() => Run(mutant, DiskScenarios.FullCluster, Plan.ForScenario(3)));
     }
 

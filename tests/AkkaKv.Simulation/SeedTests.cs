@@ -21,19 +21,19 @@ public sealed class SeedTests
     /// </summary>
     public static TheoryData<ulong, string> RegressionSeedsWithoutFileFaults => new()
     {
-        { 351, "a store was set aside while the disk had no room for a new one" },
-        { 2774, "a snapshot was put in force while the disk still had other entries in its place, with option R" },
-        { 49217, "an answer to a question of an earlier run of the server was taken for one to a later read" },
+        { 351, "a store was quarantined while the disk had no space for a new one" },
+        { 2774, "with option R, a snapshot was activated while the disk still had conflicting entries" },
+        { 49217, "a read index requested before a restart was used for a later read" },
     };
 
     /// <summary>Seeds that found a bug with all the faults they draw, each with its description.</summary>
     public static TheoryData<ulong, string> RegressionSeeds => new()
     {
-        { 1942, "two servers sent snapshots to a third, and each began anew what the other had begun" },
-        { 395, "a copy from before the loss of a disk was put back, and nobody told its server that it counts for nothing" },
-        { 6156, "an older copy forgot a promise, and waited for heartbeats of an epoch that it did not know" },
-        { 26388, "entries of an older epoch were fetched from a follower and given to another one as the leader's own" },
-        { 30102279, "the checker took the time at which an entry left a frozen leader for that at which it was made" },
+        { 1942, "two servers sent snapshots to a third, and each restarted the other's transfer" },
+        { 395, "a disk was rolled back to a replaced store, and its server was not notified" },
+        { 6156, "a rolled-back store lost a promise, and waited for heartbeats of an unknown epoch" },
+        { 26388, "a leader fetched entries of an older epoch from a follower and replicated them as its own" },
+        { 30102279, "the checker mistook the time a paused leader sent an entry for the time it was created" },
     };
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class SeedTests
         });
 
         Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
-        Assert.True(newCommands > 100, $"clients said new commands {newCommands} times: that shows nothing");
+        Assert.True(newCommands > 100, $"Too little coverage: clients sent the new command only {newCommands} times");
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class SeedTests
             transfers: TransfersOfSchedule);
 
         Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
-        Assert.True(Math.Min(done, aborted) > 100, $"{done} transfers took effect and {aborted} were aborted: that shows nothing");
+        Assert.True(Math.Min(done, aborted) > 100, $"Too little coverage: {done} transfers committed and {aborted} aborted");
     }
 
     [Fact]
@@ -115,8 +115,8 @@ public sealed class SeedTests
             scripters: ScriptersOfSchedule);
 
         Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
-        Assert.True(Math.Min(values, errors) > 1_000, $"{values} values and {errors} errors: that shows nothing");
-        Assert.True(messages > 100, $"{messages} entries have published something: that shows nothing");
+        Assert.True(Math.Min(values, errors) > 1_000, $"Too little coverage: scripts returned {values} values and {errors} errors");
+        Assert.True(messages > 100, $"Too little coverage: only {messages} entries published a message");
     }
 
     [Theory]

@@ -23,6 +23,6 @@ public sealed class StagingScheduleTests
 
         Assert.True(
             committed > 100 && repeated > 20 && snapshots > 100,
-            $"Too few to show anything: {committed} restores, {repeated} repeated commands, {snapshots} snapshots");
+            $"Too little coverage: {committed} restores, {repeated} repeated commands, {snapshots} snapshots");
     }
 }

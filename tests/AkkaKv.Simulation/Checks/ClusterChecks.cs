@@ -77,9 +77,9 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     public void OnSend(SimulatedServer server, Message message)
     {
         if (message is Message.Promised && server.Durable!.Promised < message.Epoch)
-            throw new SafetyViolationException($"I2: {server.Id} says that it promised {message.Epoch}, and its disk does not know");
+            throw new SafetyViolationException($"I2: {server.Id} sends a promise for {message.Epoch} that is not durable");
         if (message is Message.Promised or Message.Acknowledged && server.Durable!.Mode != StoreMode.Voter)
-            throw new SafetyViolationException($"R12: {server.Id} has a blank store and says {message}");
+            throw new SafetyViolationException($"R12: {server.Id} has an uninitialized store and sends {message}");
     }
 
     /// <summary>
@@ -95,7 +95,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         if (_clockOffsets.Most - _clockOffsets.Least > 2_000)
         {
             throw new SafetyViolationException(
-                $"I10: the time of {entry} is off by {offset} ms, others by {_clockOffsets.Least} to {_clockOffsets.Most}");
+                $"I10: the timestamp of {entry} is off by {offset} ms, others by {_clockOffsets.Least} to {_clockOffsets.Most}");
         }
     }
 
@@ -151,14 +151,14 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         _applied[server.Id.Slot] = recovered.Snapshot;
         if (server.Durable is null)
         {
-            if (recovered.Mode == StoreMode.Voter) throw new SafetyViolationException($"R12: {server.Id} has a new disk and votes");
+            if (recovered.Mode == StoreMode.Voter) throw new SafetyViolationException($"R12: {server.Id} is a voter on a new disk");
             return;
         }
 
         if (recovered.Promised < server.Durable.Promised && server.Durable.Mode == recovered.Mode)
         {
             throw new SafetyViolationException(
-                $"I2: {server.Id} promised {server.Durable.Promised}, and after a start {recovered.Promised}");
+                $"I2: {server.Id} promised {server.Durable.Promised}, but recovered {recovered.Promised}");
         }
 
         var expected = server.Durable.Copy();
@@ -197,7 +197,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         var log = FindMajority(by, upTo);
         for (var index = Visible.Index.Next; index <= upTo; index = index.Next)
         {
-            var entry = log[index] ?? throw new SafetyViolationException($"{by} commits {index}, and no log has it one by one");
+            var entry = log[index] ?? throw new SafetyViolationException($"{by} commits {index}, but no log retains that entry");
             _canonical.Add(entry);
             Reference.Apply(entry, log.Cluster);
             _work.Add(Reference.State!.WorkDone);
@@ -217,7 +217,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         var before = _work[(int)state.AppliedIndex.Value - 1] - state.WorkDone;
         if (known.State != state) known = (state, before);
         if (known.Before != before)
-            throw new SafetyViolationException($"R18: up to {state.Applied} {server.Id} did {known.Before - before} bytes too much");
+            throw new SafetyViolationException($"R18: up to {state.Applied} {server.Id} charged {known.Before - before} extra bytes");
         if (cluster.Plan.Scripters == 0 || state.IsMetadataOnly || state.Applied != Visible) return;
         if (state.AppliedIndex.Value % EntriesPerComparison != 0) return;
         if (ReferenceState.Difference(state, Reference.State!) is { } difference)
@@ -227,9 +227,9 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     private void CheckAdoption(Epoch epoch, LogPosition adopted, Epoch by, LogIndex upTo)
     {
         if (adopted.Index < upTo)
-            throw new SafetyViolationException($"I4: {by} committed up to {upTo}, and {epoch} began with a log to {adopted}");
+            throw new SafetyViolationException($"I4: {by} committed up to {upTo}, but {epoch} adopted a log that ends at {adopted}");
         if (adopted.Index <= Visible.Index && PositionOf(adopted.Index) != adopted)
-            throw new SafetyViolationException($"I4: {epoch} began with {adopted}, but {PositionOf(adopted.Index)} is committed");
+            throw new SafetyViolationException($"I4: {epoch} adopted {adopted}, but {PositionOf(adopted.Index)} is committed");
     }
 
     /// <summary>

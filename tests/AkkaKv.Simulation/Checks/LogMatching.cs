@@ -17,9 +17,9 @@ internal sealed class LogMatching
         ref var known = ref CollectionsMarshal.GetValueRefOrAddDefault(_known, entry.Position, out var exists);
         if (!exists) known = (previous, entry);
         else if (known.Previous != previous)
-            throw new SafetyViolationException($"I3: {by} writes {entry} after {previous}, and elsewhere it comes after {known.Previous}");
+            throw new SafetyViolationException($"I3: {by} writes {entry} after {previous}, but another log has it after {known.Previous}");
         else if (!IsSame(known.Entry, entry))
-            throw new SafetyViolationException($"I3: {by} writes {entry}, and elsewhere that is another entry: {known.Entry}");
+            throw new SafetyViolationException($"I3: {by} writes {entry}, but another log has a different entry there: {known.Entry}");
     }
 
     private static bool IsSame(Entry one, Entry other) =>

@@ -22,8 +22,9 @@ internal sealed class PublishRecorder(PublishRecorder? visible) : IScriptSubscri
         var text = new StringBuilder();
         foreach (var message in messages)
             text.Append($"{message.IsSharded} {Convert.ToHexString(message.Channel)} {Convert.ToHexString(message.Content)} ");
-        if (!_published.TryAdd(index, text.ToString())) throw new SafetyViolationException($"R24: the messages of {index} are said twice");
+        if (!_published.TryAdd(index, text.ToString()))
+            throw new SafetyViolationException($"R24: the messages of {index} were published twice");
         if (visible is not null && visible._published.GetValueOrDefault(index) != _published[index])
-            throw new SafetyViolationException($"R24: a server says {_published[index]} for {index}, and the visible log does not");
+            throw new SafetyViolationException($"R24: a server publishes {_published[index]} at {index}, unlike the visible log");
     }
 }

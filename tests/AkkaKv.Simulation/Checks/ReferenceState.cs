@@ -60,9 +60,9 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
     public static string? Difference(KeyValueState one, KeyValueState other)
     {
         if (one.Applied != other.Applied) return $"one is at {one.Applied}, the other at {other.Applied}";
-        if (one.Timestamp != other.Timestamp) return $"stamps {one.Timestamp} and {other.Timestamp}";
-        if (one.Stores != other.Stores && one.Stores.ToString() != other.Stores.ToString()) return "the registries of stores differ";
-        if (one.MemoryBytes != other.MemoryBytes) return $"one takes {one.MemoryBytes} bytes, the other {other.MemoryBytes}";
+        if (one.Timestamp != other.Timestamp) return $"timestamps {one.Timestamp} and {other.Timestamp}";
+        if (one.Stores != other.Stores && one.Stores.ToString() != other.Stores.ToString()) return "the store registries differ";
+        if (one.MemoryBytes != other.MemoryBytes) return $"one uses {one.MemoryBytes} bytes, the other {other.MemoryBytes}";
         var left = Describe(one);
         var right = Describe(other);
         for (var i = 0; i < Math.Min(left.Count, right.Count); i++)
@@ -82,7 +82,8 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
         var before = items.ConvertAll(Describe);
         return () =>
         {
-            if (!before.SequenceEqual(items.Select(Describe))) throw new SafetyViolationException("a collection changed under a capture");
+            if (!before.SequenceEqual(items.Select(Describe)))
+                throw new SafetyViolationException("a collection changed while a point-in-time view was open");
         };
     }
 

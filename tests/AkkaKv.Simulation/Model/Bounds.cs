@@ -57,15 +57,15 @@ internal sealed record Bounds
     /// <exception cref="ArgumentException">A bound exceeds what a state can represent.</exception>
     public void Validate()
     {
-        if (Replicas is < 1 or > 5) throw new ArgumentException("1 to 5 replicas.");
-        if (Epochs is < 1 or > 7) throw new ArgumentException("1 to 7 leaders.");
-        if (Owners.Any(owner => owner < 0 || owner >= Replicas)) throw new ArgumentException("A leader is on one of the servers.");
-        if (Heartbeats.Count != Epochs) throw new ArgumentException("As many numbers of heartbeats as leaders.");
-        if (Heartbeats.Any(count => count is < 0 or > 7)) throw new ArgumentException("0 to 7 heartbeats a leader.");
+        if (Replicas is < 1 or > 5) throw new ArgumentException("The number of replicas must be 1 to 5.");
+        if (Epochs is < 1 or > 7) throw new ArgumentException("The number of leaders must be 1 to 7.");
+        if (Owners.Any(owner => owner < 0 || owner >= Replicas)) throw new ArgumentException("Each owner must be the slot of a replica.");
+        if (Heartbeats.Count != Epochs) throw new ArgumentException("Specify one heartbeat count per leader.");
+        if (Heartbeats.Any(count => count is < 0 or > 7)) throw new ArgumentException("Each heartbeat count must be 0 to 7.");
         if (Writes < 0 || PackedLog.LengthMax < Epochs + Writes)
-            throw new ArgumentException($"Leaders and writes together: {PackedLog.LengthMax} at most.");
-        if (Lease is < 1 or > 6) throw new ArgumentException("A lease has 1 to 6 ticks.");
-        if (Losses > Replicas - Majority) throw new ArgumentException("More disks are lost than the protocol allows.");
+            throw new ArgumentException($"Leaders plus writes must not exceed {PackedLog.LengthMax}.");
+        if (Lease is < 1 or > 6) throw new ArgumentException("The lease must be 1 to 6 ticks.");
+        if (Losses > Replicas - Majority) throw new ArgumentException("At most a minority of the disks may be lost.");
     }
 
     public override string ToString() =>

@@ -6,26 +6,26 @@ namespace AkkaKv.Simulation.Model;
 public static class ModelCommand
 {
     private const string Usage = """
-        model [options]: searches every state of the protocol's model within bounds.
-          --mutant N          search a broken variant (its number; 0 is the protocol)
+        model [options]: searches every state of the protocol model within bounds.
+          --mutant N          search the mutant with this number (0 is the unmodified protocol)
           --replicas N        3 (the default) to 5
           --owners A,B,..     the server of each leader instance, in the order of epochs (0,1)
           --heartbeats A,B,.. heartbeats of each leader instance (3,1)
           --writes N          client writes (1)
           --restarts N        crashes with restart (0)
           --losses N          disks lost (0)
-          --revokes N         leases taken back (0)
+          --revokes N         leases revoked (0)
           --reads N           reads through the leader (0)
           --lease N           ticks of a lease (2)
           --received          option R: holders need only have received an entry
-          --established       begin with the first leader in office
-          --verbatim          tell states apart that differ in nothing that matters
+          --established       start with the first leader established
+          --verbatim          do not merge equivalent states
           --time SECONDS      give up after this time (3600)
           --memory MIB        give up at this size (4096)
-          --walk STEPS        random walks of so many steps in all instead of a search
+          --walk STEPS        run random walks with this total number of steps instead of a search
           --length N          steps of one walk (80)
           --seed N            seed of the walks (1)
-        Exit code: 0 no violation and complete, 1 violation, 2 stopped by a limit, 64 wrong options.
+        Exit code: 0 no violation and complete, 1 violation, 2 stopped by a limit, 64 invalid options.
         """;
 
     /// <summary>Runs a search and prints its result.</summary>
@@ -67,7 +67,7 @@ public static class ModelCommand
                     "--established" => options with { Bounds = options.Bounds with { Established = true } },
                     "--verbatim" => options with { Bounds = options.Bounds with { Verbatim = true } },
                     var name when at + 1 < args.Length => options.With(name, args[++at]),
-                    var name => throw new ArgumentException($"{name}: unknown, or without its value."),
+                    var name => throw new ArgumentException($"Option {name} is unknown or has no value."),
                 };
             }
 
@@ -93,7 +93,7 @@ public static class ModelCommand
             "--walk" => this with { Walk = long.Parse(value, CultureInfo.InvariantCulture) },
             "--length" => this with { Length = Number(value) },
             "--seed" => this with { Seed = ulong.Parse(value, CultureInfo.InvariantCulture) },
-            _ => throw new ArgumentException($"{name} {value}: unknown."),
+            _ => throw new ArgumentException($"Unknown option or invalid value: {name} {value}."),
         };
 
         private static int Number(string value) => int.Parse(value, CultureInfo.InvariantCulture);

@@ -109,8 +109,8 @@ internal sealed partial class Protocol
         {
             ref var replica = ref state.Replica(slot);
             text.Append($"    replica {slot}: promised e{replica.Promised}, log {PackedLog.Describe(replica.Log)}");
-            if (replica.IsUninitialized) text.Append(", blank");
-            if (replica.LeaseEpoch != 0) text.Append($", lease of e{replica.LeaseEpoch} since {replica.LeaseAge} ticks");
+            if (replica.IsUninitialized) text.Append(", uninitialized");
+            if (replica.LeaseEpoch != 0) text.Append($", lease of e{replica.LeaseEpoch} aged {replica.LeaseAge} ticks");
             text.Append('\n');
         }
 
@@ -123,6 +123,6 @@ internal sealed partial class Protocol
             text.Append($"commit {leader.Commit}, heartbeats {leader.Sequence}, may commit in {leader.NotBefore} ticks\n");
         }
 
-        return text.Append($"    visible to somebody: {PackedLog.Describe(state.Run.Chosen)}").ToString();
+        return text.Append($"    visible entries: {PackedLog.Describe(state.Run.Chosen)}").ToString();
     }
 }

@@ -25,9 +25,9 @@ internal static class MutantCatalog
         WithRules("4 new leader does not wait", new MutantRules { WaitsForNoLease = true }, CompetingLeaders),
         WithRules("4b a majority of promises counts as all",
             new MutantRules { All = static (promised, replicas) => promised * 2 > replicas }, CompetingLeaders),
-        WithRules("5 entries of old epochs are counted",
+        WithRules("5 commit counts entries of old epochs",
             new MutantRules { CountsOldEntries = true }, Faults.Partition | Faults.ManyLeaders | Faults.Kill),
-        new("6 log of the latest promise is the best")
+        new("6 best log chosen by latest promise")
         {
             Rules = static (cluster, _) => new MutantRules
             {
@@ -35,17 +35,17 @@ internal static class MutantCatalog
             },
             AdjustPlan = static plan => Intensify(plan, CompetingLeaders),
         },
-        WithRules("6b own log is the best", new MutantRules { Better = static (_, _) => false }, CompetingLeaders),
-        WithRules("7 longest log is the best", new MutantRules { Better = static (one, best) => best.Last.Index < one.Last.Index },
+        WithRules("6b own log always chosen as best", new MutantRules { Better = static (_, _) => false }, CompetingLeaders),
+        WithRules("7 best log chosen by length", new MutantRules { Better = static (one, best) => best.Last.Index < one.Last.Index },
             CompetingLeaders),
-        WithRules("8 commit on a majority only", new MutantRules { IgnoresHolders = true }, CommonFaults),
+        WithRules("8 commit ignores lease holders", new MutantRules { IgnoresHolders = true }, CommonFaults),
         WithRules(
-            "9 commit beyond what was checked", new MutantRules { CommitLimit = static (announced, _) => announced }, CompetingLeaders),
-        WithRules("10 grant without catching up", new MutantRules { GrantsToLaggingReplicas = true }, CommonFaults),
-        WithRules("11 leader stops counting early", new MutantRules { LeaseEnd = static (acknowledged, _) => acknowledged }, CommonFaults),
-        WithRules("11b leader counts a little too fast",
+            "9 commit beyond the verified index", new MutantRules { CommitLimit = static (announced, _) => announced }, CompetingLeaders),
+        WithRules("10 grant to a lagging replica", new MutantRules { GrantsToLaggingReplicas = true }, CommonFaults),
+        WithRules("11 leader expires leases early", new MutantRules { LeaseEnd = static (acknowledged, _) => acknowledged }, CommonFaults),
+        WithRules("11b leader expires leases 5% early",
             new MutantRules { LeaseEnd = static (acknowledged, wait) => acknowledged + (wait * 0.95) }, CommonFaults | Faults.ClockRate),
-        new("12 start forgets that it acknowledged")
+        new("12 restart forgets the last acknowledgement")
         {
             Rules = static (_, start) =>
                 new MutantRules { TimeSinceAck = (now, last) => last == start ? TimeSpan.FromHours(1) : now - last },
@@ -57,40 +57,42 @@ internal static class MutantCatalog
         },
         WithRules("13 read ignores pending entries", new MutantRules { ReadsIgnorePending = true }, CommonFaults),
         WithRules("14 lease survives a promise", new MutantRules { LeaseSurvivesPromise = true }, CompetingLeaders),
-        new("15 commit told before lease holders agreed")
+        new("15 commit announced before lease holders acknowledge")
         {
             Tamper = static () => new EagerLeader().Change,
             AdjustPlan = static plan => Intensify(plan, CommonFaults),
         },
-        WithRules("16 blank store votes", new MutantRules { Vote = static () => true }, CompetingLeaders | Faults.LostDisk),
-        WithRules("17 blank store filled by a majority",
+        WithRules("16 uninitialized store votes", new MutantRules { Vote = static () => true }, CompetingLeaders | Faults.LostDisk),
+        WithRules("17 uninitialized store seeded with only a majority",
             new MutantRules { Seed = static (_, promised, _, all) => promised * 2 > all }, CompetingLeaders | Faults.LostDisk, servers: 5),
         WithRules("18 reads before the barrier", new MutantRules { KnowsCommitAtOnce = true }, CompetingLeaders, reads: ReadMode.ReadIndex),
         WithRules("19 reads confirmed by old heartbeats", new MutantRules { ConfirmsByOldHeartbeats = true }, CompetingLeaders,
             reads: ReadMode.ReadIndex),
-        WithRules("19b questions are numbered anew by every run",
+        WithRules("19b read ids reused after a restart",
             new MutantRules { ReusesReadIds = true }, CompetingLeaders, reads: ReadMode.ReadIndex),
         WithRules(
-            "20, 23 answers before the disk has it", new MutantRules { Durable = static (_, _) => true }, CommonFaults | Faults.PowerLoss),
-        WithRules("21 grants of earlier runs",
+            "20, 23 replies before the write is durable", new MutantRules { Durable = static (_, _) => true },
+            CommonFaults | Faults.PowerLoss),
+        WithRules("21 grant for an earlier incarnation accepted",
             new MutantRules { TakesGrantsOfEarlierRuns = true }, CommonFaults | Faults.Repetition, countReceived: true),
         WithRules(
-            "22 repeated heartbeats count again", new MutantRules { CountsRepeatedHeartbeats = true }, CommonFaults | Faults.Repetition),
-        WithRules("24 what was received survives the run",
+            "22 duplicate heartbeats count again", new MutantRules { CountsRepeatedHeartbeats = true }, CommonFaults | Faults.Repetition),
+        WithRules("24 received entries count after a restart",
             new MutantRules { KeepsReceivedOfEarlierRuns = true }, CommonFaults | Faults.PowerLoss | Faults.SlowDisk, countReceived: true),
         WithRules("25 revoke keeps anchors", new MutantRules { RevokeKeepsAnchors = true }, CommonFaults | Faults.SlowDisk),
-        WithRules("leader stamps by its own clock", new MutantRules { UsesOwnWallClock = true }, Faults.Kill | Faults.WallClock),
-        new("clocks beyond the bound")
+        WithRules(
+            "leader takes timestamps from its own wall clock", new MutantRules { UsesOwnWallClock = true }, Faults.Kill | Faults.WallClock),
+        new("clock drift exceeds the bound")
         {
             AdjustPlan = static plan => Intensify(plan, CompetingLeaders | Faults.ClockRate) with { ClockSpreadPerMillion = 600_000 },
         },
-        new("one replica does more of an entry than the others")
+        new("one replica has a larger entry budget")
         {
             Budget = static id => id.Slot == 1 ? EntryBudget.Default : null,
             AdjustPlan = static plan =>
                 Intensify(plan, CommonFaults) with { Budget = new EntryBudget(WorkBytes: 18, SessionResultBytes: 28) },
         },
-        new("transactions look at no watched keys")
+        new("transactions ignore watched keys")
         {
             IgnoresWatchedKeys = true,
             AdjustPlan = static plan => Intensify(plan, Faults.None) with { Transfers = 4 },
@@ -100,7 +102,7 @@ internal static class MutantCatalog
             IgnoresRemovals = true,
             AdjustPlan = static plan => Intensify(plan, Faults.None) with { Watchers = 3 },
         },
-        new("transactions are cut in two")
+        new("transactions are split")
         {
             SplitsTransactions = true,
             AdjustPlan = static plan => Intensify(plan, Faults.None) with
@@ -109,7 +111,7 @@ internal static class MutantCatalog
                 Budget = new EntryBudget(WorkBytes: 1, SessionResultBytes: 28),
             },
         },
-        new("a request that is in a log gets another number where it lies")
+        new("a logged request is renumbered in place")
         {
             AfterReplicaStep = static server =>
             {
@@ -118,37 +120,37 @@ internal static class MutantCatalog
             AdjustPlan = static plan =>
                 Intensify(plan, CommonFaults) with { Budget = new EntryBudget(WorkBytes: 1, SessionResultBytes: 28) },
         },
-        new("one replica removes keys to make room as it likes")
+        new("one replica evicts keys locally")
         {
             AfterReplicaStep = static server => LocalStateMutations.EvictLocally(server),
             AdjustPlan = static plan => Intensify(plan, CommonFaults),
         },
-        new("one replica writes in place to collections that others have")
+        new("one replica modifies shared collections in place")
         {
             AfterReplicaStep = LocalStateMutations.ResetClaims,
             AdjustPlan = static plan => Intensify(plan, Faults.None),
         },
-        new("one replica takes back what it has lent to a snapshot")
+        new("one replica reuses memory that a snapshot has borrowed")
         {
             AfterReplicaStep = static server => (server.Replica is { } replica ? DatabasesOf(replica.State) : null)?.Writer.EndBorrows(),
             AdjustPlan = static plan => Intensify(plan, CommonFaults),
         },
-        new("a step more for a function of scripts at one replica")
+        new("a Lua function costs one more step on one replica")
         {
             AfterReplicaStep = LuaMutants.WithCostlyFloor,
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
         },
-        new("scripts of one replica draw what they like")
+        new("math.random differs on one replica")
         {
             AfterReplicaStep = LuaMutants.WithDifferentRandom,
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
         },
-        new("scripts of one replica walk over tables from the end")
+        new("pairs iterates in reverse on one replica")
         {
             AfterReplicaStep = LuaMutants.WithReversedPairs,
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
         },
-        new("a server that starts says again what scripts have published")
+        new("a restarted server republishes script messages")
         {
             AfterReplicaStep = static server => server.Replica?.State.ReplayedUpTo = LogIndex.Zero,
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
@@ -168,14 +170,14 @@ internal static class MutantCatalog
             AfterReplicaStep = StagingMutants.PublishEarly,
             AdjustPlan = static plan => Intensify(plan, Faults.None) with { Restores = true },
         },
-        new("a server claims to know what the next version knows")
+        new("a server claims the next feature level")
         {
             Tamper = static () => static sent => sent.Message is Message.HeartbeatAcknowledged { Levels: var levels } acknowledged
                 ? sent with { Message = acknowledged with { Levels = levels with { Known = Upgrades.Next.Level } } }
                 : sent,
             AdjustPlan = static plan => Intensify(plan, Faults.None) with { Upgrades = true },
         },
-        new("a replica declines leases for ever")
+        new("a replica always declines leases")
         {
             AfterReplicaStep = static server =>
             {
@@ -184,28 +186,28 @@ internal static class MutantCatalog
             },
             AdjustPlan = static plan => Intensify(plan, Faults.None),
         },
-        new("two leaders with one nonce") { Nonce = 7, AdjustPlan = static plan => Intensify(plan, CompetingLeaders) },
-        new("disk acknowledges what it did not sync")
+        new("two leaders share a nonce") { Nonce = 7, AdjustPlan = static plan => Intensify(plan, CompetingLeaders) },
+        new("disk acknowledges syncs without syncing")
         {
             Disk = static disk => new NoSyncDisk(disk),
             AdjustPlan = static plan => Intensify(plan, Faults.PowerLoss),
         },
-        new("snapshot is in force before it is synced")
+        new("snapshot is activated before it is synced")
         {
             Disk = static disk => new LateSnapshotDisk(disk),
             AdjustPlan = static plan => Intensify(plan, Faults.CrashInside),
         },
-        new("older snapshot goes before the newer one is in force")
+        new("old snapshot is deleted before the new one is activated")
         {
             Disk = static disk => new EarlyCleanupDisk(disk),
             AdjustPlan = static plan => Intensify(plan, Faults.CrashInside),
         },
-        new("older copy under a server that others rely on")
+        new("disk is rolled back although a majority depends on it")
         {
             AllowsUnsafeRollback = true,
             AdjustPlan = static plan => Intensify(plan, CompetingLeaders | Faults.OlderCopy),
         },
-        new("new store has its name before its log is synced")
+        new("identity is written before the log is synced")
         {
             Disk = static disk => new EarlyIdentityDisk(disk),
             AdjustPlan = static plan => Intensify(plan, Faults.CrashInside | Faults.LostDisk),

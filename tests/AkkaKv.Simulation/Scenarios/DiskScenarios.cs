@@ -40,7 +40,7 @@ internal static class DiskScenarios
         driver.Begin(0);
         var image = driver.Servers[1].Disk.Copy();
         driver.LoseDisk(1);
-        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is filled", 15_000);
+        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is seeded", 15_000);
         driver.Kill(1);
         driver.Servers[0].StopLeader(cleanly: true);
         if (leads)
@@ -72,7 +72,7 @@ internal static class DiskScenarios
         driver.Servers[2].StopLeader(cleanly: false);
         driver.RunUntil(() => driver.Servers[0].Replica!.Status is { Ready: true, Leader.Slot: 0 }, "server 1 leads again", 15_000);
         driver.Filter = static _ => Delivery.Normal;
-        driver.RunUntil(() => AllFollow(driver, leader: 0), "server 2 is one of them");
+        driver.RunUntil(() => AllFollow(driver, leader: 0), "server 2 follows server 1");
         driver.Finish();
     }
 
@@ -87,12 +87,12 @@ internal static class DiskScenarios
         {
             driver.Servers[1].CrashInside(new FileCrash(FileWork.Start, calls, FaultKind.CrashAfter, PowerLoss.LosesAll));
             driver.LoseDisk(1);
-            driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is filled", 15_000);
+            driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is seeded", 15_000);
         }
 
         driver.Finish();
         var crashes = driver.Cluster.Crashes[(int)FileWork.Start];
-        if (crashes < CallsToMakeStore - 3) throw new ScenarioFailedException($"power went in {crashes} calls only");
+        if (crashes < CallsToMakeStore - 3) throw new ScenarioFailedException($"the power failed in only {crashes} calls");
     }
 
     /// <summary>
@@ -105,7 +105,7 @@ internal static class DiskScenarios
         driver.LoseDisk(2);
         var full = driver.Servers[leaderIsFull ? 0 : 1];
         var epoch = driver.Servers[0].Leader!.Epoch;
-        driver.RunUntil(() => epoch < driver.Servers[0].Leader!.Epoch, "the leader begins an epoch for the blank store");
+        driver.RunUntil(() => epoch < driver.Servers[0].Leader!.Epoch, "the leader starts an epoch for the uninitialized store");
         full.Fill(isFull: true);
         driver.Run(300);
         if (restarts)
@@ -124,7 +124,7 @@ internal static class DiskScenarios
         full.Fill(isFull: false);
         var write = driver.Put(0);
         driver.RunUntil(() => write.IsDone, "the client is answered");
-        driver.RunUntil(() => driver.Servers[2].Durable!.Mode == StoreMode.Voter, "the blank store is filled", 15_000);
+        driver.RunUntil(() => driver.Servers[2].Durable!.Mode == StoreMode.Voter, "the uninitialized store is seeded", 15_000);
         driver.Finish();
     }
 
@@ -138,7 +138,7 @@ internal static class DiskScenarios
         foreach (var server in driver.Servers) server.Disk.CapacityBytes = server.Disk.UsedBytes + (1024 * 1024);
         var keys = 0;
         while (Succeeds(driver, driver.Put(0, $"large-{keys}", bytes: 16 * 1024))) keys++;
-        if (keys < 10) throw new ScenarioFailedException($"only {keys} values are taken");
+        if (keys < 10) throw new ScenarioFailedException($"only {keys} writes were accepted");
 
         driver.Kill(0);
         driver.Lead(1);
@@ -150,7 +150,7 @@ internal static class DiskScenarios
             if (!Succeeds(driver, driver.Delete(2, $"large-{i}"))) throw new ScenarioFailedException($"deletion {i} of {keys} is refused");
         }
 
-        driver.RunUntil(() => Succeeds(driver, driver.Put(2)), "there is room again", 15_000);
+        driver.RunUntil(() => Succeeds(driver, driver.Put(2)), "writes are accepted again", 15_000);
         driver.Finish();
     }
 
@@ -166,7 +166,7 @@ internal static class DiskScenarios
     private static void LoseDiskAndReseed(ScenarioDriver driver, int leader)
     {
         driver.LoseDisk(1);
-        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is filled", 15_000);
+        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is seeded", 15_000);
         driver.RunUntil(() => AllFollow(driver, leader), "all are ready");
     }
 
@@ -189,9 +189,9 @@ internal static class DiskScenarios
 
     private static void AwaitReseeding(ScenarioDriver driver)
     {
-        driver.RunUntil(() => driver.Servers[1].HasRefusedDisk, "server 2 notices that its disk went back", 200);
+        driver.RunUntil(() => driver.Servers[1].HasRefusedDisk, "server 2 detects that its disk was rolled back", 200);
         driver.Servers[1].Start();
-        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "server 2 is filled", 15_000);
+        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "server 2 is seeded", 15_000);
         driver.Finish();
     }
 }

@@ -118,17 +118,17 @@ internal static class LeaderScenarios
         driver.Filter = static envelope =>
             envelope.IsBetween(0, 1) && envelope.Message is Message.ReadIndexed ? Delivery.Held : Delivery.Normal;
         driver.Get(1);
-        driver.RunUntil(() => driver.Held.Count > 0, "the leader answers the first run");
+        driver.RunUntil(() => driver.Held.Count > 0, "the leader replies to the first incarnation");
         var late = driver.Held[0];
         driver.Kill(1);
         driver.Servers[1].Start();
-        driver.RunUntil(() => driver.Servers[1].Replica!.Status.Ready, "the second run is ready");
+        driver.RunUntil(() => driver.Servers[1].Replica!.Status.Ready, "the second incarnation is ready");
         driver.Filter = static envelope => !envelope.IsBetween(0, 1) || envelope.Message is Message.Heartbeat ? Delivery.Normal
             : envelope.Message is Message.ReadIndexed ? Delivery.Held : Delivery.Lost;
         var write = driver.Put(0);
         driver.RunUntil(() => write.HasResult, "a value is written");
         driver.Get(1);
-        driver.RunUntil(() => driver.Held.Count > 1, "the leader answers the second run");
+        driver.RunUntil(() => driver.Held.Count > 1, "the leader replies to the second incarnation");
         driver.Held.Remove(late);
         driver.Deliver(late);
         driver.Run(5);
@@ -168,7 +168,7 @@ internal static class LeaderScenarios
         var common = driver.Servers[2].Durable!.Last;
         driver.RunUntil(
             () => driver.Servers[0].Durable!.Last != common && driver.Servers[1].Durable!.Last == driver.Servers[0].Durable!.Last,
-            "servers 1 and 2 have an entry that the others have not");
+            "only servers 1 and 2 have the entry");
         driver.Kill(0);
 
         // (b) Server 5 leads with the promises of servers 3 and 4; its first entry is not replicated.

@@ -18,7 +18,7 @@ internal static class LeaseScenarios
         driver.Begin(0);
         driver.Filter = static envelope => envelope.Message is Message.Heartbeat && envelope.IsBetween(0, 1) ? Delivery.Held
             : envelope.IsBetween(2, 1) ? Delivery.Lost : Delivery.Normal;
-        driver.RunUntil(() => driver.Held.Count > 0, "a heartbeat to server 2 is under way");
+        driver.RunUntil(() => driver.Held.Count > 0, "a heartbeat to server 2 is in flight");
         driver.Run(3);
 
         driver.Lead(2);
@@ -135,7 +135,7 @@ internal static class LeaseScenarios
             if (GrantOf(driver) is not null) return Delivery.Lost;
             return heartbeat.Grant.Sequence == 0 ? Delivery.Duplicated : Delivery.Held;
         };
-        driver.RunUntil(() => GrantOf(driver) is not null, "a grant for a kept heartbeat is sent");
+        driver.RunUntil(() => GrantOf(driver) is not null, "a grant for a held heartbeat is sent");
     }
 
     /// <summary>Sends a write that, as far as the leader knows, no lease blocks.</summary>

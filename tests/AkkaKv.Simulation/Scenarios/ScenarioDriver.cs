@@ -81,7 +81,7 @@ internal sealed class ScenarioDriver
     /// <summary>Advances time until the condition holds, and fails the scenario on timeout.</summary>
     public void RunUntil(Func<bool> condition, string description, double millisecondsMax = 5_000)
     {
-        if (!TryRunUntil(condition, millisecondsMax)) throw new ScenarioFailedException($"it does not come about that {description}");
+        if (!TryRunUntil(condition, millisecondsMax)) throw new ScenarioFailedException($"timed out waiting until {description}");
     }
 
     /// <summary>Kills a server, which loses its volatile state. It stays down until the scenario starts it.</summary>
@@ -172,7 +172,7 @@ internal sealed class ScenarioDriver
                     if (last is not { IsDone: false } && Servers[home].IsUp && last?.HasResult != true) last = Put(home);
                     return last is { HasResult: true };
                 },
-                $"a client of server {slot + 1} gets an answer");
+                $"a client of server {slot + 1} gets a reply");
         }
 
         Cluster.Finish();

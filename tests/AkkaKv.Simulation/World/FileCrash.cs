@@ -53,5 +53,5 @@ internal sealed class FileCrash(FileWork work, int calls, FaultKind fault, Power
     }
 
     public override string ToString() =>
-        $"dies inside its {work}, call {calls} ({fault}, {(loss is { } powerLoss ? $"power {powerLoss}" : "killed")})";
+        $"crashes during {work}, call {calls} ({fault}, {(loss is { } powerLoss ? $"power {powerLoss}" : "killed")})";
 }

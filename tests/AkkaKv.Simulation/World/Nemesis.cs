@@ -62,7 +62,7 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
             }
         }
 
-        cluster.Trace.Log("the network is cut");
+        cluster.Trace.Log("the network is partitioned");
         cluster.Timeline.After(Timeline.Milliseconds(50 + random.Next(random.Chance(0.3) ? 5_000 : 800)), cluster.Network.RestoreLinks);
     }
 

@@ -133,7 +133,7 @@ internal sealed class SimulatedCluster
 
         Heal();
         var healed = Timeline.Now;
-        RunUntil(() => Array.TrueForAll(_clients, static client => client.RepliesSinceHeal >= 2), "every client gets answers");
+        RunUntil(() => Array.TrueForAll(_clients, static client => client.RepliesSinceHeal >= 2), "every client gets replies");
         MillisecondsToRecover = (Timeline.Now - healed) / 1e6;
         ClientsStop = true;
         RunUntil(
@@ -154,7 +154,7 @@ internal sealed class SimulatedCluster
     {
         IsHealed = Network.IsHealed = true;
         Network.RestoreLinks();
-        Trace.Log("everything is healed");
+        Trace.Log("all faults are healed");
         foreach (var server in Servers) server.Heal();
         if (Plan.IsScenario)
         {
@@ -181,7 +181,7 @@ internal sealed class SimulatedCluster
         while (!condition())
         {
             if (Timeline.Now > deadline || !Timeline.Step())
-                throw new SafetyViolationException($"liveness: it was not so within a minute of peace that {description}");
+                throw new SafetyViolationException($"liveness: after all faults were healed, timed out waiting until {description}");
         }
     }
 

@@ -110,7 +110,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
                 throw new SafetyViolationException($"I7: a read at {index}, which no leader committed: {operation}");
             var expected = cluster.Checks.Reference.ValueAt(operation.Key, index);
             if (expected != values[i])
-                throw new SafetyViolationException($"I5: a read at {index}, where it is {expected ?? "(nil)"}: {operation}");
+                throw new SafetyViolationException($"I5: a read at {index} should return {expected ?? "(nil)"}: {operation}");
         }
 
         HasResult = true;
@@ -130,7 +130,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
             return;
         }
 
-        Finish($"is told {reply.Status}");
+        Finish($"is sent {reply.Status}");
         HasResult = reply.Status == ReplyStatus.Committed;
         if (HasResult) cluster.Corruption.OnServed(_server!);
         else Refusal = reply.Status;
@@ -173,7 +173,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
             if (operation.Kind is OperationKind.Set) cluster.Keys.RecordSeen(operation.Key, operation.Input);
         }
 
-        if (!results.IsEmpty) throw new SafetyViolationException("too many results");
+        if (!results.IsEmpty) throw new SafetyViolationException("a reply has more results than its request has commands");
         return executed;
     }
 
@@ -188,7 +188,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
         cluster.Checks.RecheckLongRead?.Invoke();
         cluster.Checks.RecheckLongRead = () =>
         {
-            if (ValueOf(item, operation) != value) throw new SafetyViolationException($"R7: {operation.Key} changed under a reader");
+            if (ValueOf(item, operation) != value) throw new SafetyViolationException($"R7: {operation.Key} changed during a long read");
         };
         return item;
     }

@@ -77,7 +77,7 @@ internal sealed partial class SimulatedServer
         }
         catch (DamagedDataException problem)
         {
-            if (!IsDamaged) throw new SafetyViolationException($"{Id} refuses files that nobody damaged: {problem.Message}", problem);
+            if (!IsDamaged) throw new SafetyViolationException($"{Id} refuses undamaged files: {problem.Message}", problem);
             _cluster.Trace.Log($"{Id} refuses to start: {problem.Message}");
             _discards = true;
             Disk.Kill();
@@ -254,7 +254,7 @@ internal sealed partial class SimulatedServer
         var space = _isFull ? DiskSpace.None : _spaceAfterCleanup;
         if (_reportedSpace == space) return;
         _reportedSpace = space;
-        _cluster.Trace.Log($"{Id} has room on its disk: {space}");
+        _cluster.Trace.Log($"{Id} reports disk space: {space}");
         PostToReplica(() => replica.OnDiskSpace(space));
     }
 

@@ -126,7 +126,7 @@ internal sealed partial class SimulatedServer
     public void Pause()
     {
         IsPaused = true;
-        _cluster.Trace.Log($"{Id} stands still");
+        _cluster.Trace.Log($"{Id} is paused");
     }
 
     /// <summary>Resumes a paused process.</summary>
@@ -201,7 +201,7 @@ internal sealed partial class SimulatedServer
         }
         catch (SoftwareTooOldException found)
         {
-            throw new SafetyViolationException($"R22: {Id} got what it does not know: {found.Message}", found);
+            throw new SafetyViolationException($"R22: {Id} received data of an unsupported feature level: {found.Message}", found);
         }
 
         if (Replica != replica) return;
@@ -253,7 +253,7 @@ internal sealed partial class SimulatedServer
         IsPaused = true;
         _writesBeforePause = _random.Chance(0.5);
         _sendsBeforePause = _random.Chance(0.5) ? _random.Next(4) : 0;
-        _cluster.Trace.Log($"{Id} stands still for {_pauseMilliseconds:F0} ms");
+        _cluster.Trace.Log($"{Id} is paused for {_pauseMilliseconds:F0} ms");
         var generation = Generation;
         Timeline.After(Timeline.Milliseconds(_pauseMilliseconds), () =>
         {
@@ -283,7 +283,7 @@ internal sealed partial class SimulatedServer
         foreach (var sent in ready.Send) _cluster.Corruption.OnSend(this, sent.Message);
         foreach (var notice in ready.Notices)
         {
-            _cluster.Trace.Log($"{Id} notes {notice}");
+            _cluster.Trace.Log($"{Id} reports {notice}");
             _cluster.Checks.OnNotice(notice);
             _cluster.Corruption.OnNotice(this, notice);
         }

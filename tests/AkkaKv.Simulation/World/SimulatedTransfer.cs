@@ -32,7 +32,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
     public static void Check(KeyValueState state)
     {
         var sum = Accounts.Select((account, database) => BalanceOf(state.Find(account, database))).Sum();
-        if (sum != 0) throw new SafetyViolationException($"R21: the accounts at {state.Applied} hold {sum}, and there was never anything");
+        if (sum != 0) throw new SafetyViolationException($"R21: the accounts at {state.Applied} sum to {sum} instead of 0");
     }
 
     public void Begin() => ScheduleNext();
@@ -104,7 +104,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
     private void StartTransfer()
     {
         var sum = _seen.Sum(static account => account.Balance);
-        if (sum != 0) throw new SafetyViolationException($"R21: a reader sees {sum} in the accounts: half of a transfer");
+        if (sum != 0) throw new SafetyViolationException($"R21: a reader sees a partial transfer: the accounts sum to {sum}");
         var from = random.Next(Accounts.Length);
         var to = (from + 1 + random.Next(Accounts.Length - 1)) % Accounts.Length;
         var amount = 1 + random.Next(100);

@@ -52,7 +52,7 @@ internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
     });
 
     private sealed class NextVersionCommand() : Operation(
-        Number, "string", "NOVELTY key value", "What the next version can do.", CommandFlags.Write, KeySpec.One)
+        Number, "string", "NOVELTY key value", "A command of the next version.", CommandFlags.Write, KeySpec.One)
     {
         public const int Number = 499;
 

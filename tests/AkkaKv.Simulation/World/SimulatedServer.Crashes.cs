@@ -40,7 +40,7 @@ internal sealed partial class SimulatedServer
     /// <summary>Kills the process and replaces its disk with an older image.</summary>
     public void RollBackDisk(SimulatedFileSystem image)
     {
-        Die("is killed, and an older image of its disk is put back", static disk => disk.Kill());
+        Die("is killed, and its disk is rolled back", static disk => disk.Kill());
         if (Durable?.Mode == StoreMode.Voter) Lost = Durable;
         Durable = null;
         WasRolledBack = true;
@@ -56,7 +56,7 @@ internal sealed partial class SimulatedServer
     /// </summary>
     public void FlipBit()
     {
-        Die("is killed, and its disk rots", static disk => disk.Kill());
+        Die("is killed, and a bit flips on its disk", static disk => disk.Kill());
         var capacity = Disk.CapacityBytes;
         Disk.CapacityBytes = long.MaxValue; // Opening a store on a full disk may fail.
         var store = DurableStore.Open(Disk, Options());
@@ -79,12 +79,13 @@ internal sealed partial class SimulatedServer
 
     private void RefuseDisk(StoreRolledBackException found)
     {
-        if (!WasRolledBack) throw new SafetyViolationException($"H33: {Id} refuses a disk that nobody put back: {found.Message}", found);
+        if (!WasRolledBack)
+            throw new SafetyViolationException($"H33: {Id} refuses a disk that was not rolled back: {found.Message}", found);
         _store!.MarkDistrusted(found.Message);
         _cluster.DiskRollbacksDetected++;
         HasRefusedDisk = IsDamaged = true;
         Durable = null;
-        Die($"ends itself: {found.Message}", static disk => disk.Kill());
+        Die($"exits: {found.Message}", static disk => disk.Kill());
     }
 
     private StoreOptions Options() => new()
@@ -147,7 +148,7 @@ internal sealed partial class SimulatedServer
         catch (StorageFailureException failure)
         {
             _isWriting = false; // Recovery determines how much of the batch reached the disk.
-            Die($"ends itself: {failure.Message}", static disk => disk.Kill());
+            Die($"exits: {failure.Message}", static disk => disk.Kill());
         }
         catch (SimulatedCrashException)
         {
