@@ -8,8 +8,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Compatibility.Tests;
 
 /// <summary>
-/// The logical content of a store as sorted lines. It is read with ordinary commands and leaves out what depends on the internal layout:
-/// encodings, memory sizes and iteration order. Fixtures contain this form, so it must not change.
+/// The logical content of a store as sorted lines. It is read with ordinary commands and omits everything that depends on the internal
+/// layout: encodings, memory sizes and iteration order. Fixtures contain this form, so it must not change.
 /// </summary>
 internal static class ContentDump
 {
@@ -31,7 +31,7 @@ internal static class ContentDump
         return Sorted(lines);
     }
 
-    /// <summary>The same lines for a state in this process.</summary>
+    /// <summary>One line for each key of a state in this process, in the same form as for a running server.</summary>
     public static List<string> Keys(KeyValueState state)
     {
         var lines = new List<string>();

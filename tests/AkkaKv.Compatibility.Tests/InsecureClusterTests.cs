@@ -6,7 +6,7 @@ namespace AkkaKv.Compatibility.Tests;
 /// <summary>The three-machine configuration of the first release has neither certificates nor <c>insecure-cluster</c>.</summary>
 public sealed class InsecureClusterTests : IDisposable
 {
-    private readonly LocalCluster _cluster = new(1);
+    private readonly MixedBuildCluster _cluster = new(1);
 
     /// <summary>The guard only compares these addresses: nothing listens at them or connects to them.</summary>
     private KeyValueStoreOptions Exposed => new()

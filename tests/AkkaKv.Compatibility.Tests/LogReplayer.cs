@@ -4,7 +4,7 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Compatibility.Tests;
 
-/// <summary>Applies the log of a stopped server from its first entry, and notes the replies and the cost of every request.</summary>
+/// <summary>Applies the log of a stopped server from its first entry, and records the replies and the cost of every request.</summary>
 internal sealed class LogReplayer : IResultSink
 {
     private readonly List<string> _results = [];

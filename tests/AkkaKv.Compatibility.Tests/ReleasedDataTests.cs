@@ -4,12 +4,12 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Compatibility.Tests;
 
 /// <summary>
-/// What earlier releases wrote means the same today. If one of these tests fails, change the product, never the fixture: new behaviour
-/// belongs behind a new feature level.
+/// Checks that data written by earlier releases is still read and replayed identically. If one of these tests fails, change the product,
+/// never the fixture: new behaviour requires a new feature level.
 /// </summary>
 public sealed class ReleasedDataTests : IDisposable
 {
-    private readonly LocalCluster _cluster = new(1);
+    private readonly MixedBuildCluster _cluster = new(1);
 
     public static TheoryData<string> Releases => [.. Fixture.Releases];
 
@@ -29,7 +29,7 @@ public sealed class ReleasedDataTests : IDisposable
 
     [Theory]
     [MemberData(nameof(ReleasesWithBackups))]
-    public void Backup_is_read_whole(string release)
+    public void Backup_is_read_completely(string release)
     {
         var fixture = Extract(release);
         var reader = new SnapshotReader();
@@ -59,7 +59,7 @@ public sealed class ReleasedDataTests : IDisposable
 
     [Theory]
     [MemberData(nameof(ReleasesWithBackups))]
-    public void Backup_is_restored_whole_by_the_command_line(string release)
+    public void Backup_is_restored_completely_by_the_command_line(string release)
     {
         var fixture = Extract(release);
         using var client = StartServer();

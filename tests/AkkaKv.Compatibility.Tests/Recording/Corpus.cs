@@ -41,7 +41,7 @@ internal static partial class Corpus
     {
         var commands = Parse(Read("commands.txt"));
         var probe = stringsOnly ? "" : client.Require("SCRIPT", "LOAD", Read("probe.lua")).Text;
-        string[] draw = ["SPOP", Workload.Pool];
+        string[] draw = ["SPOP", RecordingWorkload.Pool];
         foreach (var (number, command) in commands.Index())
         {
             string[] Numbered(string[] line) => [.. line.Select(argument => argument is ['@', .. var key] ? $"{key}:{number}" : argument)];
@@ -64,7 +64,7 @@ internal static partial class Corpus
             return redis.call('RPUSH', KEYS[1], cmsgpack.pack(outcome))
             """;
         foreach (var script in LinesOf(Read("scripts.txt")))
-            client.Pipeline([["EVAL", Store, "1", "script-outcomes", script], ["EVAL", script, "0"], ["SPOP", Workload.Pool]]);
+            client.Pipeline([["EVAL", Store, "1", "script-outcomes", script], ["EVAL", script, "0"], ["SPOP", RecordingWorkload.Pool]]);
         foreach (var library in new[] { "_G", "string", "table", "math", "coroutine", "bit", "cjson", "cmsgpack", "struct", "redis" })
             client.Require("EVAL", Read("libraries.lua"), "0", library);
     }

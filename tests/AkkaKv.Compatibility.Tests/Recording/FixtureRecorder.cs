@@ -3,39 +3,41 @@ using AkkaKv.Compatibility.Tests.Servers;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 
-/// <summary>Runs the workloads on a real server of a release, and archives its files with what that release reads from them.</summary>
+/// <summary>
+/// Runs the workloads on a real server of a release, and archives its files together with the content that the release reports.
+/// </summary>
 internal static class FixtureRecorder
 {
     public static void Record(ServerBuild release, string archive)
     {
-        using var cluster = new LocalCluster(1);
+        using var cluster = new MixedBuildCluster(1);
         var fixture = new Fixture(Directory.CreateDirectory(cluster.PathOf("fixture")).FullName);
 
         if (!release.IsStringsOnly)
         {
             using (var client = Start(cluster, release, "max-memory = 2MiB, max-memory-policy = volatile-random"))
-                Workload.ExhaustMemory(client);
+                RecordingWorkload.ExhaustMemory(client);
             cluster.Stop(1);
         }
 
         using (var client = Start(cluster, release, "snapshot-after = 64KiB"))
         {
-            Workload.Flush(client);
-            Workload.Fill(client, "snapshot", release.IsStringsOnly);
+            RecordingWorkload.Flush(client);
+            RecordingWorkload.Fill(client, "snapshot", release.IsStringsOnly);
             ForceSnapshot(cluster, client);
         }
 
         cluster.Stop(1);
         using (var client = Start(cluster, release, "snapshot-after = 1GiB"))
         {
-            Workload.Fill(client, "log", release.IsStringsOnly);
-            Workload.ExhaustBudgets(client);
+            RecordingWorkload.Fill(client, "log", release.IsStringsOnly);
+            RecordingWorkload.ExhaustBudgets(client);
             Corpus.RunCommands(client, release.IsStringsOnly);
             if (!release.IsStringsOnly)
             {
                 Corpus.RunScripts(client);
                 using var restricted = cluster.Connect(1);
-                Workload.RunAsRestrictedUser(restricted);
+                RecordingWorkload.RunAsRestrictedUser(restricted);
                 File.WriteAllLines(fixture.Users, ContentDump.Users(client));
                 File.WriteAllLines(fixture.Functions, ContentDump.Functions(client));
                 release.Run("backup", fixture.Backup, "--servers", cluster.Address(1));
@@ -54,7 +56,7 @@ internal static class FixtureRecorder
         Console.WriteLine($"{archive}: {File.ReadAllLines(fixture.Keys).Length} keys, {new FileInfo(archive).Length / 1024} KiB");
     }
 
-    private static RespClient Start(LocalCluster cluster, ServerBuild release, string settings)
+    private static RespClient Start(MixedBuildCluster cluster, ServerBuild release, string settings)
     {
         cluster.Start(1, release, settings);
         cluster.WaitUntilReady(1);
@@ -62,7 +64,7 @@ internal static class FixtureRecorder
     }
 
     /// <summary>Writes until a snapshot holds all earlier data. The first new one may have been started too early for that.</summary>
-    private static void ForceSnapshot(LocalCluster cluster, RespClient client)
+    private static void ForceSnapshot(MixedBuildCluster cluster, RespClient client)
     {
         string[] Snapshots() => Directory.GetFiles(cluster.DataDirectory(1), "snapshot-*.kv");
         for (var round = 0; round < 2; round++)

@@ -6,7 +6,7 @@ namespace AkkaKv.Compatibility.Tests.Servers;
 /// <summary>A child process and its output. Disposing of it kills the process.</summary>
 internal sealed class ServerProcess : IDisposable
 {
-    /// <summary>Only bounds a hang, so it is generous enough for an overloaded machine.</summary>
+    /// <summary>The timeout only detects a hang, so it is long enough for an overloaded machine.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentQueue<string?> _lines = new();

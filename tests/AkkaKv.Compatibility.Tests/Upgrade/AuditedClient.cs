@@ -14,17 +14,17 @@ internal sealed class AuditedClient : IDisposable
         return value
         """;
 
-    private readonly LocalCluster _cluster;
+    private readonly MixedBuildCluster _cluster;
     private readonly string _counter, _members, _ledger;
     private readonly HashSet<string> _drawn = [];
     private readonly Dictionary<string, string> _stored = [];
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _roundLock = new(1);
     private readonly Task _writer;
     private volatile bool _isStopping;
     private int _server;
     private long _rounds, _count, _increments, _uncertain;
 
-    public AuditedClient(LocalCluster cluster, int server)
+    public AuditedClient(MixedBuildCluster cluster, int server)
     {
         (_cluster, _server) = (cluster, server);
         (_counter, _members, _ledger) = ($"audit:{server}:counter", $"audit:{server}:members", $"audit:{server}:ledger");
@@ -44,9 +44,9 @@ internal sealed class AuditedClient : IDisposable
         Assert.True(Increments >= target, "Writes did not resume.");
     }
 
-    public void Pause() => _turn.Wait();
+    public void Pause() => _roundLock.Wait();
 
-    public void Resume() => _turn.Release();
+    public void Resume() => _roundLock.Release();
 
     /// <summary>Checks that a server has every acknowledged write, and none twice. The client must be paused.</summary>
     public void Audit(RespClient server)
@@ -61,7 +61,7 @@ internal sealed class AuditedClient : IDisposable
     {
         _isStopping = true;
         Task.WaitAny(_writer);
-        _turn.Dispose();
+        _roundLock.Dispose();
     }
 
     private void Write()
@@ -85,7 +85,7 @@ internal sealed class AuditedClient : IDisposable
 
     private bool WriteRound(RespClient client)
     {
-        _turn.Wait();
+        _roundLock.Wait();
         try
         {
             var round = $"{++_rounds}";
@@ -106,7 +106,7 @@ internal sealed class AuditedClient : IDisposable
         }
         finally
         {
-            _turn.Release();
+            _roundLock.Release();
         }
     }
 }

@@ -10,7 +10,7 @@ internal sealed class RollingUpgrade : IDisposable
 {
     private const int IncrementsPerStep = 100;
 
-    private readonly LocalCluster _cluster = new(3);
+    private readonly MixedBuildCluster _cluster = new(3);
     private readonly Dictionary<int, ServerBuild> _builds = [];
     private readonly List<AuditedClient> _clients = [];
 
@@ -30,7 +30,7 @@ internal sealed class RollingUpgrade : IDisposable
     {
         foreach (var id in _cluster.Ids) Start(id, release);
         WaitUntilReady();
-        using (var client = _cluster.Connect(1)) Workload.Fill(client, "log");
+        using (var client = _cluster.Connect(1)) RecordingWorkload.Fill(client, "log");
         _clients.AddRange(_cluster.Ids.Select(id => new AuditedClient(_cluster, id)));
         var releasedLevel = Level();
         Verify($"three old servers at level {releasedLevel}");
@@ -73,12 +73,12 @@ internal sealed class RollingUpgrade : IDisposable
         Verify($"killed the leader, {Describe(leader)}");
     }
 
-    /// <summary>Has old and new servers apply every command and most errors.</summary>
+    /// <summary>Makes old and new servers apply every command and produce most errors.</summary>
     private void RunCorpus(int id)
     {
         using (var client = _cluster.Connect(id))
         {
-            Workload.ExhaustBudgets(client);
+            RecordingWorkload.ExhaustBudgets(client);
             Corpus.RunCommands(client, stringsOnly: false);
             Corpus.RunScripts(client);
         }

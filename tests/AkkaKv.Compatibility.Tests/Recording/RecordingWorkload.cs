@@ -3,9 +3,9 @@ using AkkaKv.Compatibility.Tests.Servers;
 namespace AkkaKv.Compatibility.Tests.Recording;
 
 /// <summary>Data of every kind, and the requests whose effect depends on budgets, users and random seeds.</summary>
-internal static class Workload
+internal static class RecordingWorkload
 {
-    /// <summary>A set with enough members for every SPOP of a recording. What remains of it shows which members were drawn.</summary>
+    /// <summary>A set with enough members for every SPOP of a recording. Its remaining members show which ones were drawn.</summary>
     public const string Pool = "pool";
 
     /// <summary>January 2200 in Unix milliseconds: a fixture's keys must not expire while it is in use.</summary>
@@ -66,7 +66,9 @@ internal static class Workload
         Thread.Sleep(1500);
     }
 
-    /// <summary>Sends requests that the work budget cuts, and a transaction and a script that exceed theirs and are rolled back.</summary>
+    /// <summary>
+    /// Sends requests that the work budget cuts short, and a transaction and a script that exceed their budgets and are rolled back.
+    /// </summary>
     public static void ExhaustBudgets(RespClient client)
     {
         string[][] heavy = [.. Enumerable.Range(0, 40).SelectMany(static i => new string[][]

@@ -5,7 +5,7 @@ using AkkaKv.TestSupport;
 namespace AkkaKv.Compatibility.Tests.Servers;
 
 /// <summary>Real servers on the loopback interface, numbered from 1. Each may run a different build.</summary>
-internal sealed class LocalCluster(int size) : IDisposable
+internal sealed class MixedBuildCluster(int size) : IDisposable
 {
     private const int PortsPerServer = 4;
 
