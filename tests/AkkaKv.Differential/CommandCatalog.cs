@@ -1,6 +1,6 @@
 namespace AkkaKv.Differential;
 
-/// <summary>Asks a server which commands it has.</summary>
+/// <summary>Queries a server for its commands.</summary>
 internal static class CommandCatalog
 {
     private static readonly string[] DataCategories =

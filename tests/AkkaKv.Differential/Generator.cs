@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace AkkaKv.Differential;
 
-/// <summary>Turns a seed into an episode: commands that create data, then commands of one group, some of them damaged on purpose.</summary>
+/// <summary>
+/// Turns a seed into an episode: commands that create data, then commands of one group, some of them deliberately malformed.
+/// </summary>
 internal sealed class Generator
 {
     private const int CommandsPerEpisode = 25;
@@ -40,7 +42,7 @@ internal sealed class Generator
         var isResp3 = random.Next(2) == 0;
 
         // RESP2 flattens a script's map in the order of a Lua table, which leaves nothing to compare.
-        Via[] ways = [Via.Direct, Via.Direct, Via.Direct, Via.Transaction, Via.Script, isResp3 ? Via.Resp3Script : Via.Script];
+        Via[] routes = [Via.Direct, Via.Direct, Via.Direct, Via.Transaction, Via.Script, isResp3 ? Via.Resp3Script : Via.Script];
         var steps = Fixture.Select(line => new Step(line.Split(' '))).ToList();
         steps.AddRange(group.Setup.Select(template => new Step(template.Generate(random))));
         for (var i = 0; i < CommandsPerEpisode; i++)
@@ -48,7 +50,7 @@ internal sealed class Generator
             var arguments = random.Pick(group.Commands).Generate(random);
             var isDamaged = random.Next(5) == 0;
             if (isDamaged) Damage(arguments, random);
-            var step = new Step(arguments, random.Pick(ways));
+            var step = new Step(arguments, random.Pick(routes));
             if (DependsOnTiming(step) || GetsTwoReplies(step)) continue;
 
             // A damaged timeout may block for ever, except inside a transaction.

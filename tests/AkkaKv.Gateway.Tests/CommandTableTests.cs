@@ -36,9 +36,9 @@ public sealed class CommandTableTests
         ["hsetex: (unknown)"] = "Redis 8 has it",
         ["xackdel: (unknown)"] = "Redis 8.2 has it",
         ["xdelex: (unknown)"] = "Redis 8.2 has it",
-        ["sort: categories Keyspace, Write, Slow, Dangerous"] = "it is one of keys; Valkey lists it with three types, too",
-        ["sort_ro: categories Keyspace, Read, Slow, Dangerous"] = "it is one of keys; Valkey lists it with three types, too",
-        ["xreadgroup: rights Both"] = "it updates the consumer group",
+        ["sort: categories Keyspace, Write, Slow, Dangerous"] = "it is a keyspace command; Valkey also lists three types",
+        ["sort_ro: categories Keyspace, Read, Slow, Dangerous"] = "it is a keyspace command; Valkey also lists three types",
+        ["xreadgroup: permissions Both"] = "it updates the consumer group",
         ["pubsub: flags loading pubsub stale"] = "one spec covers all subcommands",
         ["wait: categories Slow, Connection"] = "it waits for servers, not for keys",
         ["waitaof: categories Slow, Connection"] = "it waits for servers, not for keys",
@@ -46,7 +46,7 @@ public sealed class CommandTableTests
         ["ssubscribe: keys 0 0 0"] = "a channel is not a key",
         ["sunsubscribe: keys 0 0 0"] = "a channel is not a key",
         ["pubsub: categories PubSub, Slow"] = "one spec covers all subcommands",
-        ["object: rights None"] = "one spec covers all subcommands",
+        ["object: permissions None"] = "one spec covers all subcommands",
         ["object: categories Keyspace, Read, Slow"] = "one spec covers all subcommands",
         ["object: flags readonly"] = "one spec covers all subcommands",
         ["object: keys 2 2 1"] = "one spec covers all subcommands",
@@ -170,9 +170,9 @@ public sealed class CommandTableTests
     /// <summary>Returns the distinct key permissions that a Valkey command requires.</summary>
     private static string PermissionsOf(JsonElement command)
     {
-        if (!command.TryGetProperty("key_specs", out var specifications))
+        if (!command.TryGetProperty("key_specs", out var specs))
             return "";
-        return Join(specifications.EnumerateArray().Where(static keys => !StringsOf(keys, "flags").Contains("NOT_KEY")).Select(static keys =>
+        return Join(specs.EnumerateArray().Where(static keys => !StringsOf(keys, "flags").Contains("NOT_KEY")).Select(static keys =>
         {
             var flags = StringsOf(keys, "flags").ToArray();
             return (flags.Contains("ACCESS") ? KeyPermissions.Read : 0)

@@ -118,12 +118,12 @@ public sealed class KeyPermissionTests : IDisposable
         }
     }
 
-    private static HashSet<int> KeyIndexesOf(Operation operation, string[] words)
+    private static HashSet<int> KeyIndexesOf(Operation operation, string[] tokens)
     {
-        var ranges = new ArgumentRange[words.Length];
-        var (data, start) = (Encoding.Latin1.GetBytes(string.Concat(words)), 0);
-        for (var i = 0; i < words.Length; start += words[i++].Length)
-            ranges[i] = new ArgumentRange(start, words[i].Length);
+        var ranges = new ArgumentRange[tokens.Length];
+        var (data, start) = (Encoding.Latin1.GetBytes(string.Concat(tokens)), 0);
+        for (var i = 0; i < tokens.Length; start += tokens[i++].Length)
+            ranges[i] = new ArgumentRange(start, tokens[i].Length);
         var arguments = new RequestArguments(data, ranges);
         var keyIndexes = new HashSet<int>();
         for (var i = operation.Keys.FirstIn(arguments); i > 0 && i <= operation.Keys.LastIn(arguments); i += operation.Keys.Step)

@@ -7,13 +7,15 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>The bytes of commands and requests come from peers: any of them are read or refused, and none surprise.</summary>
+/// <summary>
+/// Tests the encoding of commands and requests. The bytes come from peers, so any input must be either parsed or rejected.
+/// </summary>
 public sealed class CodecTests
 {
     private readonly OperationReader _reader = new();
 
     [Fact]
-    public void A_command_says_after_reading_what_was_written()
+    public void Command_round_trips()
     {
         var writer = new OperationWriter();
         writer.Add("SET", "k", "v", "IFNE", "c");
@@ -35,7 +37,7 @@ public sealed class CodecTests
     }
 
     [Fact]
-    public void Every_operation_stands_in_the_list_of_these_tests() => Assert.Equal(
+    public void Every_operation_has_a_sample_command() => Assert.Equal(
         OperationTable.All.Where(operation => !IsReadOfTheStore(operation)).Select(operation => operation.Name.ToUpperInvariant()).Order(),
         OneOfEach.Operations.Select(line => TestCommands.FindFor(line.Split(' ')).Name.ToUpperInvariant()).Order());
 
@@ -53,11 +55,11 @@ public sealed class CodecTests
     [InlineData("MSET k v k", 1, false)]
     [InlineData("MSETEX 2 k v", 1, false)]
     [InlineData("OPENSESSION 1 5", 1, false)]
-    public void Only_what_can_be_applied_is_let_into_the_log(string line, int count, bool isGood) =>
-        Assert.Equal(isGood, RequestCodec.Validate(Request(session: 7, count, Encode(line)), _reader));
+    public void Only_valid_commands_enter_the_log(string line, int count, bool isValid) =>
+        Assert.Equal(isValid, RequestCodec.Validate(Request(session: 7, count, Encode(line)), _reader));
 
     [Fact]
-    public void Clients_and_servers_have_each_their_own_commands()
+    public void Internal_and_client_commands_require_their_own_session_type()
     {
         Assert.True(RequestCodec.Validate(Request(session: 0, 1, Encode("OPENSESSION 2 5")), _reader));
         Assert.False(RequestCodec.Validate(Request(session: 0, 1, Encode("OPENSESSION 7 5")), _reader));
@@ -72,17 +74,17 @@ public sealed class CodecTests
     [InlineData("RENAME", 20, 21, "ERR key is longer than the 20 bytes allowed")]
     [InlineData("MSETNX", 21, 1, "ERR key is longer than the 20 bytes allowed")]
     [InlineData("MSETNX", 1, 31, "ERR value is longer than the 30 bytes allowed")]
-    public void Sizes_are_bounded(string name, int first, int second, string? objection)
+    public void Sizes_are_bounded(string name, int first, int second, string? error)
     {
         var writer = new OperationWriter();
         writer.Add(name, new string('k', first), new string('v', second));
         var rest = writer.Written;
         Assert.True(_reader.TryRead(ref rest, out var command));
-        Assert.Equal(objection, command.Operation.Validate(command.Arguments, 20, 30));
+        Assert.Equal(error, command.Operation.Validate(command.Arguments, 20, 30));
     }
 
     [Fact]
-    public void Every_cut_of_every_command_is_refused()
+    public void Every_truncated_command_is_rejected()
     {
         foreach (var line in OneOfEach.Operations)
         {
@@ -100,7 +102,7 @@ public sealed class CodecTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Changed_bytes_are_refused_or_can_be_applied(int seed)
+    public void Corrupted_commands_are_rejected_or_can_be_applied(int seed)
     {
         var random = new TestRandom((ulong)seed);
         var commands = OneOfEach.Operations.Select(Encode).ToList();
@@ -112,7 +114,8 @@ public sealed class CodecTests
             for (var flips = 1 + random.Below(3); flips > 0; flips--) bytes[random.Below(bytes.Length)] = (byte)random.Next();
             foreach (var session in new[] { 0, log.Session })
             {
-                var request = Request(session, 1, bytes, sequence: 1_000_000 + i); // The log's own ones are smaller.
+                // Higher than any sequence number that the test log uses.
+                var request = Request(session, 1, bytes, sequence: 1_000_000 + i);
                 if (!RequestCodec.Validate(request, _reader)) continue;
                 var entry = log.NextEntry(request);
                 log.State.MarkPending(entry);
@@ -120,7 +123,7 @@ public sealed class CodecTests
                 applied++;
                 if (log.State.AppliedIndex.Value % 64 != 0) continue;
                 log.Session = log.OpenSession(0, i + 10);
-                log.Do("FLUSHALL"); // SETRANGE may have made values of 64 MiB.
+                log.Do("FLUSHALL"); // SETRANGE may have created values of 64 MiB.
             }
         }
 
@@ -128,7 +131,7 @@ public sealed class CodecTests
     }
 
     [Fact]
-    public void Requests_are_read_back_to_back_and_cuts_are_refused()
+    public void Consecutive_requests_are_parsed_and_truncated_ones_are_rejected()
     {
         byte[] commands = [.. Encode("FLUSHALL"), .. Encode("DEL k")];
         byte[] both = [.. Request(3, 2, commands, sequence: 4, low: 2), .. Request(5, 2, commands, sequence: 6, low: 1)];

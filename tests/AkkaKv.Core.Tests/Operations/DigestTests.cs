@@ -4,7 +4,7 @@ namespace AkkaKv.Core.Tests.Operations;
 
 public sealed class DigestTests
 {
-    /// <summary>What Redis answers for this value.</summary>
+    /// <summary>The digest that Redis returns for "Hello world".</summary>
     private const string Digest = "b6acb9d84a38ff74";
 
     private readonly TestLog _log = new();
@@ -33,7 +33,7 @@ public sealed class DigestTests
     }
 
     [Fact]
-    public void A_lock_is_released_by_who_holds_it()
+    public void Delifeq_releases_a_lock_only_for_its_holder()
     {
         _log.Do("SET", "lock", "me");
         Assert.Equal("0 1 0", $"{_log.Do("DELIFEQ", "lock", "you")} {_log.Do("DELIFEQ", "lock", "me")} {_log.Do("DELIFEQ", "lock", "me")}");
@@ -45,6 +45,6 @@ public sealed class DigestTests
     [InlineData("SET k v IFDNE", "ERR syntax error")]
     [InlineData("SET k v IFEQ a IFDEQ b6acb9d84a38ff74", "ERR syntax error")]
     [InlineData("DELEX k NX v", "ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE")]
-    public void Conditions_that_make_no_sense_are_refused(string command, string error) =>
+    public void Invalid_conditions_are_rejected(string command, string error) =>
         Assert.Equal(error, TestCommands.Validate(command.Split(' ')));
 }

@@ -13,11 +13,11 @@ public sealed class DumpTests
 
     private readonly TestLog _log = new();
 
-    /// <summary>The example of Redis's documentation, as versions 2.6 and 7 wrote it.</summary>
+    /// <summary>The example in Redis's documentation, as dumped by Redis 2.6 and Redis 7.</summary>
     [Theory]
     [InlineData("\0\u00C0\n\u0006\0\u00F8r?\u00C5\u00FB\u00FB_(")]
     [InlineData("\0\u00C0\n\n\0n\u009FWE\u000E\u00AEc\u00BB")]
-    public void What_Redis_dumped_is_restored(string dump)
+    public void Redis_dump_is_restored(string dump)
     {
         Assert.Equal("OK", _log.Do("RESTORE", "k", "0", dump));
         Assert.Equal("10", _log.Get("k"));
@@ -35,7 +35,7 @@ public sealed class DumpTests
     [InlineData("text", 64)]
     [InlineData("text", 16_383)]
     [InlineData("text", 16_384)]
-    public void What_was_dumped_is_restored(string value, int length)
+    public void String_round_trips(string value, int length)
     {
         value = value.PadRight(length, '.');
         _log.Do("SET", "k", value);
@@ -46,13 +46,13 @@ public sealed class DumpTests
     [Theory]
     [InlineData("\t@\u00B3\u0001aa\u00E0\u00A6\0\u0001aa", 179, "a")]
     [InlineData("\u0007\u0012\u0002abc\u00E0\u0006\u0002", 18, "abc")]
-    public void What_Redis_compressed_is_unpacked(string packed, int length, string repeated)
+    public void Compressed_string_is_decompressed(string packed, int length, string repeated)
     {
         Assert.Equal("OK", Restore("\0\u00C3" + packed));
         Assert.Equal(string.Concat(Enumerable.Repeat(repeated, length / repeated.Length)), _log.Get("k"));
     }
 
-    /// <summary>What Redis 7.0 wrote, what other versions write, and the older ways that all of them still read.</summary>
+    /// <summary>Covers the encodings of Redis 7.0 and other versions, and the older encodings that all of them still read.</summary>
     [Theory]
     [InlineData(
         "120102c3404a408b1f8b0000000f0081610200017f01c08002dfff02d00002cfff02f1ffef03f1ff7f0b03f2ff7fff04f2ffff7f04f3200401ff0520"
@@ -95,8 +95,8 @@ public sealed class DumpTests
         "HPTTL k FIELDS 3 a b c = [-1, 500, 1000]")]
     public void Collections_of_Redis_are_restored(string content, byte version, string reply)
     {
-        Assert.Equal("OK", _log.Do("RESTORE", "k", "0", Signed(Text(Convert.FromHexString(content)), version)));
-        Conversation.Hold(_log, reply);
+        Assert.Equal("OK", _log.Do("RESTORE", "k", "0", WithChecksum(Text(Convert.FromHexString(content)), version)));
+        Transcript.Verify(_log, reply);
     }
 
     [Theory]
@@ -104,7 +104,7 @@ public sealed class DumpTests
     [InlineData("SADD", "a", "12", "", "-5", "3000000000")]
     [InlineData("ZADD", "1", "a", "-1.5", "12", "inf", "", "0.1", "b", "1e300", "c")]
     [InlineData("HSET", "a", "1", "b", "", "", "x", "-300", "5")]
-    public void What_is_dumped_of_a_collection_is_restored(string command, params string[] elements)
+    public void Collection_round_trips(string command, params string[] elements)
     {
         _log.Do([command, "k", .. elements]);
         if (command == "HSET") _log.Do("HPEXPIRE", "k", "500", "FIELDS", "1", "a");
@@ -117,26 +117,26 @@ public sealed class DumpTests
         static IEnumerable<string> Elements(Tree tree)
         {
             var elements = new List<string>();
-            for (var place = tree.First; place.IsFound; place.MoveNext()) elements.Add($"{Text(place.Key)}:{Text(place.Value)}");
+            for (var cursor = tree.First; cursor.IsFound; cursor.MoveNext()) elements.Add($"{Text(cursor.Key)}:{Text(cursor.Value)}");
             return elements;
         }
     }
 
     [Fact]
-    public void Fields_whose_time_is_over_are_neither_dumped_nor_restored()
+    public void Expired_fields_are_neither_dumped_nor_restored()
     {
-        Conversation.Hold(_log, "HSET k a 1 b 2 c 3 = 3\nHPEXPIRE k 10 FIELDS 1 a = [1]\nHPEXPIRE k 20 FIELDS 1 b = [1]");
+        Transcript.Verify(_log, "HSET k a 1 b 2 c 3 = 3\nHPEXPIRE k 10 FIELDS 1 a = [1]\nHPEXPIRE k 20 FIELDS 1 b = [1]");
         var before = _log.Do("DUMP", "k")[1..^1];
         _log.Timestamp += 10;
         var after = _log.Do("DUMP", "k")[1..^1];
         _log.Timestamp += 5;
         _log.Do("RESTORE", "before", "0", before);
         _log.Do("RESTORE", "after", "0", after);
-        Conversation.Hold(_log, "HGETALL before = ~[b, 2, c, 3]\nHGETALL after = ~[b, 2, c, 3]\nHPTTL after FIELDS 2 b c = [5, -1]");
+        Transcript.Verify(_log, "HGETALL before = ~[b, 2, c, 3]\nHGETALL after = ~[b, 2, c, 3]\nHPTTL after FIELDS 2 b c = [5, -1]");
     }
 
     [Fact]
-    public void Options_say_how_long_it_lives_and_whether_it_takes_the_place_of_another()
+    public void Restore_options_control_expiry_and_replacement()
     {
         _log.Do("SET", "a", "v");
         var dump = _log.Do("DUMP", "a")[1..^1];
@@ -158,43 +158,43 @@ public sealed class DumpTests
     [InlineData("RESTORE k 0 x IDLETIME", "ERR syntax error")]
     [InlineData("RESTORE k 0 x", BadPayload)]
     [InlineData("RESTORE k 0 \0\u00C0\n\u0006\0\u00F8r?\u00C5\u00FB\u00FB_)", BadPayload)]
-    public void What_makes_no_sense_is_refused(string command, string error) =>
+    public void Invalid_arguments_are_rejected(string command, string error) =>
         Assert.Equal(error, TestCommands.Validate(command.Split(' ')));
 
-    /// <summary>Their checksum is right, so somebody meant it.</summary>
+    /// <summary>The checksums are valid, so only the parser can reject these payloads.</summary>
     [Theory]
-    [InlineData("\u0007\u0001a")] // That of a module.
+    [InlineData("\u0007\u0001a")] // A module type.
     [InlineData("\0")]
     [InlineData("\0\u0002a")]
     [InlineData("\0\u0001ab")]
     [InlineData("\0\u00C1a")]
     [InlineData("\0\u0081\u00FF\u00FF\u00FF\u00FF\u00FF\u00FF\u00FF\u00FFa")]
-    [InlineData("\0\u00C3\u0002\u0002\0a")] // One byte of two.
-    [InlineData("\0\u00C3\u0002\u0003\u0020\0")] // Repeats what is not there.
+    [InlineData("\0\u00C3\u0002\u0002\0a")] // Decompresses to one byte instead of two.
+    [InlineData("\0\u00C3\u0002\u0003\u0020\0")] // A back reference to data that does not exist.
     [InlineData("\0\u00C3\u0001\u0003\u00E0")]
     [InlineData("\0\u00C3\u0002\u0080\u00FF\u00FF\u00FF\u00FF\0a")]
-    public void Bytes_that_make_no_value_are_refused_before_they_are_logged(string content) =>
-        Assert.Equal(BadFormat, TestCommands.Validate("RESTORE", "k", "0", Signed(content)));
+    public void Malformed_payloads_are_rejected_before_logging(string content) =>
+        Assert.Equal(BadFormat, TestCommands.Validate("RESTORE", "k", "0", WithChecksum(content)));
 
     [Fact]
-    public void A_few_bytes_cannot_unpack_to_more_than_is_allowed()
+    public void Decompressed_size_is_limited()
     {
-        var bomb = Signed("\0\u00C3\u0005\u0041\u0009\0a\u00E0\u00FF\0");
-        Assert.Equal("-ERR string exceeds maximum allowed size (proto-max-bulk-len)", Limited(264));
-        Assert.Equal("OK", Limited(265));
+        var bomb = WithChecksum("\0\u00C3\u0005\u0041\u0009\0a\u00E0\u00FF\0");
+        Assert.Equal("-ERR string exceeds maximum allowed size (proto-max-bulk-len)", RunWithValueLimit(264));
+        Assert.Equal("OK", RunWithValueLimit(265));
 
-        string Limited(int bytes) => _log.Run(writer =>
+        string RunWithValueLimit(int bytes) => _log.Run(writer =>
         {
             writer.Begin(TestCommands.Find("RESTORE"), 3, valueBytesMax: bytes);
             foreach (var argument in new[] { "k", "0", bomb }) writer.Add(Bytes(argument));
         });
     }
 
-    /// <summary>Their checksum is right all the same: none of them may end a server.</summary>
+    /// <summary>The corrupted payloads have valid checksums. None of them may crash a server.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Changed_bytes_are_refused_or_restored(int seed)
+    public void Corrupted_payloads_are_rejected_or_restored(int seed)
     {
         var random = new TestRandom((ulong)seed);
         string[] contents =
@@ -211,7 +211,7 @@ public sealed class DumpTests
         {
             var bytes = Convert.FromHexString(contents[random.Below(contents.Length)].Replace(" ", "", StringComparison.Ordinal));
             for (var flips = 1 + random.Below(3); flips > 0; flips--) bytes[random.Below(bytes.Length)] = (byte)random.Next();
-            var dump = Signed(Text(bytes), (byte)random.Pick(11, 12, 80));
+            var dump = WithChecksum(Text(bytes), (byte)random.Pick(11, 12, 80));
             if (TestCommands.Validate("RESTORE", "k", "0", dump, "REPLACE") is not null) continue;
             if (_log.Do("RESTORE", "k", "0", dump, "REPLACE") == "OK") restored++;
         }
@@ -219,22 +219,22 @@ public sealed class DumpTests
         Assert.InRange(restored, 1_000, 19_000);
     }
 
-    /// <summary>Eight bytes that stand for 265, or elements that others would have to wait for.</summary>
+    /// <summary>The payloads either expand greatly when decompressed (8 bytes to 265 per element) or exceed the element limit.</summary>
     [Theory]
     [InlineData(1, "\u00C3\u0005\u0041\u0009\0a\u00E0\u00FF\0", 255_000)]
     [InlineData(1, "\u0001a", Limits.RestoredElementsMax + 1)]
     [InlineData(2, "\u0001a", (Limits.RestoredElementsMax / 4) + 1)]
-    public void A_collection_of_too_much_is_refused_before_it_is_logged(byte type, string element, int count)
+    public void Oversized_collection_is_rejected_before_logging(byte type, string element, int count)
     {
-        var head = $"{(char)type}\u0080\0{(char)(count >> 16)}{(char)((count >> 8) & 0xFF)}{(char)(count & 0xFF)}";
-        var dump = Signed(head + string.Concat(Enumerable.Repeat(element, count)));
+        var header = $"{(char)type}\u0080\0{(char)(count >> 16)}{(char)((count >> 8) & 0xFF)}{(char)(count & 0xFF)}";
+        var dump = WithChecksum(header + string.Concat(Enumerable.Repeat(element, count)));
         Assert.StartsWith("ERR too much work", TestCommands.Validate("RESTORE", "k", "0", dump), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_checksum_is_that_of_the_standard() => Assert.Equal(0xe9c6d914c4b8d9caUL, Crc64.Compute("123456789"u8));
+    public void Crc64_matches_the_standard_check_value() => Assert.Equal(0xe9c6d914c4b8d9caUL, Crc64.Compute("123456789"u8));
 
-    internal static string Signed(string content, byte version = 6)
+    internal static string WithChecksum(string content, byte version = 6)
     {
         var bytes = Bytes($"{content}{(char)version}\0");
         var checksum = new byte[8];
@@ -242,5 +242,5 @@ public sealed class DumpTests
         return Text(bytes) + Text(checksum);
     }
 
-    private string Restore(string content) => _log.Do("RESTORE", "k", "0", Signed(content));
+    private string Restore(string content) => _log.Do("RESTORE", "k", "0", WithChecksum(content));
 }

@@ -4,7 +4,10 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Fields of hashes expire as keys do: at the stamp of an entry, for reads as for writes, whenever they are removed.</summary>
+/// <summary>
+/// Tests that hash fields expire like keys: at an entry's timestamp, for both reads and writes, regardless of when they are physically
+/// removed.
+/// </summary>
 public sealed class FieldExpiryTests
 {
     private readonly TestLog _log = new();
@@ -75,20 +78,20 @@ public sealed class FieldExpiryTests
         HPEXPIRE h 0 FIELDS 2 d d = [2, -2]
         EXISTS h = 0
         """)]
-    public void Fields_expire_as_in_Redis(string conversation) => Conversation.Hold(_log, conversation);
+    public void Fields_expire_as_in_Redis(string transcript) => Transcript.Verify(_log, transcript);
 
     [Fact]
-    public void A_field_is_gone_at_its_time_although_nothing_removed_it_yet()
+    public void Expired_field_is_hidden_before_it_is_removed()
     {
-        Conversation.Hold(_log, """
+        Transcript.Verify(_log, """
             HSET h a 1 b 2 c 3 = 3
             HPEXPIRE h 10 FIELDS 1 a = [1]
             HPEXPIRE h 20 FIELDS 1 b = [1]
             """);
         _log.Timestamp += 9;
-        Conversation.Hold(_log, "HLEN h = 3");
+        Transcript.Verify(_log, "HLEN h = 3");
         _log.Timestamp += 1;
-        Conversation.Hold(_log, """
+        Transcript.Verify(_log, """
             HLEN h = 2
             HGET h a = nil
             HMGET h a b = [nil, 2]
@@ -103,13 +106,13 @@ public sealed class FieldExpiryTests
             HDEL h c a = 2
             """);
         _log.Timestamp += 10;
-        Conversation.Hold(_log, "EXISTS h = 0\nHLEN h = 0\nHSET h d 1 = 1\nHGETALL h = [d, 1]");
+        Transcript.Verify(_log, "EXISTS h = 0\nHLEN h = 0\nHSET h d 1 = 1\nHGETALL h = [d, 1]");
     }
 
     [Fact]
-    public void Readers_outside_the_log_see_the_same_and_wait_for_an_entry_that_may_end_a_field()
+    public void Local_reads_hide_expired_fields_and_wait_for_an_entry_that_may_expire_one()
     {
-        Conversation.Hold(_log, "HSET h a 1 b 2 = 2\nHPEXPIRE h 10 FIELDS 1 a = [1]\nHPEXPIRE h 20 FIELDS 1 b = [1]");
+        Transcript.Verify(_log, "HSET h a 1 b 2 = 2\nHPEXPIRE h 10 FIELDS 1 a = [1]\nHPEXPIRE h 20 FIELDS 1 b = [1]");
         _log.Timestamp += 10;
         var entry = _log.NextEntry(_log.RequestBytes(_log.Session, 1_000, 1, writer => writer.Add("SET", "other", "1")));
         _log.State.MarkPending(entry);
@@ -127,9 +130,9 @@ public sealed class FieldExpiryTests
         Assert.Null(_log.State.Find(Bytes("h")));
     }
 
-    /// <summary>A replica that starts anew has entries before it that wrote a key, and others that ended its time.</summary>
+    /// <summary>A restarting replica can have pending entries that write a key, followed by entries whose timestamp expires it.</summary>
     [Fact]
-    public void A_read_that_waits_for_a_write_waits_for_what_may_end_its_time_as_well()
+    public void Read_waits_for_a_later_entry_that_may_expire_the_pending_write()
     {
         var write = _log.NextEntry(_log.RequestBytes(_log.Session, 1_000, 1, writer => writer.Add("SET", "k", "1", "PX", "10")));
         _log.State.MarkPending(write);
@@ -140,7 +143,7 @@ public sealed class FieldExpiryTests
     }
 
     [Fact]
-    public void Fields_that_end_together_are_removed_a_few_thousand_at_a_time_and_the_last_one_takes_the_key_along()
+    public void Fields_that_expire_together_are_removed_in_batches()
     {
         const int Fields = 10_000;
         for (var i = 0; i < Fields; i++) _log.Do("HSETEX", "h", "PX", "100", "FIELDS", "1", $"{i}", "1");
@@ -176,18 +179,18 @@ public sealed class FieldExpiryTests
     [InlineData("HSETEX h EX -1 FIELDS 1 a 1", "ERR invalid expire time, must be >= 0")]
     [InlineData("HSETEX h FIELDS 9223372036854775807 a 1", "ERR invalid number of fields")]
     [InlineData("HGETEX h EX 5 PERSIST FIELDS 1 a", "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified")]
-    public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>
-        Assert.Equal(error, Conversation.Objection(command));
+    public void Invalid_arguments_are_rejected_before_logging(string command, string error) =>
+        Assert.Equal(error, Transcript.Validate(command));
 
-    private string Read(params string[] words)
+    private string Read(params string[] arguments)
     {
         var writer = new Core.Operations.OperationWriter();
-        writer.Add(words);
+        writer.Add(arguments);
         var rest = writer.Written;
         Assert.True(new Core.Operations.OperationReader().TryRead(ref rest, out var frame));
         var bytes = writer.Written.ToArray();
         using var reply = new Resp.ReplyWriter { IsResp3 = true };
-        Assert.True(_log.State.TryReadOne(Bytes(words[1]), item =>
+        Assert.True(_log.State.TryReadOne(Bytes(arguments[1]), item =>
         {
             ReadOnlySpan<byte> command = bytes;
             new Core.Operations.OperationReader().TryRead(ref command, out var read);

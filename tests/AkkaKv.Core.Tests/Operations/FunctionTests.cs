@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Libraries of functions: FUNCTION and FCALL.</summary>
+/// <summary>Tests function libraries: FUNCTION and FCALL.</summary>
 public sealed class FunctionTests
 {
     private const string Library =
@@ -19,7 +19,7 @@ public sealed class FunctionTests
     private readonly TestLog _log = new();
 
     [Fact]
-    public void Functions_are_called_by_name_and_begin_anew_each_time()
+    public void Functions_are_called_by_name_and_keep_no_state_between_calls()
     {
         Assert.Equal("\"mine\"", _log.Do("FUNCTION", "LOAD", Library));
         Assert.Equal("[k, a, 1]", _log.Do("FCALL", "echo", "1", "k", "a"));
@@ -103,22 +103,22 @@ public sealed class FunctionTests
     [InlineData("#!lua name=a\nlocal f = function() end redis.register_function('f', f) redis.register_function('f', f)",
         "Error registering functions: ERR Function already exists in the library")]
     [InlineData("#!lua name=a\nwhile true do end", "Error registering functions: ERR script took too many steps")]
-    public void What_is_wrong_with_a_library_is_said(string library, string error)
+    public void Invalid_library_is_rejected_with_a_specific_error(string library, string error)
     {
         Assert.Equal($"-ERR {error}", _log.Do("FUNCTION", "LOAD", library));
         Assert.Equal("OK", _log.Do("SET", "goes", "on"));
     }
 
-    /// <summary>As a session reads it; each letter is one byte.</summary>
+    /// <summary>Returns the reply to FUNCTION DUMP as a session reads it, one character per byte.</summary>
     private static string Dump(TestLog log)
     {
         var writer = new OperationWriter();
         writer.Add("FUNCTION", "DUMP");
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var command));
-        using var findings = ReadSet.Of(command.Operation, command.Arguments, log.State);
+        using var readSet = ReadSet.Of(command.Operation, command.Arguments, log.State);
         using var reply = new ReplyWriter();
-        command.Operation.Read(command.Arguments, findings, reply, new ReadEnvironment(1_000_000));
+        command.Operation.Read(command.Arguments, readSet, reply, new ReadEnvironment(1_000_000));
         var text = TestLog.Text(reply.Written.Span);
         return text[(text.IndexOf('\n', StringComparison.Ordinal) + 1)..^2];
     }

@@ -4,7 +4,7 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Places: the examples of Redis's documentation, its errors, and random searches against a look at every member.</summary>
+/// <summary>Tests the geo commands: the examples in Redis's documentation, its errors, and random searches against a full scan.</summary>
 public sealed class GeoTests
 {
     private readonly TestLog _log = new();
@@ -63,7 +63,7 @@ public sealed class GeoTests
         GEOSEARCH far FROMLONLAT 180 85 BYRADIUS 1200 km = [north]
         GEOSEARCH far FROMLONLAT 0 0 BYRADIUS 1e9 km = ~[north, south, east, west, end]
         """)]
-    public void Places_are_found_as_in_Redis(string conversation) => Conversation.Hold(_log, conversation);
+    public void Geo_commands_reply_as_in_Redis(string transcript) => Transcript.Verify(_log, transcript);
 
     [Theory]
     [InlineData("GEOADD g 1 1", "ERR wrong number of arguments for 'geoadd' command")]
@@ -91,15 +91,15 @@ public sealed class GeoTests
     [InlineData("GEOSEARCH g FROMMEMBER a BYBOX 1 x m", "ERR need numeric height")]
     [InlineData("GEOSEARCH g FROMMEMBER a BYBOX 1 -1 m", "ERR height or width cannot be negative")]
     [InlineData("GEOSEARCH g FROMMEMBER a BYRADIUS 1 m STOREDIST", "ERR syntax error")]
-    public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>
-        Assert.Equal(error, Conversation.Objection(command));
+    public void Invalid_arguments_are_rejected_before_logging(string command, string error) =>
+        Assert.Equal(error, Transcript.Validate(command));
 
-    /// <summary>GEORADIUS is served by any server as long as it stores nothing.</summary>
+    /// <summary>GEORADIUS without a destination is a read, which any server can serve.</summary>
     [Theory]
     [InlineData("GEORADIUS g 1 1 1 m", true)]
     [InlineData("GEORADIUS g 1 1 1 m STORE x", false)]
     [InlineData("GEORADIUSBYMEMBER g store 1 m COUNT 1 STOREDIST x", false)]
-    public void Only_what_stores_writes(string command, bool onlyReads)
+    public void Only_searches_with_a_destination_are_writes(string command, bool onlyReads)
     {
         var writer = new OperationWriter();
         writer.Add(command.Split(' '));
@@ -113,13 +113,13 @@ public sealed class GeoTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void An_area_has_whom_a_look_at_every_member_finds(int seed)
+    public void Search_matches_a_full_scan(int seed)
     {
         var random = new TestRandom((ulong)seed);
-        var members = new List<(string Name, Coordinates Place)>();
+        var members = new List<(string Name, Coordinates Position)>();
         for (var i = 0; i < 600; i++)
         {
-            // Many are close together, and many near the ends of the map.
+            // Many members are close together, and many are near the edges of the map.
             var longitude = random.Pick(random.Below(360_000) - 180_000, random.Below(2_000), 179_000 + random.Below(999)) / 1e3;
             var latitude = random.Pick(random.Below(170_000) - 85_000, random.Below(2_000), 84_000 + random.Below(999)) / 1e3;
             _log.Do("GEOADD", "g", $"{longitude}", $"{latitude}", $"m{i}");
@@ -132,33 +132,35 @@ public sealed class GeoTests
             var (width, height) = (Math.Pow(10, random.Below(80) / 10.0), Math.Pow(10, random.Below(80) / 10.0));
             var isBox = i % 2 == 0;
             var area = new Area(center, isBox ? width / 2 : width, isBox ? height / 2 : width, isBox);
-            var expected = members.Where(member => area.Contains(member.Place, out _)).Select(static member => member.Name);
+            var expected = members.Where(member => area.Contains(member.Position, out _)).Select(static member => member.Name);
             string[] shape = isBox ? ["BYBOX", $"{width}", $"{height}"] : ["BYRADIUS", $"{width}"];
             var found = _log.Do(["GEOSEARCH", "g", "FROMMEMBER", name, .. shape, "m"])[1..^1].Split(", ");
             Assert.Equal(expected.Order(StringComparer.Ordinal), found.Order(StringComparer.Ordinal));
         }
     }
 
-    /// <summary>Whoever asks for a small area does not look at the whole world, and nobody may store the whole world at once.</summary>
+    /// <summary>A search of a small area does not scan all members, and storing a very large result is rejected.</summary>
     [Fact]
     public void The_work_of_a_search_is_bounded()
     {
         for (var x = 0; x < 40; x++)
         {
-            var places = Enumerable.Range(0, 1000).SelectMany(y => new[] { $"{x * 4.5}", $"{(y - 500) * 0.17}", $"{x}:{y}" });
-            _log.Do(["GEOADD", "g", .. places]);
+            var points = Enumerable.Range(0, 1000).SelectMany(y => new[] { $"{x * 4.5}", $"{(y - 500) * 0.17}", $"{x}:{y}" });
+            _log.Do(["GEOADD", "g", .. points]);
         }
 
         Assert.Equal("[20:500]", _log.Do("GEOSEARCH", "g", "FROMLONLAT", "90", "0.001", "BYRADIUS", "10", "km"));
-        Assert.InRange(Conversation.WorkOf(_log, "GEOSEARCH g FROMLONLAT 90 0.001 BYRADIUS 10 km"), 1, 20_000);
-        Assert.InRange(Conversation.WorkOf(_log, "GEOSEARCH g FROMLONLAT 90 0 BYRADIUS 1e9 km COUNT 10 ANY"), 1, 20_000);
+        Assert.InRange(Transcript.WorkOf(_log, "GEOSEARCH g FROMLONLAT 90 0.001 BYRADIUS 10 km"), 1, 20_000);
+        Assert.InRange(Transcript.WorkOf(_log, "GEOSEARCH g FROMLONLAT 90 0 BYRADIUS 1e9 km COUNT 10 ANY"), 1, 20_000);
         Assert.Contains("too much work", _log.Do("GEORADIUS", "g", "90", "0", "1e9", "km", "STORE", "to"), StringComparison.Ordinal);
         Assert.Equal("5", _log.Do("GEORADIUS", "g", "90", "0", "1e9", "km", "COUNT", "5", "STORE", "to"));
     }
 
-    /// <summary>The library's functions may differ in the last digit from machine to machine; these must not, and be as good.</summary>
+    /// <summary>
+    /// The results of <see cref="Math"/> may differ between machines in the last digit. The deterministic versions must be as accurate.
+    /// </summary>
     [Fact]
-    public void Sines_are_those_of_the_library_but_for_the_last_digits()
+    public void Trigonometric_functions_match_the_runtime_within_rounding()
     {
         for (var angle = -3.14; angle <= 3.14; angle += 0.001)
         {

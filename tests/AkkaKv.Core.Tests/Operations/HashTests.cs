@@ -2,7 +2,7 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Commands on hashes: the examples of Redis's documentation, its errors, and random commands against a dictionary.</summary>
+/// <summary>Tests the hash commands: the examples in Redis's documentation, its errors, and random commands against a dictionary.</summary>
 public sealed class HashTests
 {
     private const string WrongType = "-WRONGTYPE Operation against a key holding the wrong kind of value";
@@ -90,12 +90,12 @@ public sealed class HashTests
         SET g text = OK
         GET g = "text"
         """)]
-    public void Hashes_answer_as_in_Redis(string conversation) => Conversation.Hold(_log, conversation);
+    public void Hash_commands_reply_as_in_Redis(string transcript) => Transcript.Verify(_log, transcript);
 
     [Fact]
     public void Commands_refuse_keys_of_other_types_and_change_nothing()
     {
-        Conversation.Hold(_log, "SET s 1 = OK\nHSET h f 1 = 1");
+        Transcript.Verify(_log, "SET s 1 = OK\nHSET h f 1 = 1");
         string[] ofHashes = ["HSET s f v", "HGET s f", "HDEL s f", "HGETALL s", "HSCAN s 0", "HRANDFIELD s", "HINCRBY s f 1"];
         foreach (var command in ofHashes) Assert.Equal(WrongType, _log.Do(command.Split(' ')));
         string[] ofStrings =
@@ -104,7 +104,7 @@ public sealed class HashTests
             "SETRANGE h 0 x", "GETRANGE h 0 1", "INCRBYFLOAT h 1", "DELEX h IFEQ 1",
         ];
         foreach (var command in ofStrings) Assert.Equal(WrongType, _log.Do(command.Split(' ')));
-        Conversation.Hold(_log, "MGET s h = [1, nil]\nHGETALL h = [f, 1]\nSETNX h x = 0\nDELEX h = 1\nGET s = \"1\"");
+        Transcript.Verify(_log, "MGET s h = [1, nil]\nHGETALL h = [f, 1]\nSETNX h x = 0\nDELEX h = 1\nGET s = \"1\"");
     }
 
     [Theory]
@@ -118,13 +118,13 @@ public sealed class HashTests
     [InlineData("HSCAN h x", "ERR invalid cursor")]
     [InlineData("HSCAN h 0 COUNT 0", "ERR syntax error")]
     [InlineData("HSCAN h 0 TYPE x", "ERR syntax error")]
-    public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>
-        Assert.Equal(error, Conversation.Objection(command));
+    public void Invalid_arguments_are_rejected_before_logging(string command, string error) =>
+        Assert.Equal(error, Transcript.Validate(command));
 
     [Theory]
     [InlineData(1, 30)]
     [InlineData(2, 3_000)]
-    public void Random_commands_do_what_a_plain_dictionary_does(int seed, int fields)
+    public void Random_commands_match_a_dictionary(int seed, int fields)
     {
         var random = new TestRandom((ulong)seed);
         var model = new SortedDictionary<string, string>(StringComparer.Ordinal);
@@ -132,7 +132,7 @@ public sealed class HashTests
         {
             var field = $"f{random.Below(fields)}";
             var value = random.OneIn(200) ? new string('v', random.Below(5_000)) : $"{random.Below(100)}";
-            var (answer, expected) = random.Below(6) switch
+            var (actual, expected) = random.Below(6) switch
             {
                 0 => (_log.Do("HDEL", "h", field), model.Remove(field) ? "1" : "0"),
                 1 => (_log.Do("HGET", "h", field), model.TryGetValue(field, out var found) ? $"\"{found}\"" : "nil"),
@@ -140,14 +140,14 @@ public sealed class HashTests
                 3 => (_log.Do("HLEN", "h"), $"{model.Count}"),
                 _ => (_log.Do("HSET", "h", field, value), Put(model, field, value)),
             };
-            Assert.Equal($"{step}: {expected}", $"{step}: {answer}");
+            Assert.Equal($"{step}: {expected}", $"{step}: {actual}");
         }
 
-        Conversation.Hold(_log, $"HGETALL h = ~[{string.Join(", ", model.SelectMany(pair => new[] { pair.Key, pair.Value }))}]");
+        Transcript.Verify(_log, $"HGETALL h = ~[{string.Join(", ", model.SelectMany(pair => new[] { pair.Key, pair.Value }))}]");
     }
 
     [Fact]
-    public void A_scan_gives_out_every_field_once_that_is_there_all_the_while()
+    public void Scan_returns_every_stable_field_exactly_once()
     {
         for (var i = 0; i < 1_000; i++) _log.Do("HSET", "h", $"stays{i}", "1", $"goes{i}", "1");
         var found = new List<string>();
@@ -166,7 +166,7 @@ public sealed class HashTests
     }
 
     [Fact]
-    public void Some_fields_are_all_equally_likely()
+    public void Random_fields_are_chosen_uniformly()
     {
         for (var i = 0; i < 300; i++) _log.Do("HSET", "h", $"{i}", "1");
         var counts = new int[300];

@@ -10,7 +10,7 @@ public sealed class HyperLogLogTests
 
     private readonly TestLog _log = new();
 
-    /// <summary>What Redis itself answers to GET after these.</summary>
+    /// <summary>The expected bytes are what Redis returns for GET after the same PFADD.</summary>
     [Theory]
     [InlineData("1", "]f\u0080b\u0097")]
     [InlineData("python java golang", "C\u0003\u0084MK\u0080P\u00B8\u0080^\u00F3")]
@@ -24,18 +24,18 @@ public sealed class HyperLogLogTests
     }
 
     [Fact]
-    public void An_empty_one_can_be_made_and_an_absent_one_counts_nothing()
+    public void Empty_and_absent_keys_count_zero()
     {
         Assert.Equal("0 1 0 0", $"{_log.Do("PFCOUNT", "k")} {_log.Do("PFADD", "k")} {_log.Do("PFADD", "k")} {_log.Do("PFCOUNT", "k")}");
         Assert.Equal(Header + "\u007F\u00FF", _log.Get("k"));
     }
 
-    /// <summary>On the way it goes from the sparse to the dense encoding, and stays as exact as promised.</summary>
+    /// <summary>The largest case converts from the sparse to the dense encoding and must stay within the error bound.</summary>
     [Theory]
     [InlineData(100)]
     [InlineData(1_000)]
     [InlineData(30_000)]
-    public void Estimates_are_close_and_the_same_in_pieces(int count)
+    public void Estimates_are_accurate_and_unchanged_by_merging(int count)
     {
         for (var i = 0; i < count; i += 50)
         {
@@ -54,7 +54,7 @@ public sealed class HyperLogLogTests
     }
 
     [Fact]
-    public void An_estimate_that_is_up_to_date_is_taken_at_its_word()
+    public void Valid_cached_estimate_is_used()
     {
         _log.Do("SET", "k", "HYLL\u0001\0\0\0\u0007\0\0\0\0\0\0\0\u007F\u00FF");
         Assert.Equal("7", _log.Do("PFCOUNT", "k"));
@@ -62,7 +62,7 @@ public sealed class HyperLogLogTests
     }
 
     [Fact]
-    public void What_is_shown_keeps_the_expiry_and_nothing_new_leaves_the_key_alone()
+    public void Pfadd_preserves_the_expiry_and_does_not_write_for_known_elements()
     {
         for (var i = 0; i < 100; i++) _log.Do(["PFADD", "k", .. Enumerable.Range(i * 100, 100).Select(number => $"{number}")]);
         _log.Do("PEXPIRE", "k", "500");
@@ -84,7 +84,7 @@ public sealed class HyperLogLogTests
     [InlineData(Header + "\u007F", "INVALIDOBJ Corrupted HLL object detected")]
     [InlineData(Header + "\u007F\u00FE", "INVALIDOBJ Corrupted HLL object detected")]
     [InlineData(Header + "\u007F\u00FF\0", "INVALIDOBJ Corrupted HLL object detected")]
-    public void Something_else_is_refused(string value, string error)
+    public void Invalid_values_are_rejected(string value, string error)
     {
         _log.Do("SET", "k", value);
         foreach (var command in new[] { "PFADD k a", "PFCOUNT k", "PFMERGE d k" }) Assert.Equal("-" + error, _log.Do(command.Split(' ')));
@@ -94,7 +94,7 @@ public sealed class HyperLogLogTests
 
     [Theory]
     [InlineData(1)]
-    public void Damaged_registers_are_refused_or_read_and_never_surprise(int seed)
+    public void Corrupted_registers_are_rejected_or_read_without_crashing(int seed)
     {
         var random = new TestRandom((ulong)seed);
         _log.Do(["PFADD", "k", .. Enumerable.Range(0, 200).Select(number => $"{number}")]);

@@ -7,7 +7,7 @@ public sealed class IncrExTests
     private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.V3);
 
     [Fact]
-    public void Result_outside_the_bounds_changes_nothing_unless_it_saturates() => Conversation.Hold(_log, """
+    public void Result_outside_the_bounds_changes_nothing_unless_it_saturates() => Transcript.Verify(_log, """
         INCREX n BYINT 5 UBOUND 3 EX 100 = [0, 0]
         EXISTS n = 0
         INCREX n = [1, 1]
@@ -24,7 +24,7 @@ public sealed class IncrExTests
         """);
 
     [Fact]
-    public void Expiry_is_kept_set_or_removed() => Conversation.Hold(_log, """
+    public void Expiry_is_kept_set_or_removed() => Transcript.Verify(_log, """
         INCREX n EX 100 ENX = [1, 1]
         INCREX n EX 200 ENX = [2, 1]
         INCREX n = [3, 1]
@@ -45,5 +45,5 @@ public sealed class IncrExTests
     [InlineData("INCREX n LBOUND 2 UBOUND 1", "ERR LBOUND can't be greater than UBOUND")]
     [InlineData("INCREX n BYFLOAT 1 UBOUND -inf", "ERR LBOUND can't be greater than UBOUND")]
     [InlineData("INCREX n BYFLOAT inf", "ERR BYFLOAT increment cannot be Infinity")]
-    public void Invalid_options_are_rejected(string command, string error) => Assert.Equal(error, Conversation.Objection(command));
+    public void Invalid_options_are_rejected(string command, string error) => Assert.Equal(error, Transcript.Validate(command));
 }

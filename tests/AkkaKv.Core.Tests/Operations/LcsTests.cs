@@ -24,7 +24,7 @@ public sealed class LcsTests
     [InlineData("MINMATCHLEN", "ERR syntax error")]
     [InlineData("MINMATCHLEN x", "ERR value is not an integer or out of range")]
     [InlineData("ALL", "ERR syntax error")]
-    public void Options_that_make_no_sense_are_refused(string options, string error) =>
+    public void Invalid_options_are_rejected(string options, string error) =>
         Assert.Equal(error, TestCommands.Validate(["LCS", "a", "b", .. options.Split(' ')]));
 
     [Fact]
@@ -34,9 +34,9 @@ public sealed class LcsTests
         Assert.Equal("0 \"\" 0", $"{_log.Do("LCS", "a", "b", "LEN")} {_log.Do("LCS", "b", "a")} {_log.Do("LCS", "b", "b", "LEN")}");
     }
 
-    /// <summary>The work is the product of two lengths, so two values of 2 MiB would take hours.</summary>
+    /// <summary>The work is the product of the two lengths, so two values of 2 MiB would take hours.</summary>
     [Fact]
-    public void Two_long_texts_are_refused_before_they_are_looked_at()
+    public void Long_strings_are_rejected_before_they_are_compared()
     {
         _log.Run(static writer => writer.Set("a"u8, new byte[2 * 1024 * 1024]));
         Assert.StartsWith("-ERR too much work", _log.Do("LCS", "a", "a", "LEN"), StringComparison.Ordinal);
@@ -45,23 +45,23 @@ public sealed class LcsTests
         Assert.Equal("[matches, [[[0, 8191], [0, 8191]]], len, 8192]", _log.Do("LCS", "b", "b", "IDX"));
     }
 
-    /// <summary>Against the table in the plainest form, with Redis's choice where two ways are as good.</summary>
+    /// <summary>The model is the textbook dynamic programming table, with ties broken as in Redis.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Random_texts_have_in_common_what_the_plain_table_says(int seed)
+    public void Random_strings_match_the_reference_algorithm(int seed)
     {
         var random = new TestRandom((ulong)seed);
         for (var round = 0; round < 300; round++)
         {
-            var letters = 2 + random.Below(4);
-            var (a, b) = (Text(random.Below(150), letters), Text(random.Below(150), letters));
+            var alphabetSize = 2 + random.Below(4);
+            var (a, b) = (Text(random.Below(150), alphabetSize), Text(random.Below(150), alphabetSize));
             var table = Table(a, b);
             Assert.Equal(table[a.Length, b.Length], CommonSubsequence.Measure(a, b));
             Assert.Equal(Trace(a, b, table), CommonSubsequence.Find(a, b));
         }
 
-        byte[] Text(int length, int letters) => [.. Enumerable.Range(0, length).Select(_ => (byte)random.Below(letters))];
+        byte[] Text(int length, int alphabetSize) => [.. Enumerable.Range(0, length).Select(_ => (byte)random.Below(alphabetSize))];
     }
 
     private static int[,] Table(byte[] a, byte[] b)
@@ -78,7 +78,7 @@ public sealed class LcsTests
 
     private static List<CommonRun> Trace(byte[] a, byte[] b, int[,] table)
     {
-        var stretches = new List<CommonRun>();
+        var runs = new List<CommonRun>();
         var (i, j, length) = (a.Length, b.Length, 0);
         while (true)
         {
@@ -88,9 +88,9 @@ public sealed class LcsTests
                 continue;
             }
 
-            if (length > 0) stretches.Add(new CommonRun(i, j, length));
+            if (length > 0) runs.Add(new CommonRun(i, j, length));
             length = 0;
-            if (i == 0 || j == 0) return stretches;
+            if (i == 0 || j == 0) return runs;
             if (table[i - 1, j] > table[i, j - 1]) i--;
             else j--;
         }

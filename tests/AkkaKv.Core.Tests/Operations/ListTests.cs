@@ -4,14 +4,16 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Commands on lists: the examples of Redis's documentation, its errors, and random commands against a plain list.</summary>
+/// <summary>Tests the list commands: the examples in Redis's documentation, its errors, and random commands against a plain list.</summary>
 public sealed class ListTests
 {
     private const string TooMuchWork = "-ERR too much work for one command: others would have to wait";
 
     private readonly TestLog _log = new();
 
-    /// <summary>Short elements are copied in other ways than long ones, and by the page where the reply has room for it.</summary>
+    /// <summary>
+    /// Short and long elements take different copy paths, and whole pages are copied when the reply buffer has enough space.
+    /// </summary>
     [Fact]
     public void Ranges_have_elements_of_every_length_in_both_directions()
     {
@@ -144,7 +146,7 @@ public sealed class ListTests
         LMPOP 2 l text LEFT = -WRONGTYPE Operation against a key holding the wrong kind of value
         GET text = "1"
         """)]
-    public void Lists_answer_as_in_Redis(string conversation) => Conversation.Hold(_log, conversation);
+    public void List_commands_reply_as_in_Redis(string transcript) => Transcript.Verify(_log, transcript);
 
     [Theory]
     [InlineData("LPOP l -1", "ERR value is out of range, must be positive")]
@@ -163,11 +165,11 @@ public sealed class ListTests
     [InlineData("LPOS l a COUNT -1", "ERR COUNT can't be negative")]
     [InlineData("LPOS l a MAXLEN -1", "ERR MAXLEN can't be negative")]
     [InlineData("LPOS l a COUNT", "ERR syntax error")]
-    public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>
-        Assert.Equal(error, Conversation.Objection(command));
+    public void Invalid_arguments_are_rejected_before_logging(string command, string error) =>
+        Assert.Equal(error, Transcript.Validate(command));
 
     [Fact]
-    public void A_pop_does_not_return_more_than_others_can_wait_for()
+    public void Pop_beyond_the_work_limit_is_rejected()
     {
         var elements = new TreeBuilder();
         while (elements.Count < 70) elements.TryAdd([], new byte[1024 * 1024], isOrdered: false);
@@ -181,7 +183,7 @@ public sealed class ListTests
     }
 
     [Fact]
-    public void A_write_does_not_look_for_an_element_for_ever()
+    public void Element_search_in_a_write_is_bounded()
     {
         var elements = new TreeBuilder();
         while (elements.Count < Limits.CommandElementsMax + 10) elements.TryAdd([], [], isOrdered: false);
@@ -200,25 +202,25 @@ public sealed class ListTests
     [InlineData(1, 20)]
     [InlineData(2, 1_000)]
     [InlineData(3, 20_000)]
-    public void Random_commands_do_what_a_plain_list_does(int seed, int length)
+    public void Random_commands_match_a_plain_list(int seed, int length)
     {
         var random = new TestRandom((ulong)seed);
         var model = new List<string>();
         for (var step = 0; step < 3_000; step++)
         {
             var element = random.OneIn(300) ? new string('e', random.Below(5_000)) : $"{random.Below(50)}";
-            var (answer, expected) = random.Below(model.Count < length ? 24 : 12) switch
+            var (actual, expected) = random.Below(model.Count < length ? 24 : 12) switch
             {
                 0 => Pop(model, random.Below(Math.Min(50, model.Count + 1)), isLeft: random.OneIn(2)),
                 1 => Remove(model, element, random.Below(7) - 3),
                 2 => Insert(model, element, random.Below(50), isBefore: random.OneIn(2)),
-                3 => (_log.Do("LPOS", "l", element, "COUNT", "0"), Text(PlacesOf(model, element).Select(place => $"{place}"))),
+                3 => (_log.Do("LPOS", "l", element, "COUNT", "0"), Text(IndexesOf(model, element).Select(index => $"{index}"))),
                 4 when random.OneIn(100) => Trim(model, random.Below(model.Count + 1), random.Below(model.Count + 1)),
                 < 8 when model.Count > 0 => Replace(model, random.Below(model.Count), element),
                 < 12 => Pop(model, 1, isLeft: random.OneIn(2)),
                 _ => Push(model, Enumerable.Range(0, random.OneIn(50) ? 500 : 2).Select(i => $"{element}{i % 3}"), random.OneIn(2)),
             };
-            Assert.Equal($"{step}: {expected}", $"{step}: {answer}");
+            Assert.Equal($"{step}: {expected}", $"{step}: {actual}");
             var start = random.Below(model.Count + 1);
             Assert.Equal(Text(model.Skip(start).Take(20)), _log.Do("LRANGE", "l", $"{start}", $"{start + 19}"));
         }
@@ -228,18 +230,19 @@ public sealed class ListTests
 
     private void Restore(TreeBuilder elements)
     {
-        var head = new CollectionHeader([.. "l"u8], ItemType.List, new LogIndex(1), Item.NoExpiry, (int)elements.Count, AuxiliaryCount: 0);
-        Assert.True(_log.State.OpenForRestore(0).TryRestore(head, elements.Complete(), index: null));
+        var header = new CollectionHeader(
+            [.. "l"u8], ItemType.List, new LogIndex(1), Item.NoExpiry, (int)elements.Count, AuxiliaryCount: 0);
+        Assert.True(_log.State.OpenForRestore(0).TryRestore(header, elements.Complete(), index: null));
     }
 
-    private (string Answer, string Expected) Push(List<string> model, IEnumerable<string> elements, bool isLeft)
+    private (string Actual, string Expected) Push(List<string> model, IEnumerable<string> elements, bool isLeft)
     {
         var pushed = elements.ToList();
         model.InsertRange(isLeft ? 0 : model.Count, isLeft ? pushed.AsEnumerable().Reverse() : pushed);
         return (_log.Do([isLeft ? "LPUSH" : "RPUSH", "l", .. pushed]), $"{model.Count}");
     }
 
-    private (string Answer, string Expected) Pop(List<string> model, int count, bool isLeft)
+    private (string Actual, string Expected) Pop(List<string> model, int count, bool isLeft)
     {
         count = Math.Min(count, model.Count);
         var popped = isLeft ? model.Take(count).ToList() : model.TakeLast(count).Reverse().ToList();
@@ -248,30 +251,30 @@ public sealed class ListTests
         return (_log.Do(isLeft ? "LPOP" : "RPOP", "l", $"{count}"), expected);
     }
 
-    private (string Answer, string Expected) Remove(List<string> model, string element, int count)
+    private (string Actual, string Expected) Remove(List<string> model, string element, int count)
     {
-        var places = PlacesOf(model, element);
-        if (count < 0) places.Reverse();
-        if (count != 0) places = places.Take(Math.Abs(count)).ToList();
-        foreach (var place in places.OrderDescending()) model.RemoveAt(place);
-        return (_log.Do("LREM", "l", $"{count}", element), $"{places.Count}");
+        var indexes = IndexesOf(model, element);
+        if (count < 0) indexes.Reverse();
+        if (count != 0) indexes = indexes.Take(Math.Abs(count)).ToList();
+        foreach (var index in indexes.OrderDescending()) model.RemoveAt(index);
+        return (_log.Do("LREM", "l", $"{count}", element), $"{indexes.Count}");
     }
 
-    private (string Answer, string Expected) Insert(List<string> model, string element, int pivot, bool isBefore)
+    private (string Actual, string Expected) Insert(List<string> model, string element, int pivot, bool isBefore)
     {
-        var place = model.IndexOf($"{pivot}");
-        if (place >= 0) model.Insert(isBefore ? place : place + 1, element);
-        var expected = model.Count == 0 ? "0" : place < 0 ? "-1" : $"{model.Count}";
+        var index = model.IndexOf($"{pivot}");
+        if (index >= 0) model.Insert(isBefore ? index : index + 1, element);
+        var expected = model.Count == 0 ? "0" : index < 0 ? "-1" : $"{model.Count}";
         return (_log.Do("LINSERT", "l", isBefore ? "BEFORE" : "AFTER", $"{pivot}", element), expected);
     }
 
-    private (string Answer, string Expected) Replace(List<string> model, int place, string element)
+    private (string Actual, string Expected) Replace(List<string> model, int index, string element)
     {
-        model[place] = element;
-        return (_log.Do("LSET", "l", $"{place - (place % 2 == 0 ? 0 : model.Count)}", element), "OK");
+        model[index] = element;
+        return (_log.Do("LSET", "l", $"{index - (index % 2 == 0 ? 0 : model.Count)}", element), "OK");
     }
 
-    private (string Answer, string Expected) Trim(List<string> model, int start, int end)
+    private (string Actual, string Expected) Trim(List<string> model, int start, int end)
     {
         var rest = model.Take(end).Skip(start).ToList();
         model.Clear();
@@ -279,7 +282,7 @@ public sealed class ListTests
         return (_log.Do("LTRIM", "l", $"{start}", end == 0 ? "-1000000" : $"{end - 1}"), "OK");
     }
 
-    private static List<int> PlacesOf(List<string> model, string element) =>
+    private static List<int> IndexesOf(List<string> model, string element) =>
         Enumerable.Range(0, model.Count).Where(i => model[i] == element).ToList();
 
     private static string Text(IEnumerable<string> elements) => $"[{string.Join(", ", elements)}]";

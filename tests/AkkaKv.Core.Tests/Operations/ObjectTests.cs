@@ -6,7 +6,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>What OBJECT says of how keys are used, and what counts as a use.</summary>
+/// <summary>Tests the access statistics that OBJECT reports, and which commands update them.</summary>
 public sealed class ObjectTests
 {
     private readonly TestLog _log = new();
@@ -20,20 +20,22 @@ public sealed class ObjectTests
     [InlineData("IDLETIME", EvictionPolicy.NoEviction, ":600")]
     [InlineData("IDLETIME", EvictionPolicy.AllKeysLru, ":600")]
     [InlineData("IDLETIME", EvictionPolicy.AllKeysLfu, "-ERR An LFU maxmemory policy is selected, idle time not tracked.")]
-    public void What_is_known_depends_on_the_policy(string what, EvictionPolicy policy, string reply) => Assert.StartsWith(
+    public void Available_statistics_depend_on_the_eviction_policy(string subcommand, EvictionPolicy policy, string reply) =>
+        Assert.StartsWith(
         reply,
-        Read($"OBJECT {what} a", new ReadEnvironment(1000, UsageClock: Usage.ClockAfter(TimeSpan.FromSeconds(600.5)), Policy: policy)),
+        Read(
+            $"OBJECT {subcommand} a", new ReadEnvironment(1000, UsageClock: Usage.ClockAfter(TimeSpan.FromSeconds(600.5)), Policy: policy)),
         StringComparison.Ordinal);
 
-    /// <summary>Every server counts for itself, and all must write the same reply.</summary>
+    /// <summary>Each server tracks accesses separately, but a command in the log must produce the same reply on all of them.</summary>
     [Theory]
     [InlineData("FREQ")]
     [InlineData("IDLETIME")]
-    public void The_log_says_nothing_of_it(string what) =>
-        Assert.Equal("-ERR every server counts uses by itself: ask outside of what writes", _log.Do("OBJECT", what, "a"));
+    public void Access_statistics_are_unavailable_in_the_log(string subcommand) =>
+        Assert.Equal("-ERR every server counts uses by itself: ask outside of what writes", _log.Do("OBJECT", subcommand, "a"));
 
     [Fact]
-    public void Who_only_glances_leaves_no_trace_unless_he_says_TOUCH()
+    public void No_touch_reads_do_not_update_the_access_time_except_for_TOUCH()
     {
         var later = Usage.ClockAfter(TimeSpan.FromMinutes(1));
         Read("GET a", new ReadEnvironment(1000, UsageClock: later, NoTouch: true));
@@ -44,14 +46,14 @@ public sealed class ObjectTests
 
     private double IdleSeconds(uint clock) => _log.State.Find(TestLog.Bytes("a"))!.Usage.IdleAt(clock).TotalSeconds;
 
-    private string Read(string command, ReadEnvironment circumstances)
+    private string Read(string command, ReadEnvironment environment)
     {
         var writer = new OperationWriter();
         writer.Add(command.Split(' '));
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
         using var reply = new ReplyWriter();
-        frame.Operation.Read(frame.Arguments, _log.State.Find(TestLog.Bytes("a")), reply, circumstances);
+        frame.Operation.Read(frame.Arguments, _log.State.Find(TestLog.Bytes("a")), reply, environment);
         return TestLog.Text(reply.Written.Span);
     }
 }

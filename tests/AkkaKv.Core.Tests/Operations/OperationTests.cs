@@ -4,7 +4,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>What each operation answers and does, as Redis documents it.</summary>
+/// <summary>Tests the replies and effects of string and key commands against Redis's documentation.</summary>
 public sealed class OperationTests
 {
     private const string NotAnInteger = "-ERR value is not an integer or out of range";
@@ -15,7 +15,7 @@ public sealed class OperationTests
     private readonly TestLog _log = new();
 
     [Fact]
-    public void Set_answers_ok_and_forgets_an_expiry_unless_told_to_keep_it()
+    public void Set_clears_the_expiry_unless_keepttl_is_given()
     {
         Assert.Equal("OK", _log.Do("SET", "k", "1", "PX", "500"));
         Assert.Equal(_log.Timestamp + 500, Item("k").ExpireAt);
@@ -43,7 +43,7 @@ public sealed class OperationTests
     [InlineData("old", "GET NX", "\"old\"", "old")]
     [InlineData(null, "GET NX", "nil", "new")]
     [InlineData(null, "XX GET", "nil", null)]
-    public void Set_obeys_its_condition_and_with_get_answers_the_old_value_whether_it_took_effect_or_not(
+    public void Set_obeys_its_condition_and_with_get_always_returns_the_old_value(
         string? before, string options, string reply, string? after)
     {
         if (before is not null) _log.Do("SET", "k", before);
@@ -78,7 +78,7 @@ public sealed class OperationTests
     [InlineData("1.0", 1, NotAnInteger, "1.0")]
     [InlineData("9223372036854775808", 1, NotAnInteger, "9223372036854775808")]
     [InlineData("123456789012345678901", 1, NotAnInteger, "123456789012345678901")]
-    public void IncrBy_takes_only_integers_in_their_one_form(string? before, long increment, string reply, string after)
+    public void IncrBy_accepts_only_canonical_integers(string? before, long increment, string reply, string after)
     {
         if (before is not null) _log.Do("SET", "k", before);
         Assert.Equal(reply, _log.Do("INCRBY", "k", $"{increment}"));
@@ -113,19 +113,19 @@ public sealed class OperationTests
     }
 
     [Fact]
-    public void Append_and_setrange_grow_a_value_up_to_the_limit_that_travels_with_them()
+    public void Append_and_setrange_grow_a_value_up_to_the_limit_in_the_command()
     {
-        Assert.Equal("3", Limited("APPEND", "k", "abc"));
-        Assert.Equal("5", Limited("APPEND", "k", "de"));
-        Assert.Equal(TooLarge, Limited("APPEND", "k", "f"));
+        Assert.Equal("3", RunWithValueLimit("APPEND", "k", "abc"));
+        Assert.Equal("5", RunWithValueLimit("APPEND", "k", "de"));
+        Assert.Equal(TooLarge, RunWithValueLimit("APPEND", "k", "f"));
         Assert.Equal("abcde", _log.Get("k"));
-        Assert.Equal("5", Limited("SETRANGE", "k", "1", "XY"));
+        Assert.Equal("5", RunWithValueLimit("SETRANGE", "k", "1", "XY"));
         Assert.Equal("aXYde", _log.Get("k"));
-        Assert.Equal(TooLarge, Limited("SETRANGE", "k", "4", "XY"));
-        Assert.Equal(TooLarge, Limited("SETRANGE", "k", $"{long.MaxValue}", "X"));
-        Assert.Equal("5", Limited("SETRANGE", "k", "100", ""));
-        Assert.Equal("0", Limited("SETRANGE", "none", "100", ""));
-        Assert.Equal("4", Limited("SETRANGE", "gap", "2", "ab"));
+        Assert.Equal(TooLarge, RunWithValueLimit("SETRANGE", "k", "4", "XY"));
+        Assert.Equal(TooLarge, RunWithValueLimit("SETRANGE", "k", $"{long.MaxValue}", "X"));
+        Assert.Equal("5", RunWithValueLimit("SETRANGE", "k", "100", ""));
+        Assert.Equal("0", RunWithValueLimit("SETRANGE", "none", "100", ""));
+        Assert.Equal("4", RunWithValueLimit("SETRANGE", "gap", "2", "ab"));
         Assert.Equal("\0\0ab", _log.Get("gap"));
         Assert.Null(_log.Get("none"));
     }
@@ -154,7 +154,7 @@ public sealed class OperationTests
     }
 
     [Fact]
-    public void Expire_with_a_time_that_has_passed_removes_the_key_and_an_absent_key_answers_zero()
+    public void Expire_in_the_past_removes_the_key_and_an_absent_key_returns_zero()
     {
         _log.Do("SET", "k", "v");
         Assert.Equal("1", _log.Do("EXPIRE", "k", "-1"));
@@ -172,7 +172,7 @@ public sealed class OperationTests
     }
 
     [Fact]
-    public void An_entry_whose_stamp_reached_the_expiry_takes_the_key_as_absent_and_removes_it()
+    public void Entry_at_the_expiry_time_treats_the_key_as_absent_and_removes_it()
     {
         _log.Do("SET", "k", "v", "PX", "10");
         _log.Timestamp += 9;
@@ -185,7 +185,7 @@ public sealed class OperationTests
     }
 
     [Fact]
-    public void An_expired_key_is_proposed_for_removal_and_goes_only_if_it_is_unchanged()
+    public void Expired_key_is_removed_only_if_it_is_unchanged()
     {
         _log.Do("SET", "a", "v", "PX", "10");
         _log.Do("SET", "b", "v", "PX", "20");
@@ -209,7 +209,7 @@ public sealed class OperationTests
     }
 
     [Fact]
-    public void Del_counts_what_was_there()
+    public void Del_counts_existing_keys()
     {
         _log.Do("MSET", "a", "1", "b", "1");
         Assert.Equal("2", _log.Do("DEL", "a", "none", "b", "a"));
@@ -246,7 +246,7 @@ public sealed class OperationTests
     }
 
     [Fact]
-    public void Get_variants_answer_the_value_and_change_what_they_say()
+    public void Getex_and_getdel_return_the_value_and_apply_their_options()
     {
         Assert.Equal("nil", _log.Do("GETDEL", "k"));
         Assert.Equal("nil", _log.Do("GETEX", "k", "PX", "5"));
@@ -266,7 +266,7 @@ public sealed class OperationTests
     }
 
     [Fact]
-    public void Rename_and_copy_take_the_expiry_along()
+    public void Rename_and_copy_preserve_the_expiry()
     {
         Assert.Equal("-ERR no such key", _log.Do("RENAME", "a", "b"));
         Assert.Equal("0", _log.Do("COPY", "a", "b"));
@@ -314,16 +314,16 @@ public sealed class OperationTests
     [InlineData("SWAPDB 1 99", "ERR DB index is out of range")]
     [InlineData("BITPOS k 0 a b WORD", "ERR syntax error")]
     [InlineData("BITPOS k 0 a b BIT", "ERR value is not an integer or out of range")]
-    public void Numbers_that_make_no_sense_are_refused_in_the_words_of_Redis(string command, string? error) =>
-        Assert.Equal(error, Conversation.Objection(command));
+    public void Invalid_numbers_return_the_errors_of_Redis(string command, string? error) =>
+        Assert.Equal(error, Transcript.Validate(command));
 
     private Item Item(string key) => _log.State.Find(Bytes(key))!;
 
     private string ExpireIfUnchanged(string key, LogIndex version) =>
         _log.RunInternal(writer => writer.Add("EXPIREIFUNCHANGED", key, $"{version.Value}"));
 
-    /// <summary>As from a server that allows values of five bytes.</summary>
-    private string Limited(string name, params string[] arguments) => _log.Run(writer =>
+    /// <summary>Runs a command as if it came from a server that limits values to five bytes.</summary>
+    private string RunWithValueLimit(string name, params string[] arguments) => _log.Run(writer =>
     {
         writer.Begin(TestCommands.Find(name), arguments.Length, valueBytesMax: 5);
         foreach (var argument in arguments) writer.Add(Bytes(argument));

@@ -35,7 +35,7 @@ public sealed class RestoreEncodingTests
     public void Truncated_stream_of_type_27_is_rejected()
     {
         for (var length = 1; length < Stream.Length - 10; length++)
-            Assert.Equal("ERR Bad data format", TestCommands.Validate("RESTORE", "k", "0", DumpTests.Signed(Stream[..length], 14)));
+            Assert.Equal("ERR Bad data format", TestCommands.Validate("RESTORE", "k", "0", DumpTests.WithChecksum(Stream[..length], 14)));
     }
 
     /// <summary>The first element takes 16,383 bytes with its header. Below level 3 the short form misreads the second element.</summary>
@@ -48,7 +48,7 @@ public sealed class RestoreEncodingTests
     {
         var elements = $"\u00F0\u00FA\u003F\0\0{new string('x', 16_378)}{backLength}\u0081y\u0002\u00FF";
         var (high, low) = ((char)((elements.Length + 6) >> 8), (char)((elements.Length + 6) & 0xFF));
-        var dump = DumpTests.Signed($"\u0012\u0001\u0002\u0080\0\0{high}{low}{low}{high}\0\0\u0002\0{elements}", 11);
+        var dump = DumpTests.WithChecksum($"\u0012\u0001\u0002\u0080\0\0{high}{low}{low}{high}\0\0\u0002\0{elements}", 11);
         var log = TestLog.AtLevel(level);
 
         Assert.Equal("OK", log.Do("RESTORE", "k", "0", dump));

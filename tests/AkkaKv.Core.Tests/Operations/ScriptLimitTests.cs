@@ -7,7 +7,7 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Where a script ends is the same for servers of all versions that share a log (R22, R24).</summary>
+/// <summary>Tests that a script reaches its work limit at the same point on every version that shares a log (R22, R24).</summary>
 public sealed class ScriptLimitTests
 {
     private const string Calls = "for i = 1, 400000 do math.floor(i) end return 1";
@@ -15,7 +15,7 @@ public sealed class ScriptLimitTests
     private readonly TestLog _log = new();
 
     [Fact]
-    public void What_older_entries_could_compute_newer_ones_can_with_the_long_limit()
+    public void Long_limit_allows_scripts_that_ran_before_the_upgrade()
     {
         Assert.Equal("1", _log.Do("EVAL", Calls, "0"));
         Upgrade();
@@ -30,17 +30,17 @@ public sealed class ScriptLimitTests
     [Theory]
     [InlineData("local sum = 0 for i = 1, 1000000 do sum = sum + i end return 1")]
     [InlineData("for i = 1, 15000 do redis.call('hset', KEYS[1], i, i) end return 1")]
-    public void The_short_limit_is_enough_for(string script)
+    public void Short_limit_allows_typical_scripts(string script)
     {
         Upgrade();
         Assert.Equal("1", _log.Do("EVAL", script, "1", "k"));
     }
 
     [Fact]
-    public void The_limit_outlasts_flushes_and_snapshots()
+    public void Limit_survives_flushes_and_snapshots()
     {
         Upgrade();
-        Conversation.Hold(_log, "SCRIPT LIMIT LONG = \"long\"\nSCRIPT FLUSH = OK\nFLUSHALL = OK");
+        Transcript.Verify(_log, "SCRIPT LIMIT LONG = \"long\"\nSCRIPT FLUSH = OK\nFLUSHALL = OK");
         var reader = new SnapshotReader();
         reader.Append(TestStore.Encode(_log.State));
 

@@ -5,17 +5,17 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>What scripts publish is said once, when everybody can see what they did, and only if they did it.</summary>
+/// <summary>Tests that a script's messages are delivered once, after its writes are visible, and only if it was not rolled back.</summary>
 public sealed class ScriptMessageTests : IScriptSubscribers
 {
     private readonly TestLog _log = new();
-    private readonly List<string> _heard = [];
-    private string? _deafTo;
+    private readonly List<string> _received = [];
+    private string? _unsubscribedChannel;
     private long _bytes;
 
     public ScriptMessageTests() => _log.State.Feed = new ChangeFeed { Subscribers = this };
 
-    bool IScriptSubscribers.HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => Text(channel) != _deafTo;
+    bool IScriptSubscribers.HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => Text(channel) != _unsubscribedChannel;
 
     void IScriptSubscribers.OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages)
     {
@@ -23,17 +23,20 @@ public sealed class ScriptMessageTests : IScriptSubscribers
         foreach (var message in messages)
         {
             _bytes += message.Content.Length;
-            if (_heard.Count < 10) _heard.Add($"{(message.IsSharded ? "shard " : "")}{Text(message.Channel)}: {Text(message.Content)}");
+            if (_received.Count < 10)
+            {
+                _received.Add($"{(message.IsSharded ? "shard " : "")}{Text(message.Channel)}: {Text(message.Content)}");
+            }
         }
     }
 
     [Fact]
-    public void Messages_are_said_in_order_and_no_answer_depends_on_who_listens()
+    public void Messages_are_delivered_in_order_and_replies_do_not_depend_on_subscribers()
     {
         const string Script = "return {redis.call('publish', 'a', 1), redis.call('spublish', KEYS[1], 'x'), redis.call('publish', 'a', 2)}";
         Assert.Equal("[0, 0, 0]", _log.Do("EVAL", Script, "1", "b"));
         Assert.Equal(["a: 1", "shard b: x", "a: 2"], Take());
-        _deafTo = "a";
+        _unsubscribedChannel = "a";
         Assert.Equal("[0, 0, 0]", _log.Do("EVAL", Script, "1", "b"));
         Assert.Equal(["shard b: x"], Take());
     }
@@ -45,14 +48,14 @@ public sealed class ScriptMessageTests : IScriptSubscribers
     [InlineData("return redis.call('publish', string.rep('a', 65537), '')", "-ERR channel is longer than the 65536 bytes allowed", 0)]
     [InlineData("return redis.call('publish', 'a')", "-ERR Wrong number of args", 0)]
     [InlineData("#!lua flags=no-writes\nredis.call('publish', 'a', 'b')", "-ERR Write commands are not allowed from read-only scripts.", 0)]
-    public void What_a_script_did_not_do_in_the_end_it_has_not_said_either(string script, string reply, int messages)
+    public void Messages_are_delivered_only_if_the_script_is_not_rolled_back(string script, string reply, int messages)
     {
         Assert.StartsWith(reply, _log.Do("EVAL", script, "0"), StringComparison.Ordinal);
         Assert.Equal(messages, Take().Length);
     }
 
     [Fact]
-    public void A_transaction_that_is_taken_back_has_said_nothing()
+    public void Rolled_back_transaction_publishes_nothing()
     {
         const string Script = "return\tredis.call('publish','a','b')";
         Assert.Equal("[0, 0]", _log.Run(static writer => writer.Transaction([], $"EVAL {Script} 0", $"EVAL {Script} 0")));
@@ -62,11 +65,11 @@ public sealed class ScriptMessageTests : IScriptSubscribers
         Assert.Empty(Take());
     }
 
-    /// <summary>Else one small request would fill the memory of every server.</summary>
+    /// <summary>Otherwise one small request could exhaust the memory of every server.</summary>
     [Theory]
     [InlineData("string.rep('x', 1048576)", 5, 8 * 1024 * 1024)]
     [InlineData("''", 20_000, 1)]
-    public void One_script_cannot_say_more_than_servers_can_tell_meanwhile(string content, int messages, long bytesMax)
+    public void Publishing_from_a_script_is_bounded(string content, int messages, long bytesMax)
     {
         const string Script = "local text = {0} for i = 1, {1} do redis.call('publish', 'a', text) end return 'said'";
         Assert.Equal("\"said\"", _log.Do("EVAL", Script.Replace("{0}", content).Replace("{1}", $"{messages}"), "0"));
@@ -78,7 +81,7 @@ public sealed class ScriptMessageTests : IScriptSubscribers
     }
 
     [Fact]
-    public void Who_may_not_speak_in_a_channel_cannot_do_it_by_a_script()
+    public void Scripts_obey_channel_and_command_permissions()
     {
         _log.Do("ACL", "SETUSER", "", "joe", "on", "+@all", "~*", "&ok*");
         Assert.Equal("0", DoAsJoe("return redis.call('publish', 'okay', 'x')"));
@@ -101,8 +104,8 @@ public sealed class ScriptMessageTests : IScriptSubscribers
 
     private string[] Take()
     {
-        string[] heard = [.. _heard];
-        _heard.Clear();
-        return heard;
+        string[] received = [.. _received];
+        _received.Clear();
+        return received;
     }
 }

@@ -5,7 +5,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Scripts at their place in the log. What they answer was compared with Redis.</summary>
+/// <summary>Tests scripts that run in the log. The expected replies were compared with Redis.</summary>
 public sealed class ScriptTests
 {
     private const string Release = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end";
@@ -37,7 +37,7 @@ public sealed class ScriptTests
     [InlineData("#!lua flags=no-writes\nreturn redis.call('get', 'text')", "\"words\"")]
     [InlineData("#!lua flags=no-reads\nreturn 1", "-ERR Unexpected flag in script shebang: no-reads")]
     [InlineData("local", "-ERR Error compiling script (new function): user_script:1: '<name>' expected near '<eof>'")]
-    public void A_script_answers_as_in_Redis(string script, string reply)
+    public void Script_replies_as_in_Redis(string script, string reply)
     {
         string[] before = ["SET text words", "HSET h f v", "ZADD z 1.5 m", "XGROUP CREATE s g $ MKSTREAM"];
         foreach (var line in before) _log.Do(line.Split(' '));
@@ -58,7 +58,7 @@ public sealed class ScriptTests
     [InlineData("redis.call('get', {})", "ERR Lua redis lib command arguments must be strings or integers", 1)]
     [InlineData("redis.call()", "ERR Please specify at least one argument for this redis lib call", 1)]
     [InlineData("#!lua flags=no-writes\nredis.call('del', 'text')", "ERR Write commands are not allowed from read-only scripts.", 2)]
-    public void An_error_says_where_it_happened(string script, string error, int line)
+    public void Error_includes_the_script_and_line(string script, string error, int line)
     {
         _log.Do("SET", "text", "words");
         var id = ScriptId.Of(Bytes(script));
@@ -75,7 +75,7 @@ public sealed class ScriptTests
     }
 
     [Fact]
-    public void What_a_script_wrote_stays_when_it_fails_and_goes_when_it_does_too_much()
+    public void Writes_persist_after_an_error_and_roll_back_at_the_work_limit()
     {
         Assert.StartsWith("-ERR", _log.Do("EVAL", "redis.call('set', 'a', 1) error('no')", "0"), StringComparison.Ordinal);
         Assert.Equal("1", _log.Get("a"));
@@ -87,7 +87,7 @@ public sealed class ScriptTests
     }
 
     [Fact]
-    public void In_a_transaction_a_script_takes_back_no_more_than_it_did()
+    public void Script_rollback_in_a_transaction_undoes_only_its_own_writes()
     {
         _log.Do("SET", "a", "1");
         var greedy = "redis.call('incr', 'a') local t = {} for i = 1, 70 do t[i] = string.rep('x', 1000000) end".Replace(' ', '\t');
@@ -98,7 +98,7 @@ public sealed class ScriptTests
     }
 
     [Fact]
-    public void Every_server_knows_a_script_for_good_once_it_was_loaded()
+    public void Loaded_script_persists_until_script_flush()
     {
         var id = _log.Do("SCRIPT", "LOAD", Release).Trim('"');
         for (var i = 0; i < 2 * Limits.RecentScriptsMax; i++) _log.Do("EVAL", $"return {i}", "0");
@@ -113,7 +113,7 @@ public sealed class ScriptTests
     }
 
     [Fact]
-    public void Whoever_floods_the_servers_with_scripts_takes_no_more_memory_than_a_few_of_them_do()
+    public void Script_cache_uses_bounded_memory()
     {
         var filler = new string(' ', 20_000);
         for (var i = 0; i < 500; i++) _log.Do("EVAL", $"return {i}{filler}", "0");
@@ -144,7 +144,7 @@ public sealed class ScriptTests
     }
 
     [Fact]
-    public void Chance_and_time_are_those_of_the_entry()
+    public void Random_numbers_and_time_come_from_the_entry()
     {
         const string Draw = "return {math.random(1000000), redis.call('time')[1], redis.call('srandmember', 's')}";
         _log.Do(["SADD", "s", .. Enumerable.Range(0, 1000).Select(i => $"{i}")]);
@@ -154,7 +154,7 @@ public sealed class ScriptTests
     }
 
     [Fact]
-    public void After_a_script_that_did_much_the_next_ones_wait_for_an_entry_of_their_own()
+    public void Scripts_after_an_expensive_script_are_deferred_to_another_entry()
     {
         const string Long = "for i = 1, 2000000 do end return 1";
         Assert.Equal("1", _log.Run(writer =>
@@ -166,16 +166,16 @@ public sealed class ScriptTests
     [Theory]
     [InlineData("return {a, a, a, a, a, a, a, a}")]
     [InlineData("return {map = {[a] = a, [b] = a}}")]
-    public void A_table_that_holds_another_one_many_times_makes_no_endless_reply(string end)
+    public void Self_referencing_or_shared_tables_produce_a_bounded_reply(string end)
     {
         var script = $"local a, b = {{1}}, {{}} for i = 1, 100 do a = {{a, a}} end {end}";
         Assert.StartsWith("-ERR the script asks for more", _log.Do("EVAL", script, "0"), StringComparison.Ordinal);
         Assert.Contains("[-ERR reached lua stack limit]", _log.Do("EVAL", "local t = {} t[1] = t return t", "0"), StringComparison.Ordinal);
     }
 
-    /// <summary>Else replicas of which one has just started would part.</summary>
+    /// <summary>Otherwise a replica that has just started would diverge from the others.</summary>
     [Fact]
-    public void What_a_script_costs_does_not_depend_on_those_before()
+    public void Script_cost_does_not_depend_on_earlier_scripts()
     {
         var fresh = new TestLog();
         _log.Do("EVAL", "return redis.call('set', 'a', string.rep('x', 50000))", "0");
@@ -197,9 +197,9 @@ public sealed class ScriptTests
         }
     }
 
-    /// <summary>Else all that follows would come into the log once more for each of them.</summary>
+    /// <summary>Otherwise the remaining commands would be logged again for each such script.</summary>
     [Fact]
-    public void When_one_script_comes_again_those_behind_it_need_not()
+    public void Resubmission_marks_all_remaining_scripts_for_undeclared_keys()
     {
         var commands = new OperationWriter();
         for (var i = 0; i < 3; i++) commands.Add("EVAL", $"redis.call('set', 'hidden' .. {i}, 1)", "0");
@@ -211,9 +211,9 @@ public sealed class ScriptTests
         Assert.Equal(["scriptonanykeys", "scriptonanykeys", "set"], names);
     }
 
-    /// <summary>A read that had not waited could miss what somebody has seen elsewhere.</summary>
+    /// <summary>A read that did not wait could miss a write that another client has already seen on another server.</summary>
     [Fact]
-    public void Reads_wait_for_a_script_on_the_keys_that_it_names_and_it_writes_to_others_in_another_entry()
+    public void Script_blocks_reads_of_declared_keys_and_is_deferred_if_it_writes_others()
     {
         const string Script = "redis.call('incr', KEYS[1]) redis.call('incr', 'hid' .. 'den') return redis.call('get', 'hidden')";
         Assert.Equal(Deferred, Submit(static writer => writer.Add("EVAL", Script, "1", "k"), out var waiting));
@@ -230,7 +230,7 @@ public sealed class ScriptTests
         Assert.Empty(waiting);
     }
 
-    /// <summary>Applies a request, and says for which keys reads waited before.</summary>
+    /// <summary>Applies a request, and returns the keys whose reads were blocked while it was pending.</summary>
     private string Submit(Action<OperationWriter> write, out List<string> waiting)
     {
         var sequence = 1_000_000 + _log.State.AppliedIndex.Value;

@@ -2,12 +2,12 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Commands on sets: the examples of Redis's documentation, its errors, and random commands against plain sets.</summary>
+/// <summary>Tests the set commands: the examples in Redis's documentation, its errors, and random commands against plain sets.</summary>
 public sealed class SetTests
 {
     private readonly TestLog _log = new();
 
-    /// <summary>A few bytes for each key ask for all members of its set to be merged several times.</summary>
+    /// <summary>Each key costs the client a few bytes, but makes the server merge the whole set again.</summary>
     [Fact]
     public void A_union_of_very_many_sets_is_refused()
     {
@@ -18,12 +18,12 @@ public sealed class SetTests
     }
 
     [Fact]
-    public void More_members_than_others_can_wait_for_are_refused()
+    public void Too_many_members_are_rejected()
     {
         var members = string.Concat(Enumerable.Repeat(" m", Limits.CollectionArgumentsMax - 2));
-        Assert.Null(Conversation.Objection($"SADD s{members}"));
-        Assert.StartsWith("ERR more than the 32768 arguments", Conversation.Objection($"SADD s{members} m"), StringComparison.Ordinal);
-        Assert.Null(Conversation.Objection($"SMISMEMBER s{members} m"));
+        Assert.Null(Transcript.Validate($"SADD s{members}"));
+        Assert.StartsWith("ERR more than the 32768 arguments", Transcript.Validate($"SADD s{members} m"), StringComparison.Ordinal);
+        Assert.Null(Transcript.Validate($"SMISMEMBER s{members} m"));
     }
 
     [Theory]
@@ -99,7 +99,7 @@ public sealed class SetTests
         SUNION s text = -WRONGTYPE Operation against a key holding the wrong kind of value
         SUNIONSTORE to text = -WRONGTYPE Operation against a key holding the wrong kind of value
         """)]
-    public void Sets_answer_as_in_Redis(string conversation) => Conversation.Hold(_log, conversation);
+    public void Set_commands_reply_as_in_Redis(string transcript) => Transcript.Verify(_log, transcript);
 
     [Theory]
     [InlineData("SPOP s -1", "ERR value is out of range, must be positive")]
@@ -109,13 +109,13 @@ public sealed class SetTests
     [InlineData("SINTERCARD 2 s", "ERR Number of keys can't be greater than number of args")]
     [InlineData("SINTERCARD 1 s LIMIT -1", "ERR LIMIT can't be negative")]
     [InlineData("SINTERCARD 1 s LIMITS 1", "ERR syntax error")]
-    public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>
-        Assert.Equal(error, Conversation.Objection(command));
+    public void Invalid_arguments_are_rejected_before_logging(string command, string error) =>
+        Assert.Equal(error, Transcript.Validate(command));
 
     [Theory]
     [InlineData(1, 20)]
     [InlineData(2, 3_000)]
-    public void Random_commands_do_what_plain_sets_do(int seed, int members)
+    public void Random_commands_match_plain_sets(int seed, int members)
     {
         var random = new TestRandom((ulong)seed);
         SortedSet<string>[] model = [new(StringComparer.Ordinal), new(StringComparer.Ordinal), new(StringComparer.Ordinal)];

@@ -52,7 +52,7 @@ public sealed class SortTests
         SET text 1 = OK
         SORT text = -WRONGTYPE Operation against a key holding the wrong kind of value
         """)]
-    public void Elements_are_sorted_as_in_Redis(string conversation) => Conversation.Hold(_log, conversation);
+    public void Elements_are_sorted_as_in_Redis(string transcript) => Transcript.Verify(_log, transcript);
 
     [Theory]
     [InlineData("SORT l LIMIT 1", "ERR syntax error")]
@@ -60,17 +60,19 @@ public sealed class SortTests
     [InlineData("SORT l BY", "ERR syntax error")]
     [InlineData("SORT l UP", "ERR syntax error")]
     [InlineData("SORT_RO l STORE to", "ERR syntax error")]
-    public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>
-        Assert.Equal(error, Conversation.Objection(command));
+    public void Invalid_arguments_are_rejected_before_logging(string command, string error) =>
+        Assert.Equal(error, Transcript.Validate(command));
 
-    /// <summary>What follows from the elements is no key that a reader could wait for, so it has to have a place in the log.</summary>
+    /// <summary>
+    /// BY and GET patterns read keys that are not known in advance, so a reader cannot wait for them and must use the log.
+    /// </summary>
     [Theory]
     [InlineData("SORT l DESC GET #", true)]
     [InlineData("SORT l BY nosort", true)]
     [InlineData("SORT_RO l BY w_*", false)]
     [InlineData("SORT_RO l GET w_*", false)]
     [InlineData("SORT l STORE to", false)]
-    public void Only_what_looks_at_one_key_is_answered_without_the_log(string command, bool onlyReads) =>
+    public void Only_single_key_sorts_bypass_the_log(string command, bool onlyReads) =>
         Assert.Equal(onlyReads, Read(command).Operation.IsReadOnly(Read(command).Arguments));
 
     [Theory]
@@ -78,15 +80,15 @@ public sealed class SortTests
     [InlineData("SORT l BY store GET store STORE to", "to")]
     [InlineData("SORT l STORE first STORE to", "to")]
     [InlineData("SORT l BY store", null)]
-    public void Readers_wait_for_what_is_stored(string command, string? target)
+    public void Store_destination_is_reported_as_a_key(string command, string? target)
     {
         var frame = Read(command);
-        var place = frame.Operation.Keys.DestinationIn(frame.Arguments);
-        Assert.Equal(target, place == 0 ? null : TestLog.Text(frame.Arguments[place]));
+        var index = frame.Operation.Keys.DestinationIn(frame.Arguments);
+        Assert.Equal(target, index == 0 ? null : TestLog.Text(frame.Arguments[index]));
     }
 
     [Fact]
-    public void A_sort_that_others_would_have_to_wait_for_is_refused()
+    public void Sort_beyond_the_work_limit_is_rejected()
     {
         for (var i = 0; i < 10; i++) _log.Do(["RPUSH", "l", .. Enumerable.Range(0, 20_000).Select(n => $"{n}")]);
         Assert.StartsWith("-ERR too much work", _log.Do("SORT", "l", "STORE", "to"), StringComparison.Ordinal);
@@ -97,11 +99,11 @@ public sealed class SortTests
         Assert.StartsWith("-ERR too much work", _log.Do(["SORT", "g", "ALPHA", .. gets]), StringComparison.Ordinal);
     }
 
-    /// <summary>To compare two long texts takes a millisecond, and a thousand short elements may stand for them.</summary>
+    /// <summary>Comparing two long strings takes a millisecond, and a thousand short elements can refer to them.</summary>
     [Theory]
     [InlineData("SORT l ALPHA BY w_*")]
     [InlineData("SORT l ALPHA BY w_* LIMIT 0 1 STORE to")]
-    public void Long_texts_that_are_hardly_different_are_not_compared_again_and_again(string command)
+    public void Comparisons_of_long_strings_count_toward_the_work_limit(string command)
     {
         _log.Do("SET", "w_0", new string('v', 4_000_000));
         _log.Do("SET", "w_1", new string('v', 4_000_000));
@@ -110,7 +112,7 @@ public sealed class SortTests
     }
 
     [Fact]
-    public void A_long_name_of_a_key_is_not_made_for_every_element()
+    public void Long_key_patterns_count_toward_the_work_limit()
     {
         _log.Do(["RPUSH", "l", .. Enumerable.Range(0, 20_000).Select(n => $"{n}")]);
         Assert.StartsWith("-ERR too much work", _log.Do("SORT", "l", "BY", new string('k', 60_000) + "*"), StringComparison.Ordinal);

@@ -2,14 +2,13 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Commands on sorted sets: the examples of Redis's documentation, its errors, and random commands against a plain list.</summary>
+/// <summary>Tests the sorted set commands: the examples in Redis's documentation, its errors, and bulk updates.</summary>
 public sealed class SortedSetTests
 {
     private const string WrongType = "-WRONGTYPE Operation against a key holding the wrong kind of value";
 
     private readonly TestLog _log = new();
 
-    /// <summary>A few bytes for each key ask for all members of its set to be merged.</summary>
     [Fact]
     public void A_score_may_be_written_with_all_its_digits() => Assert.Equal("1", _log.Do("ZADD", "z", $"{double.MaxValue:F17}", "a"));
 
@@ -26,21 +25,21 @@ public sealed class SortedSetTests
     }
 
     [Fact]
-    public void More_members_than_others_can_wait_for_are_refused()
+    public void Too_many_members_are_rejected()
     {
         var members = string.Concat(Enumerable.Repeat(" 1 m", (Limits.CollectionArgumentsMax / 2) - 1));
-        Assert.Null(Conversation.Objection($"ZADD z{members}"));
-        Assert.StartsWith("ERR more than the 32768 arguments", Conversation.Objection($"ZADD z{members} 1 m"), StringComparison.Ordinal);
+        Assert.Null(Transcript.Validate($"ZADD z{members}"));
+        Assert.StartsWith("ERR more than the 32768 arguments", Transcript.Validate($"ZADD z{members} 1 m"), StringComparison.Ordinal);
     }
 
-    /// <summary>Many members are added at once, also where one is named twice and conditions depend on its first score.</summary>
+    /// <summary>The bulk path must also handle a member that occurs twice, where the condition depends on its first score.</summary>
     [Theory]
     [InlineData("CH")]
     [InlineData("NX CH")]
     [InlineData("XX CH")]
     [InlineData("GT CH")]
     [InlineData("LT CH")]
-    public void Many_members_in_one_command_do_what_as_many_commands_do(string options)
+    public void Bulk_zadd_matches_one_command_per_member(string options)
     {
         var random = new TestRandom(7);
         for (var step = 0; step < 200; step++)
@@ -58,14 +57,14 @@ public sealed class SortedSetTests
         }
     }
 
-    /// <summary>What comes before a range is not looked at, and what is removed at once is not removed one by one.</summary>
+    /// <summary>Members before a range are skipped without being visited, and a range is removed in bulk.</summary>
     [Fact]
-    public void Far_ranges_and_large_ones_are_quick()
+    public void Distant_and_large_ranges_take_little_work()
     {
         AddMembers(30_000);
-        Assert.InRange(Conversation.WorkOf(_log, "ZRANGEBYLEX z - + LIMIT 25000 2"), 1, 100);
-        Assert.InRange(Conversation.WorkOf(_log, "ZRANGE z +inf -inf BYSCORE REV LIMIT 25000 2"), 1, 100);
-        Assert.InRange(Conversation.WorkOf(_log, "ZCOUNT z -inf +inf"), 0, 100);
+        Assert.InRange(Transcript.WorkOf(_log, "ZRANGEBYLEX z - + LIMIT 25000 2"), 1, 100);
+        Assert.InRange(Transcript.WorkOf(_log, "ZRANGE z +inf -inf BYSCORE REV LIMIT 25000 2"), 1, 100);
+        Assert.InRange(Transcript.WorkOf(_log, "ZCOUNT z -inf +inf"), 0, 100);
         Assert.Equal("29000", _log.Do("ZREMRANGEBYRANK", "z", "500", "29499"));
         Assert.Equal("[m500, m29501]", _log.Do("ZRANGE", "z", "499", "500"));
         Assert.Equal("1000", _log.Do("ZCARD", "z"));
@@ -230,7 +229,7 @@ public sealed class SortedSetTests
         ZRANGESTORE to text 0 -1 = {WrongType}
         SADD z a = {WrongType}
         """)]
-    public void Sorted_sets_answer_as_in_Redis(string conversation) => Conversation.Hold(_log, conversation);
+    public void Sorted_set_commands_reply_as_in_Redis(string transcript) => Transcript.Verify(_log, transcript);
 
     [Theory]
     [InlineData("ZADD z NX 1", "ERR syntax error")]
@@ -274,10 +273,10 @@ public sealed class SortedSetTests
     [InlineData("ZUNIONSTORE to 1 z WITHSCORES", "ERR syntax error")]
     [InlineData("ZDIFF 1 z WEIGHTS 1", "ERR syntax error")]
     [InlineData("ZINTERCARD 1 z LIMIT -1", "ERR LIMIT can't be negative")]
-    public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>
-        Assert.Equal(error, Conversation.Objection(command));
+    public void Invalid_arguments_are_rejected_before_logging(string command, string error) =>
+        Assert.Equal(error, Transcript.Validate(command));
 
-    /// <summary>Members m1 to so many, with these numbers as their scores.</summary>
+    /// <summary>Adds the members m1, m2 and so on, each with its number as its score.</summary>
     private void AddMembers(int count)
     {
         for (var i = 1; i <= count; i += 1000)

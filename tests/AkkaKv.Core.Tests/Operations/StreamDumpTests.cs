@@ -7,13 +7,13 @@ namespace AkkaKv.Core.Tests.Operations;
 
 public sealed class StreamDumpTests
 {
-    /// <summary>Five entries, one of them deleted, as all versions write them.</summary>
+    /// <summary>Five entries, one of them deleted. All Redis versions encode them identically.</summary>
     private const string Entries =
         "011000000000000003e800000000000000014069690000002600040101010201816602816702000102010001000101018374776f040501030100"
         + "010101c12c028001050100010501dfff020101856f746865720681780206010201c3e8020601dffb02f27011010405010001c7d002dfff020101"
         + "8161028162020601ff";
 
-    /// <summary>The same stream with two groups, by the type that each version gives it.</summary>
+    /// <summary>The same stream with two consumer groups, keyed by the Redis version that dumped it.</summary>
     private static readonly Dictionary<int, string> Dumps = new()
     {
         [5] = "0f" + Entries
@@ -37,25 +37,25 @@ public sealed class StreamDumpTests
     [InlineData(5, "3 2", 0)]
     [InlineData(7, "nil nil", 0)]
     [InlineData(8, "nil nil", 1000)]
-    public void Streams_of_Redis_are_restored(int version, string read, int quiet)
+    public void Streams_of_Redis_are_restored(int version, string read, int extraInactive)
     {
-        Assert.Equal("OK", _log.Do("RESTORE", "k", "0", Signed(Text(Convert.FromHexString(Dumps[version])), 11)));
+        Assert.Equal("OK", _log.Do("RESTORE", "k", "0", WithChecksum(Text(Convert.FromHexString(Dumps[version])), 11)));
         var (first, second) = (read.Split(' ')[0], read.Split(' ')[1]);
-        Conversation.Hold(_log, $"""
+        Transcript.Verify(_log, $"""
             XRANGE k - + = [[1000-1, [f, 1, g, two]], [1005-0, [other, x]], [2000-7, [f, -5, g, 70000]], [3000-0, [a, b]]]
             XPENDING k g1 = [2, 1005-0, 2000-7, [[ann, 1], [bob, 1]]]
             XPENDING k g1 - + 9 bob = [[2000-7, bob, 460, 1]]
             """);
-        Conversation.Hold(_log, "XINFO GROUPS k = "
+        Transcript.Verify(_log, "XINFO GROUPS k = "
             + $"[[name, g1, consumers, 3, pending, 2, last-delivered-id, 2000-7, entries-read, {first}, lag, 1], "
             + $"[name, g2, consumers, 0, pending, 0, last-delivered-id, 1005-0, entries-read, {second}, lag, 2]]");
-        Conversation.Hold(_log, "XINFO CONSUMERS k g1 = "
-            + $"[[name, ann, pending, 1, idle, 478, inactive, {478 + quiet}], [name, bob, pending, 1, idle, 460, inactive, {460 + quiet}], "
-            + $"[name, idle, pending, 0, idle, 493, inactive, {493 + quiet}]]");
+        Transcript.Verify(_log, "XINFO CONSUMERS k g1 = "
+            + $"[[name, ann, pending, 1, idle, 478, inactive, {478 + extraInactive}], [name, bob, pending, 1, idle, 460, inactive, {460 + extraInactive}], "
+            + $"[name, idle, pending, 0, idle, 493, inactive, {493 + extraInactive}]]");
     }
 
     [Fact]
-    public void What_is_dumped_of_a_stream_is_restored()
+    public void Stream_round_trips()
     {
         for (var i = 1; i <= 250; i++)
         {
@@ -64,7 +64,7 @@ public sealed class StreamDumpTests
         }
 
         _log.Do("XADD", "k", "18446744073709551615-18446744073709551614", "", "", "5", "-129");
-        Conversation.Hold(_log, """
+        Transcript.Verify(_log, """
             XDEL k 400000-2 = 1
             XGROUP CREATE k a 0 = OK
             XGROUP CREATE k b 18446744073709551615-3 = OK
@@ -81,9 +81,9 @@ public sealed class StreamDumpTests
         AssertIsRestored();
     }
 
-    /// <summary>Their checksum is right all the same: none of them may end a server.</summary>
+    /// <summary>The corrupted payloads have valid checksums. None of them may crash a server.</summary>
     [Fact]
-    public void Changed_bytes_are_refused_or_restored()
+    public void Corrupted_payloads_are_rejected_or_restored()
     {
         var random = new TestRandom(7);
         var restored = 0;
@@ -91,7 +91,7 @@ public sealed class StreamDumpTests
         {
             var bytes = Convert.FromHexString(Dumps[(int)random.Pick(5, 7, 8)]);
             for (var flips = 1 + random.Below(3); flips > 0; flips--) bytes[random.Below(bytes.Length)] = (byte)random.Next();
-            var dump = Signed(Text(bytes), 11);
+            var dump = WithChecksum(Text(bytes), 11);
             if (TestCommands.Validate("RESTORE", "k", "0", dump, "REPLACE") is not null) continue;
             if (_log.Do("RESTORE", "k", "0", dump, "REPLACE") != "OK") continue;
             restored++;
@@ -102,11 +102,11 @@ public sealed class StreamDumpTests
         Assert.InRange(restored, 1_000, 19_000);
     }
 
-    /// <summary>Names of fields are written once, and count for each entry that has them.</summary>
+    /// <summary>A dump stores field names once, but they count toward the limit for every entry that uses them.</summary>
     [Theory]
     [InlineData(50, null)]
     [InlineData(70, "ERR too much work")]
-    public void A_few_bytes_do_not_become_many_long_entries(int entries, string? error)
+    public void Shared_field_names_count_toward_the_work_limit(int entries, string? error)
     {
         var pack = new ListPackWriter();
         foreach (var number in new[] { entries, 0, 1 }) pack.WriteNumber(number);
@@ -127,7 +127,7 @@ public sealed class StreamDumpTests
         Assert.Equal(error, found?[..(error?.Length ?? 0)]);
     }
 
-    /// <summary>Each takes some bytes, and some microseconds.</summary>
+    /// <summary>Each consumer takes only a few bytes in the dump, but microseconds to restore.</summary>
     [Fact]
     public void Too_many_consumers_are_refused_before_they_are_logged()
     {

@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>What is wrong with a command on a stream, whatever the stream holds.</summary>
+/// <summary>Tests the validation errors of stream commands, which do not depend on the data.</summary>
 public sealed class StreamErrorTests
 {
     [Theory]
@@ -50,6 +50,6 @@ public sealed class StreamErrorTests
     [InlineData("XAUTOCLAIM s g c 0 0 COUNT 0", "ERR COUNT must be > 0")]
     [InlineData("XSETID s 1 MAXDELETEDID 2", "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id")]
     [InlineData("XINFO STREAM s HALF", "ERR unknown subcommand or wrong number of arguments for 'STREAM'. Try XINFO HELP.")]
-    public void What_is_wrong_whatever_the_data_is_never_enters_the_log(string command, string error) =>
-        Assert.Equal(error, Conversation.Objection(command));
+    public void Invalid_arguments_are_rejected_before_logging(string command, string error) =>
+        Assert.Equal(error, Transcript.Validate(command));
 }

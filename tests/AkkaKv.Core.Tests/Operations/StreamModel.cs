@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>A stream with one group in the plainest way: sorted lists that are walked from end to end.</summary>
+/// <summary>A naive reference model of a stream with one consumer group, built on sorted lists and linear scans.</summary>
 internal sealed class StreamModel
 {
     private readonly SortedList<long, string> _entries = [];

@@ -2,7 +2,9 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Commands on streams: the examples of Redis's documentation.</summary>
+/// <summary>
+/// Tests the stream commands: the examples in Redis's documentation, and random commands against <see cref="StreamModel"/>.
+/// </summary>
 public sealed class StreamTests
 {
     private readonly TestLog _log = new();
@@ -85,7 +87,7 @@ public sealed class StreamTests
         XSETID s 8 = -ERR The ID specified in XSETID is smaller than current max_deleted_entry_id
         XADD s 9-* a 1 = "9-2"
         """)]
-    public void Entries_are_added_and_read_as_in_Redis(string conversation) => Conversation.Hold(_log, conversation);
+    public void Entries_are_added_and_read_as_in_Redis(string transcript) => Transcript.Verify(_log, transcript);
 
     [Theory]
     [InlineData("""
@@ -218,7 +220,7 @@ public sealed class StreamTests
         XPENDING s g - + 10 = [[2-0, c, 0, 2], [3-0, b, 0, 1]]
         XREADGROUP GROUP g c CLAIM 0 STREAMS s 0 = [s, [[2-0, [f, 2]]]]
         """)]
-    public void Groups_share_entries_as_in_Redis(string conversation) => Conversation.Hold(_log, conversation);
+    public void Groups_share_entries_as_in_Redis(string transcript) => Transcript.Verify(_log, transcript);
 
     [Fact]
     public void A_group_needs_a_stream() => Assert.Equal(
@@ -227,24 +229,24 @@ public sealed class StreamTests
         _log.Do("XGROUP", "CREATE", "s", "g", "0"));
 
     [Fact]
-    public void A_stream_tells_its_details()
+    public void Xinfo_reports_stream_details()
     {
-        const string Head = "length, 3, radix-tree-keys, 1, radix-tree-nodes, 2, last-generated-id, 4-0, max-deleted-entry-id, 2-0, "
+        const string Header = "length, 3, radix-tree-keys, 1, radix-tree-nodes, 2, last-generated-id, 4-0, max-deleted-entry-id, 2-0, "
             + "entries-added, 4, recorded-first-entry-id, 1-0";
         const string All = "name, all, last-delivered-id, 3-0, entries-read, 3, lag, 1";
         const string Some = "name, some, last-delivered-id, 1-0, entries-read, nil, lag, 2";
         const string Consumer = "name, me, seen-time, 1000000, active-time, 1000000, pel-count, 1, pending, [[1-0, 1000000, 1]]";
         for (var id = 1; id < 4; id++) _log.Do("XADD", "s", $"{id}", "f", "1");
         _log.Do("XDEL", "s", "2");
-        Conversation.Hold(_log, $"""
+        Transcript.Verify(_log, $"""
             XGROUP CREATE s some 0 = OK
             XGROUP CREATE s all $ ENTRIESREAD 9 = OK
             XADD s 4 f 1 = "4-0"
             XREADGROUP GROUP some me COUNT 1 STREAMS s > = [s, [[1-0, [f, 1]]]]
-            XINFO STREAM s = [{Head}, groups, 2, first-entry, [1-0, [f, 1]], last-entry, [4-0, [f, 1]]]
+            XINFO STREAM s = [{Header}, groups, 2, first-entry, [1-0, [f, 1]], last-entry, [4-0, [f, 1]]]
             """);
         Assert.Equal(
-            $"[{Head}, entries, [[1-0, [f, 1]]], groups, [[{All}, pel-count, 0, pending, [], consumers, []], "
+            $"[{Header}, entries, [[1-0, [f, 1]]], groups, [[{All}, pel-count, 0, pending, [], consumers, []], "
             + $"[{Some}, pel-count, 1, pending, [[1-0, me, 1000000, 1]], consumers, [[{Consumer}]]]]]",
             _log.Do("XINFO", "STREAM", "s", "FULL", "COUNT", "1"));
         Assert.Equal(
@@ -254,7 +256,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public void One_command_delivers_no_more_than_others_can_wait_for()
+    public void Deliveries_per_command_are_limited()
     {
         const int Many = Limits.DeliveriesMax + 100;
         _log.Do("XGROUP", "CREATE", "s", "g", "0", "MKSTREAM");
@@ -272,14 +274,14 @@ public sealed class StreamTests
         Assert.Equal(1, Entries(_log.Do("XREADGROUP", "GROUP", "g", "a", "STREAMS", "large", ">")));
 
         var ids = string.Concat(Enumerable.Repeat(" 1", Limits.DeliveriesMax));
-        Assert.Null(Conversation.Objection($"XACK s g{ids}"));
-        Assert.StartsWith("ERR more than the 10003 arguments", Conversation.Objection($"XACK s g{ids} 1"), StringComparison.Ordinal);
+        Assert.Null(Transcript.Validate($"XACK s g{ids}"));
+        Assert.StartsWith("ERR more than the 10003 arguments", Transcript.Validate($"XACK s g{ids} 1"), StringComparison.Ordinal);
 
         static int Entries(string reply) => reply.Split("[f, ").Length - 1;
     }
 
     [Fact]
-    public void A_look_at_what_is_pending_counts_also_when_nothing_comes_of_it()
+    public void Scanning_pending_entries_is_charged_even_if_none_is_claimed()
     {
         _log.Do("XGROUP", "CREATE", "s", "g", "0", "MKSTREAM");
         for (var id = 1; id <= 1000; id++) _log.Do("XADD", "s", $"{id}", "f", "");
@@ -292,20 +294,20 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public void A_consumer_of_very_much_is_removed_with_what_is_pending_for_him()
+    public void Deleting_a_consumer_removes_its_pending_entries()
     {
         _log.Do("XGROUP", "CREATE", "s", "g", "0", "MKSTREAM");
         for (var id = 1; id <= 500; id++) _log.Do("XADD", "s", $"{id}", "f", "1");
         _log.Do("XREADGROUP", "GROUP", "g", "busy", "COUNT", "490", "STREAMS", "s", ">");
         _log.Do("XREADGROUP", "GROUP", "g", "other", "STREAMS", "s", ">");
-        Conversation.Hold(_log, "XGROUP DELCONSUMER s g busy = 490\nXPENDING s g = [10, 491-0, 500-0, [[other, 10]]]");
-        Conversation.Hold(_log, "XGROUP DELCONSUMER s g other = 10\nXPENDING s g = [0, nil, nil, nil]");
+        Transcript.Verify(_log, "XGROUP DELCONSUMER s g busy = 490\nXPENDING s g = [10, 491-0, 500-0, [[other, 10]]]");
+        Transcript.Verify(_log, "XGROUP DELCONSUMER s g other = 10\nXPENDING s g = [0, nil, nil, nil]");
     }
 
     [Fact]
     public void Commands_refuse_keys_of_other_types()
     {
-        Conversation.Hold(_log, "SET text 1 = OK\nXADD s 1 a 1 = \"1-0\"");
+        Transcript.Verify(_log, "SET text 1 = OK\nXADD s 1 a 1 = \"1-0\"");
         string[] commands =
         [
             "XADD text * a 1", "XLEN text", "XREAD STREAMS s text 0 0", "XGROUP CREATE text g 0", "XINFO STREAM text", "XACK text g 1",
@@ -319,7 +321,7 @@ public sealed class StreamTests
     [InlineData(1, 20, 3)]
     [InlineData(2, 300, 5)]
     [InlineData(3, 1_000, 40)]
-    public void Random_commands_do_what_plain_lists_do(int seed, int length, int consumers)
+    public void Random_commands_match_the_model(int seed, int length, int consumers)
     {
         var random = new TestRandom((ulong)seed);
         var model = new StreamModel();

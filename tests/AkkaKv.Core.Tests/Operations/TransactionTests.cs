@@ -5,7 +5,7 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>What EXEC carries out: everything or nothing, at one moment, and never more than a server can bear.</summary>
+/// <summary>Tests that EXEC is atomic and that its work is bounded.</summary>
 public sealed class TransactionTests
 {
     private const int Megabyte = 1024 * 1024;
@@ -13,12 +13,12 @@ public sealed class TransactionTests
     private readonly TestLog _log = new();
 
     [Fact]
-    public void Commands_are_carried_out_one_after_another_and_each_has_its_reply() =>
+    public void Commands_execute_in_order_and_each_has_a_reply() =>
         Assert.Equal("[OK, 6, 6, -ERR value is not an integer or out of range, -ERR syntax error, 1, []]", Exec(
             "SET n 5", "INCR n", "GET n", "INCRBY n x", "SET n 7 BAD", "DBSIZE", "KEYS none*"));
 
     [Fact]
-    public void Nothing_is_carried_out_when_a_watched_key_changed()
+    public void Nothing_executes_when_a_watched_key_changed()
     {
         _log.Do("SET", "a", "1");
         var version = VersionOf("a");
@@ -42,13 +42,13 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void What_asks_for_too_much_changes_nothing()
+    public void Transaction_beyond_the_work_limit_is_rolled_back()
     {
         _log.Do("MSET", "kept", "1", "moved", "2");
         _log.Do("SET", "soon", "1", "PX", "1000");
         _log.Do("SET", "later", "1", "PX", "2000");
         var before = Describe(_log.State);
-        using var capture = _log.State.OpenView();
+        using var view = _log.State.OpenView();
         string[] commands =
         [
             "SET kept 2", "SET new 1", "EXPIRE new 5", "DEL soon", "PERSIST later", "RENAME moved soon", "INCR kept", "FLUSHALL",
@@ -59,7 +59,7 @@ public sealed class TransactionTests
         Assert.Equal(before, Describe(_log.State));
         Assert.Equal(_log.Timestamp + 1000, _log.State.SoonestExpiry);
         _log.Do("SET", "kept", "4");
-        Assert.Equal(before, Describe(SnapshotTests.Copy(capture)));
+        Assert.Equal(before, Describe(SnapshotTests.Copy(view)));
         Assert.Equal("[nil, 4, 1]", Exec("GET new", "GET kept", "DEL soon"));
     }
 
@@ -85,7 +85,7 @@ public sealed class TransactionTests
     [InlineData("MGET large large large large large large large large large")]
     [InlineData("APPEND large x")]
     [InlineData("COPY large other REPLACE")]
-    public void A_few_bytes_do_not_ask_for_gigabytes(string command)
+    public void Repeated_commands_on_a_large_value_use_bounded_memory(string command)
     {
         _log.Run(static writer => writer.Set("large"u8, new byte[8 * Megabyte]));
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -98,7 +98,7 @@ public sealed class TransactionTests
     [InlineData("SCAN 0 COUNT 10000")]
     [InlineData("KEYS nothing")]
     [InlineData("FLUSHALL")]
-    public void Walks_over_the_map_are_bounded(string command)
+    public void Keyspace_scans_are_bounded(string command)
     {
         for (var i = 0; i < 50; i++) _log.Do("SET", $"key{i}", "1");
         var commands = command == "FLUSHALL" ? ["SET a 1", command] : new[] { command };
@@ -108,14 +108,14 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Patterns_that_take_long_are_refused_before_they_do()
+    public void Expensive_patterns_are_rejected_before_matching()
     {
         _log.Run(static writer => writer.Set(new byte[60_000], "v"u8));
         Assert.StartsWith("-ERR the transaction asks for more", Exec("KEYS *" + new string('\0', 1000) + "x"), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void All_replicas_walk_in_the_same_order()
+    public void All_replicas_scan_in_the_same_order()
     {
         for (var i = 0; i < 40_000; i++) _log.Do("SET", $"key{i}", "1");
         for (var i = 0; i < 40_000; i += 3) _log.Do("DEL", $"key{i}");
@@ -128,7 +128,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Reads_wait_for_what_a_transaction_that_is_under_way_writes_and_for_nothing_else()
+    public void Reads_wait_only_for_keys_that_a_pending_transaction_writes()
     {
         var entry = _log.NextEntry(_log.RequestBytes(
             _log.Session, 1, 1, static writer => writer.Transaction([("seen", 0)], "SET a 1", "DBSIZE", "GET b")));
@@ -141,7 +141,7 @@ public sealed class TransactionTests
     [InlineData("OPENSESSION 1 5")]
     [InlineData("TRANSACTION 0 ")]
     [InlineData("GET")]
-    public void What_no_client_may_queue_is_not_let_into_the_log(string command)
+    public void Commands_that_clients_cannot_queue_fail_validation(string command)
     {
         var queue = new OperationWriter();
         var writer = new OperationWriter();

@@ -106,9 +106,9 @@ public sealed class WatchConditionTests
         Write(writer, key, condition);
         var written = writer.Written;
         Assert.True(new OperationReader().TryRead(ref written, out var command));
-        using var findings = ReadSet.Of(command.Operation, command.Arguments, _log.State);
+        using var readSet = ReadSet.Of(command.Operation, command.Arguments, _log.State);
         using var reply = new ReplyWriter();
-        command.Operation.Read(command.Arguments, findings, reply, new ReadEnvironment(ReplyBytesMax: 1024));
+        command.Operation.Read(command.Arguments, readSet, reply, new ReadEnvironment(ReplyBytesMax: 1024));
         return ResultsText(reply.Written.Span);
     }
 

@@ -7,8 +7,8 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>A hundred clients that ask for long values and do not read them must not cost a copy each.</summary>
-public sealed class LongValueTests
+/// <summary>Tests that large values are not copied, so that many clients with unread replies do not each hold a copy.</summary>
+public sealed class LargeValueTests
 {
     private const int Length = 8_000_000;
 
@@ -18,7 +18,7 @@ public sealed class LongValueTests
     [InlineData("GET k", 1)]
     [InlineData("GETEX k", 1)]
     [InlineData("MGET k k k k k k k", 7)]
-    public void A_long_value_is_answered_from_where_it_lies_and_as_it_was(string command, int times)
+    public void Reply_borrows_a_large_value_and_is_unaffected_by_later_writes(string command, int times)
     {
         _log.Run(static writer => writer.Set("k"u8, new byte[Length]));
         var writer = new OperationWriter();
@@ -28,13 +28,13 @@ public sealed class LongValueTests
         using var reply = new ReplyWriter { IsChunked = true };
 
         var before = GC.GetAllocatedBytesForCurrentThread();
-        var findings = ReadSet.Of(frame.Operation, frame.Arguments, _log.State);
-        frame.Operation.Read(frame.Arguments, findings, reply, new ReadEnvironment(int.MaxValue));
+        var readSet = ReadSet.Of(frame.Operation, frame.Arguments, _log.State);
+        frame.Operation.Read(frame.Arguments, readSet, reply, new ReadEnvironment(int.MaxValue));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
-        Assert.True(findings.IsInline);
+        Assert.True(readSet.IsInline);
         Assert.InRange(reply.Length, times * Length, (times * Length) + 200);
 
-        // The reply is still on its way.
+        // Overwrite the value while the reply is still unsent.
         _log.Run(static writer => writer.Set("k"u8, Bytes(new string('x', Length))));
         for (var at = 0; at < reply.Length; at += reply.From(at).Length) Assert.False(reply.From(at).Span.Contains((byte)'x'));
     }
@@ -45,7 +45,7 @@ public sealed class LongValueTests
     [InlineData("SET k other NX GET", "")]
     [InlineData("GETDEL k", "")]
     [InlineData("EXEC", "*2\r\n+OK\r\n")]
-    public void In_the_log_no_replica_copies_it_and_it_is_remembered_as_it_was(string command, string before)
+    public void Logged_reply_is_not_copied_and_survives_writes_and_snapshots(string command, string before)
     {
         _log.Run(static writer => writer.Set("k"u8, new byte[Length]));
         var session = _log.OpenSession(slot: 1, incarnation: 1);
@@ -70,7 +70,7 @@ public sealed class LongValueTests
     }
 
     [Fact]
-    public void Bitop_again_and_again_writes_in_place_and_leaves_nothing_of_the_last_result()
+    public void Repeated_bitop_writes_in_place_and_clears_the_previous_result()
     {
         _log.Run(static writer => writer.Set("k"u8, new byte[Length]));
         _log.Do("SET", "short", "s");
@@ -84,7 +84,7 @@ public sealed class LongValueTests
     }
 
     [Fact]
-    public void A_snapshot_writes_it_from_where_it_lies()
+    public void Snapshot_writes_large_values_without_copying()
     {
         for (var i = 0; i < 100; i++) _log.Do("SET", $"k{i}", new string('v', i % 30 == 0 ? Length : 10));
         var (output, writer) = (new ArrayBufferWriter<byte>(5 * Length), new SnapshotWriter(_log.State.OpenView()));

@@ -3,8 +3,8 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Values as rows of bits, with the examples of Redis's documentation.</summary>
-public sealed class BitTests
+/// <summary>Tests the bitmap commands, including the examples in Redis's documentation.</summary>
+public sealed class BitmapTests
 {
     private const string BadOffset = "-ERR bit offset is not an integer or out of range";
 
@@ -45,7 +45,7 @@ public sealed class BitTests
     public void Numbers_of_any_width_are_read_and_written(string commands, string replies) => Assert.Equal(replies, Run(commands));
 
     [Fact]
-    public void Overflows_wrap_or_stop_or_fail_as_told()
+    public void Bitfield_overflow_wraps_saturates_or_fails()
     {
         var replies = Enumerable.Range(0, 4).Select(_ => Run("BITFIELD k INCRBY u2 100 1 OVERFLOW SAT INCRBY u2 102 1"));
         Assert.Equal(["[1, 1]", "[2, 2]", "[3, 3]", "[0, 3]"], replies);
@@ -72,21 +72,21 @@ public sealed class BitTests
     [InlineData("BITFIELD k OVERFLOW CLIP GET u8 0", "-ERR Invalid OVERFLOW type specified")]
     [InlineData("BITFIELD k GET u8", "-ERR syntax error")]
     [InlineData("BITFIELD_RO k SET u8 0 1", "-ERR BITFIELD_RO only supports the GET subcommand")]
-    public void What_makes_no_sense_is_refused_in_the_words_of_Redis(string command, string error) =>
+    public void Invalid_arguments_return_the_errors_of_Redis(string command, string error) =>
         Assert.Equal(error, "-" + TestCommands.Validate(command.Split(' ')));
 
     [Fact]
-    public void Bits_grow_a_value_up_to_the_limit_that_travels_with_them()
+    public void Bit_writes_grow_a_value_up_to_the_limit_in_the_command()
     {
-        Assert.Equal("0", Limited("SETBIT", "k", "39", "1"));
-        Assert.Equal(BadOffset, Limited("SETBIT", "k", "40", "1"));
-        Assert.Equal("[1]", Limited("BITFIELD", "k", "SET", "u8", "32", "7"));
-        Assert.Equal(BadOffset, Limited("BITFIELD", "k", "SET", "u8", "33", "7"));
+        Assert.Equal("0", RunWithValueLimit("SETBIT", "k", "39", "1"));
+        Assert.Equal(BadOffset, RunWithValueLimit("SETBIT", "k", "40", "1"));
+        Assert.Equal("[1]", RunWithValueLimit("BITFIELD", "k", "SET", "u8", "32", "7"));
+        Assert.Equal(BadOffset, RunWithValueLimit("BITFIELD", "k", "SET", "u8", "33", "7"));
         Assert.Equal("\0\0\0\0\u0007", _log.Get("k"));
     }
 
     [Fact]
-    public void Setting_bits_of_a_large_value_copies_it_once_and_counts_little()
+    public void Setting_bits_of_a_large_value_allocates_little()
     {
         _log.Do("SETBIT", "k", $"{(8L * 8 * 1024 * 1024) - 1}", "1");
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -100,7 +100,7 @@ public sealed class BitTests
     }
 
     [Fact]
-    public void A_few_words_cannot_ask_for_gigabytes_to_be_combined()
+    public void Bitop_beyond_the_work_limit_is_rejected()
     {
         _log.Run(static writer => writer.Set("k"u8, new byte[8 * 1024 * 1024]));
         Assert.Equal("8388608", _log.Do(["BITOP", "OR", "d", .. Enumerable.Repeat("k", 16)]));
@@ -108,58 +108,58 @@ public sealed class BitTests
             "-ERR too much work for one command: others would have to wait", _log.Do(["BITOP", "OR", "d", .. Enumerable.Repeat("k", 17)]));
     }
 
-    /// <summary>Against rows of zeros and ones as text.</summary>
+    /// <summary>The model stores each bitmap as an array of '0' and '1' characters.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Random_bits_are_where_a_plain_row_has_them(int seed)
+    public void Random_commands_match_the_model(int seed)
     {
         var random = new TestRandom((ulong)seed);
-        var rows = new Dictionary<string, char[]> { ["a"] = [], ["b"] = [], ["c"] = [] };
+        var bitmaps = new Dictionary<string, char[]> { ["a"] = [], ["b"] = [], ["c"] = [] };
         for (var step = 0; step < 5_000; step++)
         {
             var key = random.Pick("a", "b", "c");
-            var (row, place, bit) = (rows[key], random.Below(1500), random.Pick("0", "1"));
+            var (bits, offset, bit) = (bitmaps[key], random.Below(1500), random.Pick("0", "1"));
             var (start, end) = (random.Below(1600), random.Below(1600));
             switch (random.Below(6))
             {
                 case 0 or 1:
-                    Assert.Equal(place < row.Length ? $"{row[place]}" : "0", _log.Do("SETBIT", key, $"{place}", bit));
-                    rows[key] = [.. row, .. Enumerable.Repeat('0', Math.Max(0, ((place / 8) + 1) * 8 - row.Length))];
-                    rows[key][place] = bit[0];
+                    Assert.Equal(offset < bits.Length ? $"{bits[offset]}" : "0", _log.Do("SETBIT", key, $"{offset}", bit));
+                    bitmaps[key] = [.. bits, .. Enumerable.Repeat('0', Math.Max(0, ((offset / 8) + 1) * 8 - bits.Length))];
+                    bitmaps[key][offset] = bit[0];
                     break;
                 case 2:
-                    Assert.Equal($"{Part(row, start, end).Count(c => c == '1')}", _log.Do("BITCOUNT", key, $"{start}", $"{end}", "BIT"));
+                    Assert.Equal($"{Part(bits, start, end).Count(c => c == '1')}", _log.Do("BITCOUNT", key, $"{start}", $"{end}", "BIT"));
                     break;
-                case 3 when row.Length > 0:
-                    var found = new string(Part(row, start, end)).IndexOf(bit[0], StringComparison.Ordinal);
+                case 3 when bits.Length > 0:
+                    var found = new string(Part(bits, start, end)).IndexOf(bit[0], StringComparison.Ordinal);
                     Assert.Equal($"{(found < 0 ? -1 : found + start)}", _log.Do("BITPOS", key, bit, $"{start}", $"{end}", "BIT"));
                     break;
                 case 4:
-                    var (word, other) = (random.Pick("AND", "OR", "XOR"), rows[random.Pick("a", "b")]);
-                    var name = ReferenceEquals(other, rows["a"]) ? "a" : "b";
-                    rows["c"] = Combine(word, row, other);
-                    Assert.Equal($"{rows["c"].Length / 8}", _log.Do("BITOP", word, "c", key, name));
+                    var (operation, other) = (random.Pick("AND", "OR", "XOR"), bitmaps[random.Pick("a", "b")]);
+                    var name = ReferenceEquals(other, bitmaps["a"]) ? "a" : "b";
+                    bitmaps["c"] = Combine(operation, bits, other);
+                    Assert.Equal($"{bitmaps["c"].Length / 8}", _log.Do("BITOP", operation, "c", key, name));
                     break;
                 default:
                     var width = 1 + random.Below(63);
-                    var text = new string([.. row.Skip(place).Take(width)]).PadRight(width, '0');
-                    Assert.Equal($"[{Convert.ToInt64(text, 2)}]", _log.Do("BITFIELD_RO", key, "GET", $"u{width}", $"{place}"));
+                    var text = new string([.. bits.Skip(offset).Take(width)]).PadRight(width, '0');
+                    Assert.Equal($"[{Convert.ToInt64(text, 2)}]", _log.Do("BITFIELD_RO", key, "GET", $"u{width}", $"{offset}"));
                     break;
             }
         }
     }
 
-    private static char[] Part(char[] row, int start, int end) =>
-        start > end || start >= row.Length ? [] : row[start..Math.Min(row.Length, end + 1)];
+    private static char[] Part(char[] bits, int start, int end) =>
+        start > end || start >= bits.Length ? [] : bits[start..Math.Min(bits.Length, end + 1)];
 
-    private static char[] Combine(string word, char[] left, char[] right)
+    private static char[] Combine(string operation, char[] left, char[] right)
     {
         var result = new char[Math.Max(left.Length, right.Length)];
         for (var i = 0; i < result.Length; i++)
         {
             var (a, b) = (i < left.Length && left[i] == '1', i < right.Length && right[i] == '1');
-            result[i] = (word == "AND" ? a && b : word == "OR" ? a || b : a != b) ? '1' : '0';
+            result[i] = (operation == "AND" ? a && b : operation == "OR" ? a || b : a != b) ? '1' : '0';
         }
 
         return result;
@@ -167,8 +167,8 @@ public sealed class BitTests
 
     private string Run(string commands) => string.Join(' ', commands.Split(" | ").Select(command => _log.Do(command.Split(' '))));
 
-    /// <summary>As from a server that allows values of five bytes.</summary>
-    private string Limited(string name, params string[] arguments) => _log.Run(writer =>
+    /// <summary>Runs a command as if it came from a server that limits values to five bytes.</summary>
+    private string RunWithValueLimit(string name, params string[] arguments) => _log.Run(writer =>
     {
         writer.Begin(TestCommands.Find(name), arguments.Length, valueBytesMax: 5);
         foreach (var argument in arguments) writer.Add(Bytes(argument));

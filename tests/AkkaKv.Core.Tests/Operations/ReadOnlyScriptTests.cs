@@ -4,10 +4,10 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Scripts that only read, on the threads of sessions.</summary>
-public sealed class ScriptsOutsideTests
+/// <summary>Tests read-only scripts that run outside the log, on session threads.</summary>
+public sealed class ReadOnlyScriptTests
 {
-    private const int QuickMax = ReadSet.InlineWorkMax;
+    private const int InlineWorkMax = ReadSet.InlineWorkMax;
 
     private readonly TestLog _log = new();
 
@@ -16,7 +16,7 @@ public sealed class ScriptsOutsideTests
     [InlineData("return redis.call('dbsize')", ":1\r\n")]
     [InlineData("redis.call('select', 1) return redis.call('dbsize')", ":0\r\n")]
     [InlineData("return redis.pcall('del', 'k')", "-ERR Write commands are not allowed from read-only scripts.\r\n")]
-    public void They_answer_as_in_the_log(string script, string reply)
+    public void Cached_scripts_reply_as_in_the_log(string script, string reply)
     {
         _log.Do("SET", "k", "v");
         Assert.Null(Read(script));
@@ -29,7 +29,7 @@ public sealed class ScriptsOutsideTests
     [InlineData("while true do end")]
     [InlineData("return ('x'):rep(1000000)")]
     [InlineData("return #redis.call('smembers', KEYS[1])")]
-    public void What_takes_long_belongs_into_the_log(string script)
+    public void Expensive_scripts_fall_back_to_the_log(string script)
     {
         _log.Do(["SADD", "large", .. Enumerable.Range(0, 30_000).Select(i => $"{i}")]);
         _log.Do("EVAL_RO", script, "1", "large");
@@ -37,9 +37,11 @@ public sealed class ScriptsOutsideTests
         Assert.Null(Read(script));
     }
 
-    /// <summary>The writer changes two values in place, together. A script whose reading counts never sees one without the other.</summary>
+    /// <summary>
+    /// The writer updates two values in place in one entry. A read that passes validation never sees only one of the updates.
+    /// </summary>
     [Fact]
-    public async Task A_script_reads_as_of_one_moment()
+    public async Task Script_reads_a_consistent_state()
     {
         const string Script = "return {redis.call('get', 'a'), redis.call('get', 'b')}";
         void Write(int number) => _log.Run(writer =>
@@ -73,7 +75,7 @@ public sealed class ScriptsOutsideTests
         Assert.InRange(await reader, 1, int.MaxValue);
     }
 
-    /// <summary>What a script answers; null when it has to go into the log.</summary>
+    /// <summary>Returns the reply of a script, or null if it must go through the log.</summary>
     private string? Read(string script)
     {
         var writer = new OperationWriter();
@@ -81,8 +83,8 @@ public sealed class ScriptsOutsideTests
         var request = writer.Written;
         Assert.True(new OperationReader().TryRead(ref request, out var command));
         using var reply = new ReplyWriter();
-        var findings = ReadSet.Of(command.Operation, command.Arguments, _log.State);
-        return command.Operation.TryReadInline(command.Arguments, findings, reply, new ReadEnvironment(QuickMax), out _)
+        var readSet = ReadSet.Of(command.Operation, command.Arguments, _log.State);
+        return command.Operation.TryReadInline(command.Arguments, readSet, reply, new ReadEnvironment(InlineWorkMax), out _)
             ? System.Text.Encoding.Latin1.GetString(reply.Written.Span)
             : null;
     }

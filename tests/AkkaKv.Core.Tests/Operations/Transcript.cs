@@ -5,12 +5,12 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Tests.Operations;
 
 /// <summary>
-/// Commands and what they must answer, one a line: <c>HGET h field = "value"</c>. Behind <c>~</c> stands an array whose order does not
-/// matter.
+/// Runs transcripts of commands and expected replies, one per line: <c>HGET h field = "value"</c>. An array that follows <c>~</c> is
+/// compared without regard to order.
 /// </summary>
-internal static class Conversation
+internal static class Transcript
 {
-    public static void Hold(TestLog log, string lines)
+    public static void Verify(TestLog log, string lines)
     {
         foreach (var line in lines.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
@@ -21,8 +21,8 @@ internal static class Conversation
         }
     }
 
-    /// <summary>Why a command cannot be tried at all; null when it can.</summary>
-    public static string? Objection(string command)
+    /// <summary>Returns the validation error of a command, or null if it is valid.</summary>
+    public static string? Validate(string command)
     {
         var writer = new OperationWriter();
         writer.Add(command.Split(' '));
@@ -31,7 +31,7 @@ internal static class Conversation
         return frame.Operation.Validate(frame.Arguments, keyBytesMax: 100, valueBytesMax: 100);
     }
 
-    /// <summary>What a read of one key looks at, in bytes.</summary>
+    /// <summary>Returns the work, in bytes, that a single-key read is charged.</summary>
     public static long WorkOf(TestLog log, string command)
     {
         var writer = new OperationWriter();

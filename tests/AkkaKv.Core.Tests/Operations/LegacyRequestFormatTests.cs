@@ -7,10 +7,14 @@ using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>A log of the version before has each command in a layout of its own; it is applied as that version did.</summary>
-public sealed class FormerRequestsTests
+/// <summary>
+/// Tests the legacy log format, in which each command has its own layout. Such entries must apply as they originally did.
+/// </summary>
+public sealed class LegacyRequestFormatTests
 {
-    /// <summary>The code and body of a command as they stood on disk, and what it is now. Numbers in brackets are bytes.</summary>
+    /// <summary>
+    /// Each case is a command's code and body as stored on disk, and its current form. Numbers in brackets are byte values.
+    /// </summary>
     [Theory]
     [InlineData("[1][0][1]k[1]v", "SET k v")]
     [InlineData("[1][33][208][15][1]k[1]v", "SET k v NX PX 1000")]
@@ -40,9 +44,9 @@ public sealed class FormerRequestsTests
     [InlineData("[64][18][1]k", "EXPIREIFUNCHANGED k 9")]
     [InlineData("[65][2][99][0][0][0][0][0][0][0]", "OPENSESSION 2 99")]
     [InlineData("[66][6]", "CLOSESESSION 3")]
-    public void Each_command_is_said_in_today_s_words(string former, string today)
+    public void Each_command_is_translated_to_the_current_format(string legacy, string current)
     {
-        var translated = LegacyRequestFormat.Translate(Request(session: 7, sequence: 8, former, former));
+        var translated = LegacyRequestFormat.Translate(Request(session: 7, sequence: 8, legacy, legacy));
         var rest = translated.Span;
         Assert.True(RequestCodec.TryRead(ref rest, out var request));
         Assert.True(rest.IsEmpty);
@@ -53,15 +57,15 @@ public sealed class FormerRequestsTests
         for (var i = 0; i < 2; i++)
         {
             Assert.True(reader.TryRead(ref commands, out var command));
-            var words = new List<string> { command.Operation.Name.ToUpperInvariant() };
-            for (var place = 1; place < command.Arguments.Count; place++) words.Add(Text(command.Arguments[place]));
-            Assert.Equal(today, string.Join(' ', words));
+            var arguments = new List<string> { command.Operation.Name.ToUpperInvariant() };
+            for (var index = 1; index < command.Arguments.Count; index++) arguments.Add(Text(command.Arguments[index]));
+            Assert.Equal(current, string.Join(' ', arguments));
             if (command.Operation.Is(CommandFlags.GrowsValue)) Assert.Equal(10, command.ValueBytesMax);
         }
     }
 
     [Fact]
-    public void An_entry_of_the_version_before_is_marked_and_applied()
+    public void Legacy_entry_is_marked_pending_and_applied()
     {
         var log = new TestLog();
         var payload = Request(log.Session, 1, "[1][0][1]k[1]5", "[7][1]k[4]");
@@ -73,7 +77,7 @@ public sealed class FormerRequestsTests
     }
 
     [Fact]
-    public void What_the_version_before_had_executed_is_executed_again_whatever_it_costs()
+    public void Legacy_entries_are_applied_without_a_work_limit()
     {
         var log = new TestLog();
         log.Run(static writer => writer.Set("k"u8, new byte[4 * 1024 * 1024]));

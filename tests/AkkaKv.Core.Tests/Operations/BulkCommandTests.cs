@@ -3,13 +3,15 @@ using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
 
-/// <summary>Others wait while a command is applied, so one with many elements must not cost as much as many commands.</summary>
-public sealed class ManyAtOnceTests
+/// <summary>
+/// Applying a command blocks other clients, so a command with many elements must cost much less than one command per element.
+/// </summary>
+public sealed class BulkCommandTests
 {
     private readonly TestLog _log = new();
 
     /// <summary>
-    /// What is allocated tells how much of a tree is copied: 2 KB for each element that is written alone. So many at once share that.
+    /// Allocation measures how much of a tree is copied. A single-element write copies 2 KB, and a bulk write shares that cost.
     /// </summary>
     [Theory]
     [InlineData("SADD s", "new", 1)]
@@ -24,7 +26,7 @@ public sealed class ManyAtOnceTests
     [InlineData("HGETEX h EX 100 FIELDS 16000", "m", 1)]
     [InlineData("HGETDEL h FIELDS 16000", "m", 1)]
     [InlineData("HSETEX h EX 100 FIELDS 16000", "m", 2)]
-    public void Many_elements_at_once_take_a_fraction_of_the_work(string command, string name, int step)
+    public void Bulk_commands_allocate_little_per_element(string command, string name, int step)
     {
         const int Count = 16_000;
         for (var from = 0; from < 100_000; from += 10_000)
@@ -36,12 +38,13 @@ public sealed class ManyAtOnceTests
         }
 
         var elements = Enumerable.Range(0, Count * step).Select(i => i % step == 0 ? $"{name}{i / step * 5}" : "1");
-        if (command.StartsWith("ZADD", StringComparison.Ordinal)) elements = elements.SkipLast(1); // Scores stand in front.
+        // In ZADD, the score precedes its member.
+        if (command.StartsWith("ZADD", StringComparison.Ordinal)) elements = elements.SkipLast(1);
         string[] arguments = [.. command.Split(' '), .. elements];
         var entry = _log.NextEntry(_log.RequestBytes(_log.Session, 1_000, 1_000, writer => writer.Add(arguments)));
         _log.State.MarkPending(entry);
         var before = GC.GetAllocatedBytesForCurrentThread();
-        _log.State.Apply(entry, new Deaf());
+        _log.State.Apply(entry, new NullResultSink());
         Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Count, 0, 1024);
     }
 
@@ -50,14 +53,14 @@ public sealed class ManyAtOnceTests
     [InlineData("UNLINK", " k", 1)]
     [InlineData("MSET", " k v", 2)]
     [InlineData("MSETNX", " k v", 2)]
-    public void More_keys_than_others_can_wait_for_are_refused(string command, string key, int step)
+    public void Too_many_keys_are_rejected(string command, string key, int step)
     {
         var keys = string.Concat(Enumerable.Repeat(key, Limits.KeyArgumentsMax / step));
-        Assert.Null(Conversation.Objection(command + keys));
-        Assert.StartsWith("ERR more than the 131072 arguments", Conversation.Objection(command + keys + key), StringComparison.Ordinal);
+        Assert.Null(Transcript.Validate(command + keys));
+        Assert.StartsWith("ERR more than the 131072 arguments", Transcript.Validate(command + keys + key), StringComparison.Ordinal);
     }
 
-    private sealed class Deaf : IResultSink
+    private sealed class NullResultSink : IResultSink
     {
         public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
         {
