@@ -129,7 +129,7 @@ public sealed class CommandTableTests
         $"group {command.Group}",
         $"flags {FormatFlags(Flags.Where(flag => command.Is(flag.Value)).Select(flag => flag.Key))}",
         command is LocalCommand { Subcommands.IsEmpty: false } ? "rows" : $"categories {command.Categories}",
-        $"rights {PermissionsOf(command)}",
+        $"permissions {PermissionsOf(command)}",
         command.Keys is { CountAt: > 0 } or { Keyword: not null }
             ? "keys 0 0 0"
             : $"keys {command.Keys.First} {command.Keys.Last} {command.Keys.Step}",
@@ -145,7 +145,7 @@ public sealed class CommandTableTests
             $"flags {FormatFlags(flags.Where(Flags.ContainsKey))}",
             "rows", // Each subcommand has its own categories.
             $"categories {CategoriesOf(command, flags)}",
-            $"rights {PermissionsOf(command)}",
+            $"permissions {PermissionsOf(command)}",
             $"keys {KeysOf(command)}",
         ];
     }
@@ -195,11 +195,11 @@ public sealed class CommandTableTests
     /// <summary>Returns the first key, last key and step across all key specifications, as COMMAND reports them.</summary>
     private static string KeysOf(JsonElement command)
     {
-        if (!command.TryGetProperty("key_specs", out var specifications))
+        if (!command.TryGetProperty("key_specs", out var specs))
             return "0 0 0";
 
         var (first, last, step) = (int.MaxValue, 0, 1);
-        foreach (var specification in specifications.EnumerateArray())
+        foreach (var specification in specs.EnumerateArray())
         {
             if (!specification.GetProperty("begin_search").TryGetProperty("index", out var index))
                 continue; // The key follows a keyword.

@@ -50,7 +50,7 @@ public sealed class ExampleTests
                 mismatches.Append(CultureInfo.InvariantCulture, $"# {command}\n{received}\n");
         }
 
-        Assert.True(mismatches.Length == 0, $"These answer otherwise:\n{mismatches}");
+        Assert.True(mismatches.Length == 0, $"These replies differ from their examples:\n{mismatches}");
     }
 
     private static string Format(RespValue reply, int indent) => reply.Kind switch

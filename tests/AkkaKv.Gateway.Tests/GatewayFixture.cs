@@ -1,14 +1,10 @@
-using System.Buffers;
 using System.Globalization;
 using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
-using System.Text;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Polling;
-using AkkaKv.Resp;
 using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests;
@@ -95,142 +91,5 @@ internal sealed class GatewayFixture : IDisposable
         _clients.ForEach(client => client.Dispose());
         _system.Terminate().Wait(RawClient.Timeout);
         _ownedCertificates?.Dispose();
-    }
-}
-
-/// <summary>A client that exposes the raw bytes of the protocol. Every wait has a generous timeout.</summary>
-internal sealed class RawClient : IDisposable
-{
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
-
-    private readonly ReplyReader _reader = new();
-    private byte[] _input = new byte[64 * 1024];
-    private int _start;
-    private int _end;
-
-    private readonly Stream _stream;
-
-    /// <param name="endpoint">The endpoint of the gateway.</param>
-    /// <param name="tls">The TLS options, or null for plain TCP.</param>
-    /// <param name="from">The local address to bind, or null for any.</param>
-    public RawClient(IPEndPoint endpoint, SslClientAuthenticationOptions? tls = null, IPAddress? from = null)
-    {
-        Socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
-        {
-            NoDelay = true,
-            ReceiveTimeout = (int)Timeout.TotalMilliseconds,
-            SendTimeout = (int)Timeout.TotalMilliseconds,
-        };
-        if (from is not null)
-            Socket.Bind(new IPEndPoint(from, 0));
-        Socket.Connect(endpoint);
-        _stream = new NetworkStream(Socket, ownsSocket: true);
-        if (tls is null)
-            return;
-        var secure = new SslStream(_stream);
-        secure.AuthenticateAsClient(tls);
-        _stream = secure;
-    }
-
-    public Socket Socket { get; }
-
-    private ReadOnlySpan<byte> Unread => _input.AsSpan(_start, _end - _start);
-
-    /// <summary>Sends the text unchanged, one byte per character.</summary>
-    public void Send(string wire) => Send(Encoding.Latin1.GetBytes(wire));
-
-    public void Send(ReadOnlySpan<byte> bytes) => _stream.Write(bytes);
-
-    /// <summary>Shuts down the sending side of the connection.</summary>
-    public void EndSending()
-    {
-        (_stream as SslStream)?.ShutdownAsync().GetAwaiter().GetResult();
-        Socket.Shutdown(SocketShutdown.Send);
-    }
-
-    /// <returns>The number of bytes received, or 0 if the server has closed the connection.</returns>
-    public int Receive(byte[] buffer) => _stream.Read(buffer);
-
-    /// <summary>Sends a command and returns its reply as a short text: see <see cref="RespValue.ToString"/>.</summary>
-    public string Do(params ReadOnlySpan<string> arguments) => Request(arguments).ToString();
-
-    /// <summary>Runs lines of the form <c>command =&gt; reply</c> and asserts each reply.</summary>
-    public void Run(params string[] lines)
-    {
-        foreach (var line in lines)
-        {
-            var parts = line.Split(" => ");
-            Assert.Equal(line, parts[0] + " => " + Do(parts[0].Split(' ')));
-        }
-    }
-
-    public RespValue Request(params ReadOnlySpan<string> arguments)
-    {
-        var request = new ArrayBufferWriter<byte>();
-        RequestWriter.Write(request, arguments);
-        Send(Encoding.Latin1.GetString(request.WrittenSpan));
-        return Read();
-    }
-
-    public RespValue Read()
-    {
-        while (true)
-        {
-            var status = _reader.Read(Unread, out var value, out var consumed);
-            Assert.NotEqual(OperationStatus.InvalidData, status);
-            if (status == OperationStatus.Done)
-            {
-                _start += consumed;
-                return value!;
-            }
-
-            Assert.True(Receive(), "The server closed the connection.");
-        }
-    }
-
-    /// <summary>Asserts that exactly these bytes arrive next.</summary>
-    public void Expect(string wire)
-    {
-        while (Unread.Length < wire.Length)
-            Assert.True(Receive(), $"The server hung up after {Encoding.Latin1.GetString(Unread)}");
-        Assert.Equal(wire, Encoding.Latin1.GetString(Unread[..wire.Length]));
-        _start += wire.Length;
-    }
-
-    /// <summary>Reads until the server closes the connection, and returns what was received.</summary>
-    public string ReadToEnd()
-    {
-        while (Receive())
-        {
-        }
-
-        var text = Encoding.Latin1.GetString(Unread);
-        _start = _end;
-        return text;
-    }
-
-    public void Dispose() => Socket.Dispose();
-
-    private bool Receive()
-    {
-        try
-        {
-            if (_end == _input.Length)
-                EnsureCapacity();
-            var received = _stream.Read(_input.AsSpan(_end));
-            _end += received;
-            return received > 0;
-        }
-        catch (IOException failure) when (failure.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
-        {
-            return false;
-        }
-    }
-
-    private void EnsureCapacity()
-    {
-        var input = Unread.Length > _input.Length / 2 ? new byte[2 * _input.Length] : _input;
-        Unread.CopyTo(input);
-        (_input, _start, _end) = (input, 0, _end - _start);
     }
 }

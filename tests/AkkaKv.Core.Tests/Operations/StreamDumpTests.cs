@@ -37,7 +37,7 @@ public sealed class StreamDumpTests
     [InlineData(5, "3 2", 0)]
     [InlineData(7, "nil nil", 0)]
     [InlineData(8, "nil nil", 1000)]
-    public void Streams_of_Redis_are_restored(int version, string read, int extraInactive)
+    public void Streams_of_Redis_are_restored(int version, string read, int offset)
     {
         Assert.Equal("OK", _log.Do("RESTORE", "k", "0", WithChecksum(Text(Convert.FromHexString(Dumps[version])), 11)));
         var (first, second) = (read.Split(' ')[0], read.Split(' ')[1]);
@@ -50,8 +50,8 @@ public sealed class StreamDumpTests
             + $"[[name, g1, consumers, 3, pending, 2, last-delivered-id, 2000-7, entries-read, {first}, lag, 1], "
             + $"[name, g2, consumers, 0, pending, 0, last-delivered-id, 1005-0, entries-read, {second}, lag, 2]]");
         Transcript.Verify(_log, "XINFO CONSUMERS k g1 = "
-            + $"[[name, ann, pending, 1, idle, 478, inactive, {478 + extraInactive}], [name, bob, pending, 1, idle, 460, inactive, {460 + extraInactive}], "
-            + $"[name, idle, pending, 0, idle, 493, inactive, {493 + extraInactive}]]");
+            + $"[[name, ann, pending, 1, idle, 478, inactive, {478 + offset}], [name, bob, pending, 1, idle, 460, inactive, {460 + offset}], "
+            + $"[name, idle, pending, 0, idle, 493, inactive, {493 + offset}]]");
     }
 
     [Fact]
