@@ -24,8 +24,8 @@ internal sealed class Generator
         {
             if (line is "" or ['#', ..]) continue;
             if (line[0] == '@') _groups.Add(new Group(line[1..], [], []));
-            else if (line[0] == '!') _groups[^1].Setup.Add(new Template(line[1..]));
-            else _groups[^1].Commands.Add(new Template(line));
+            else if (line[0] == '!') _groups[^1].Setup.Add(new ArgumentTemplate(line[1..]));
+            else _groups[^1].Commands.Add(new ArgumentTemplate(line));
             if (char.IsLetter(line[0])) Names.Add(new Step(line.Split(' ')).Name);
         }
     }
@@ -48,13 +48,13 @@ internal sealed class Generator
         for (var i = 0; i < CommandsPerEpisode; i++)
         {
             var arguments = random.Pick(group.Commands).Generate(random);
-            var isDamaged = random.Next(5) == 0;
-            if (isDamaged) Damage(arguments, random);
+            var isMutated = random.Next(5) == 0;
+            if (isMutated) Mutate(arguments, random);
             var step = new Step(arguments, random.Pick(routes));
             if (DependsOnTiming(step) || GetsTwoReplies(step)) continue;
 
-            // A damaged timeout may block for ever, except inside a transaction.
-            steps.Add(isDamaged && MayBlock(step) ? step with { Via = Via.Transaction } : step);
+            // A malformed timeout may block forever, except inside a transaction.
+            steps.Add(isMutated && MayBlock(step) ? step with { Via = Via.Transaction } : step);
             if (!step.HasRandomEffect) continue;
             if (!step.Has("~")) steps.Add(new Step([step.Name == "SPOP" ? "SCARD" : "XLEN", arguments[1]]));
             steps.Add(new Step(["DEL", arguments[1]]));
@@ -63,7 +63,7 @@ internal sealed class Generator
         return new Episode(group.Name, isResp3, steps);
     }
 
-    private static void Damage(List<string> arguments, Random random)
+    private static void Mutate(List<string> arguments, Random random)
     {
         var at = random.Next(1, arguments.Count + 1);
         var kind = at == arguments.Count ? 0 : random.Next(6);
@@ -95,7 +95,7 @@ internal sealed class Generator
             && long.TryParse(argument.Item, CultureInfo.InvariantCulture, out var duration) && duration is > 0 and < 100_000);
     }
 
-    private sealed record Group(string Name, List<Template> Setup, List<Template> Commands);
+    private sealed record Group(string Name, List<ArgumentTemplate> Setup, List<ArgumentTemplate> Commands);
 }
 
 /// <summary>Commands that both servers run, starting from an empty store.</summary>

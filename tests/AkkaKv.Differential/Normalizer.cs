@@ -55,7 +55,9 @@ internal static class Normalizer
 
     private static Reply HideTimes(Reply entry, int position) => entry.Map((item, i) => i == position ? Coarse(item) : item);
 
-    /// <summary>Keeps the order of magnitude, which tells a time that a command has set from one that the clock has produced.</summary>
+    /// <summary>
+    /// Retains only the order of magnitude, which distinguishes a time that a command set from one that the clock produced.
+    /// </summary>
     private static Reply Coarse(Reply time) => time.Type != ':' || time.Text[0] == '-' ? time
         : time with { Text = time.Text.Length <= 5 ? "small" : $"{time.Text.Length} digits" };
 

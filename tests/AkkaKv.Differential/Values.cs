@@ -26,7 +26,7 @@ internal static class Values
         ["key"] = AnyKey,
     };
 
-    private static readonly Dictionary<string, Template> Patterns = new()
+    private static readonly Dictionary<string, ArgumentTemplate> Patterns = new()
     {
         ["expiry"] = new("(EX <seconds>|PX <milliseconds>|EXAT <unix-seconds>|PXAT <unix-milliseconds>)"),
         ["references"] = new("(KEEPREF|DELREF|ACKED)"),

@@ -6,7 +6,7 @@ using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>Tests that no command lets a user who is restricted to a key pattern access other keys.</summary>
+/// <summary>Tests that a user restricted to a key pattern cannot access other keys with any command.</summary>
 public sealed class KeyPermissionTests : IDisposable
 {
     private const string AllowedKey = "mine:1";

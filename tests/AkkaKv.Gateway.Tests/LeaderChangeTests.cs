@@ -2,7 +2,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.Tests;
 
-/// <summary>StackExchange.Redis subscribes to one channel and looks for another primary when a message comes.</summary>
+/// <summary>StackExchange.Redis subscribes to one channel and rediscovers the primary when a message arrives on it.</summary>
 public sealed class LeaderChangeTests : IDisposable
 {
     private const string Subscribe = "SUBSCRIBE __Booksleeve_MasterChanged\r\n";

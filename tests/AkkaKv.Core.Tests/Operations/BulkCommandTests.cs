@@ -44,7 +44,7 @@ public sealed class BulkCommandTests
         var entry = _log.NextEntry(_log.RequestBytes(_log.Session, 1_000, 1_000, writer => writer.Add(arguments)));
         _log.State.MarkPending(entry);
         var before = GC.GetAllocatedBytesForCurrentThread();
-        _log.State.Apply(entry, new NullResultSink());
+        _log.State.Apply(entry, new DiscardingSink());
         Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Count, 0, 1024);
     }
 
@@ -60,7 +60,7 @@ public sealed class BulkCommandTests
         Assert.StartsWith("ERR more than the 131072 arguments", Transcript.Validate(command + keys + key), StringComparison.Ordinal);
     }
 
-    private sealed class NullResultSink : IResultSink
+    private sealed class DiscardingSink : IResultSink
     {
         public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
         {

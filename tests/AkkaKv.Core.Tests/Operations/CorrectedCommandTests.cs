@@ -10,7 +10,7 @@ public sealed class CorrectedCommandTests
     private const string NotAnInteger = "-ERR value is not an integer or out of range";
     private const string OutOfRange = "-ERR value is out of range";
     private const string Mismatch = "-ERR The `numfields` parameter must match the number of arguments";
-    private const string Misplaced = "-ERR Mandatory argument FIELDS is missing or not at the right position";
+    private const string FieldsMissing = "-ERR Mandatory argument FIELDS is missing or not at the right position";
     private const string NoFields = "-ERR Parameter `numFields` should be greater than 0";
     private const string OldDigest = "-ERR digest must be exactly 16 hexadecimal characters";
     private const string Digest = "-ERR must be exactly 16 hexadecimal characters";
@@ -39,11 +39,11 @@ public sealed class CorrectedCommandTests
         { "HEXPIRE h 100 FIELDS 1 a NX", Mismatch, "[1]" },
         { "HPEXPIRE h 100 FIELDS 1 a XX", Mismatch, "[0]" },
         { "HEXPIRE h 100 FIELDS 2 a NX", "[1, -2]", "[1, -2]" },
-        { "HEXPIRE h 100 LT LT FIELDS 1 a", Misplaced, "[1]" },
+        { "HEXPIRE h 100 LT LT FIELDS 1 a", FieldsMissing, "[1]" },
         { "HEXPIRE h 100 XX FIELDS 1 a GT", Mismatch, "-ERR Multiple condition flags specified" },
         { "HEXPIREAT h 100 ZZ FIELDS 1 a", "-ERR Unsupported option ZZ", "-ERR unknown argument: ZZ" },
         { "HEXPIRE h 100 FIELDS 2 a", Mismatch, "-ERR wrong number of arguments" },
-        { "HEXPIRE h 100 NX NX NX", Misplaced, "-ERR missing FIELDS argument" },
+        { "HEXPIRE h 100 NX NX NX", FieldsMissing, "-ERR missing FIELDS argument" },
         { "HEXPIRE h 100 FIELDS 1 a FIELDS 1 a", Mismatch, "-ERR FIELDS keyword specified multiple times" },
         { "HGETEX h FIELDS 1 a EX 100; HTTL h FIELDS 1 a", "[-1]", "[100]" },
         { "HGETEX h FIELDS 1 a EX", Mismatch, "-ERR missing expire time" },

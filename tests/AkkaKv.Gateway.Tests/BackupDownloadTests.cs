@@ -4,7 +4,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Gateway.Tests;
 
 /// <summary>Tests downloading a snapshot in chunks with BACKUP.</summary>
-public sealed class BackupCommandTests : IDisposable
+public sealed class BackupDownloadTests : IDisposable
 {
     private readonly GatewayFixture _fixture = new();
 

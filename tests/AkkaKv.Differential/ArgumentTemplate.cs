@@ -9,11 +9,12 @@ namespace AkkaKv.Differential;
 /// <c>+(a)</c> repeats a few times, <c>*(a)</c> up to hundreds of times, <c>#(a)</c> a few times after their count, and <c>=(a)</c> as
 /// often as the previous repetition.
 /// </summary>
-internal sealed partial class Template
+internal sealed partial class ArgumentTemplate
 {
     private readonly Action<Draft> _generate;
 
-    public Template(string pattern) => _generate = ParseSequence(new Queue<string>(Token().Matches(pattern).Select(match => match.Value)));
+    public ArgumentTemplate(string pattern) =>
+        _generate = ParseSequence(new Queue<string>(Token().Matches(pattern).Select(match => match.Value)));
 
     public List<string> Generate(Random random)
     {

@@ -5,7 +5,7 @@ using AkkaKv.Core.Access;
 
 namespace AkkaKv.Gateway.Tests;
 
-public class SessionTests
+public class ClientSessionTests
 {
     /// <summary>Opens a gateway with the transport under test.</summary>
     private protected virtual GatewayFixture Open(Func<GatewaySettings, GatewaySettings>? change = null) => new(change);
@@ -224,7 +224,7 @@ public class SessionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_long_pipeline_may_be_sent_whole_before_any_reply_is_read(bool endsSending)
+    public void Long_pipeline_can_be_sent_completely_before_any_reply_is_read(bool endsSending)
     {
         using var fixture = Open();
         var client = fixture.Connect();
