@@ -1,0 +1,44 @@
+using System.Text;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Gateway.Tests.Commands;
+
+/// <summary>Tests downloading a snapshot in chunks with BACKUP.</summary>
+public sealed class BackupDownloadTests : IDisposable
+{
+    private readonly GatewayFixture _fixture = new();
+
+    public void Dispose() => _fixture.Dispose();
+
+    [Fact]
+    public void Backup_is_a_point_in_time_snapshot_and_a_new_backup_cancels_it()
+    {
+        var client = _fixture.Connect();
+        client.Do("SET", "color", "blue");
+        Assert.Equal("1", client.Do("BACKUP", "BEGIN"));
+        var first = NextChunk(client, "1");
+        client.Do("SET", "later", "1");
+
+        var reader = new SnapshotReader();
+        for (var chunk = first; chunk is not null; chunk = NextChunk(client, "1"))
+            reader.Append(chunk);
+        var state = reader.Complete();
+        Assert.Equal("blue", Encoding.ASCII.GetString(state.Find("color"u8)!.Value));
+        Assert.Null(state.Find("later"u8));
+
+        Assert.Equal("2", _fixture.Connect().Do("BACKUP", "BEGIN"));
+        Assert.StartsWith("-ERR there is no such backup", client.Do("BACKUP", "NEXT", "1"), StringComparison.Ordinal);
+    }
+
+    /// <summary>Polls until the next chunk is available. Returns null after the last chunk.</summary>
+    private static byte[]? NextChunk(RawClient client, string number)
+    {
+        while (true)
+        {
+            var chunk = client.Request("BACKUP", "NEXT", number);
+            Assert.False(chunk.IsError, chunk.Text);
+            if (chunk.IsNull || chunk.Bytes.Length > 0)
+                return chunk.IsNull ? null : chunk.Bytes.ToArray();
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using AkkaKv.Core;
+
+namespace AkkaKv.Gateway.Tests.Connections;
+
+/// <summary>Tests that multi-megabyte writes are queued rather than rejected, and that they do not delay other clients.</summary>
+public sealed class LargeWriteTests
+{
+    private const int ConcurrencyMax = 4;
+
+    private static readonly string Value = new('v', 1_500_000);
+    private static readonly string Set = $"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${Value.Length}\r\n{Value}\r\n";
+
+    [Fact]
+    public void Large_writes_run_with_limited_concurrency_and_all_complete()
+    {
+        using var fixture = new GatewayFixture(settings => settings with { Threads = 1 });
+        using var held = fixture.Replica.LargeSubmissions = [];
+        var writers = Enumerable.Range(0, 3 * ConcurrencyMax).Select(_ => fixture.Connect()).ToArray();
+        foreach (var writer in writers)
+            writer.Send(Set);
+
+        var other = fixture.Connect();
+        for (var i = 1; i <= writers.Length; i++)
+        {
+            Assert.Equal($"{i}", other.Do("INCR", "n"));
+            Assert.True(held.TryTake(out var request, RawClient.Timeout));
+            Assert.InRange(held.Count, 0, ConcurrencyMax - 1);
+            Assert.True(request.Frame.Span.Overlaps(request.Commands.Span), "The replica would have to copy it.");
+            request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, "+OK\r\n"u8.ToArray()));
+        }
+
+        Assert.All(writers, static writer => writer.Expect("+OK\r\n"));
+    }
+
+    [Fact]
+    public void Killed_client_releases_its_permit_or_queue_position()
+    {
+        using var fixture = new GatewayFixture();
+        using var held = fixture.Replica.LargeSubmissions = [];
+        for (var i = 0; i < 3 * ConcurrencyMax; i++)
+            fixture.Connect().Send(Set);
+        Assert.True(SpinWait.SpinUntil(() => held.Count == ConcurrencyMax, RawClient.Timeout));
+        fixture.Replica.LargeSubmissions = null;
+
+        var other = fixture.Connect();
+        Assert.Equal($"{3 * ConcurrencyMax}", other.Do("CLIENT", "KILL", "TYPE", "normal"));
+        Assert.Equal("OK", other.Do("SET", "k", Value));
+    }
+
+    [Theory]
+    [InlineData("", "SET k # NX XX", "ERR syntax error")]
+    [InlineData("", "SET # v", "ERR key")]
+    [InlineData("MULTI", "SET k #", "QUEUED")]
+    [InlineData("MULTI", "SET # v", "ERR key")]
+    public void Command_that_does_not_reach_the_log_releases_its_permit(string before, string command, string reply)
+    {
+        using var fixture = new GatewayFixture();
+        for (var i = 0; i <= ConcurrencyMax; i++)
+        {
+            var client = fixture.Connect();
+            if (before.Length > 0)
+                Assert.Equal("OK", client.Do(before));
+            Assert.Contains(reply, client.Do(command.Replace("#", Value, StringComparison.Ordinal).Split(' ')), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void Client_that_does_not_read_releases_its_permit()
+    {
+        using var fixture = new GatewayFixture();
+        var other = fixture.Connect();
+        Assert.Equal("OK", other.Do("SET", "k", new string('o', 8_000_000)));
+        for (var i = 0; i <= ConcurrencyMax; i++)
+        {
+            var stalled = fixture.Connect();
+            Assert.Equal("1", other.Do("COPY", "k", "d", "REPLACE"));
+            stalled.Send($"*3\r\n$6\r\nGETSET\r\n$1\r\nd\r\n${Value.Length}\r\n{Value}\r\n");
+            stalled.Expect("$8000000\r\n");
+        }
+
+        Assert.Equal("OK", other.Do("SET", "k", Value));
+    }
+
+    [Fact]
+    public void Long_and_short_commands_keep_their_order_in_pipelines_and_transactions()
+    {
+        using var fixture = new GatewayFixture();
+        var client = fixture.Connect();
+        var both = $"APPEND k a\r\n{Set}APPEND k b\r\n{Set}APPEND k cc\r\n";
+        var replies = $"+OK\r\n:{Value.Length + 1}\r\n+OK\r\n:{Value.Length + 2}\r\n";
+
+        client.Send($"{both}MULTI\r\n{both}EXEC\r\n");
+
+        client.Expect($":1\r\n{replies}+OK\r\n{string.Concat(Enumerable.Repeat("+QUEUED\r\n", 5))}");
+        client.Expect($"*5\r\n:{Value.Length + 3}\r\n{replies}");
+        Assert.Equal(Value + "cc", client.Do("GET", "k"));
+    }
+}

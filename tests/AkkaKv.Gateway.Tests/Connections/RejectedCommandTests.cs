@@ -1,0 +1,47 @@
+using AkkaKv.Core;
+
+namespace AkkaKv.Gateway.Tests.Connections;
+
+/// <summary>Tests the errors that clients receive when the replica rejects a command.</summary>
+public sealed class RejectedCommandTests
+{
+    [Theory]
+    [InlineData(ReplyStatus.Loading, "-LOADING ", "not executed")]
+    [InlineData(ReplyStatus.TryAgain, "-TRYAGAIN ", "not executed")]
+    [InlineData(ReplyStatus.NoReplicas, "-NOREPLICAS ", "not executed")]
+    [InlineData(ReplyStatus.Uncertain, "-UNCERTAIN ", "may or may not")]
+    [InlineData(ReplyStatus.Busy, "-TRYAGAIN ", "not executed")]
+    [InlineData(ReplyStatus.DiskFull, "-MISCONF ", "not executed")]
+    public void Error_states_whether_the_command_was_executed(ReplyStatus status, string prefix, string phrase)
+    {
+        using var fixture = new GatewayFixture();
+        fixture.Replica.RejectWith = status;
+        fixture.Replica.HasLease = false;
+        var client = fixture.Connect();
+        foreach (var command in new[] { "SET k v", "GET k", "MGET a b", "KEYS *" })
+        {
+            var reply = client.Do(command.Split(' '));
+            Assert.StartsWith(prefix, reply, StringComparison.Ordinal);
+            Assert.Contains(phrase, reply, StringComparison.Ordinal);
+        }
+
+        client.Send("SET a 1\r\nSET b x EX\r\nINCR c\r\n");
+        Assert.StartsWith(prefix, client.Read().ToString(), StringComparison.Ordinal);
+        Assert.Equal("-ERR syntax error", client.Read().ToString());
+        Assert.StartsWith(prefix, client.Read().ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Full_disks_reject_only_growing_commands_of_a_pipeline()
+    {
+        using var fixture = new GatewayFixture();
+        var client = fixture.Connect();
+        client.Do("SET", "k", "v");
+        fixture.Replica.AreDisksFull = true;
+        client.Send("SET a 1\r\nDEL k\r\nINCR a\r\nEXISTS k a\r\n");
+        Assert.StartsWith("-MISCONF ", client.Read().ToString(), StringComparison.Ordinal);
+        client.Expect(":1\r\n");
+        Assert.StartsWith("-MISCONF ", client.Read().ToString(), StringComparison.Ordinal);
+        client.Expect(":0\r\n");
+    }
+}

@@ -1,0 +1,147 @@
+using System.Globalization;
+
+namespace AkkaKv.Gateway.Tests.Notifications;
+
+/// <summary>Tests <c>akkakv:changes</c>, which exposes the log as a stream.</summary>
+public sealed class ChangeLogTests : IDisposable
+{
+    private readonly GatewayFixture _fixture = new();
+    private readonly RawClient _client;
+
+    public ChangeLogTests() => _client = _fixture.Connect();
+
+    public void Dispose() => _fixture.Dispose();
+
+    [Fact]
+    public void Each_change_names_its_command_and_keys()
+    {
+        _client.Run("SET a 1 => OK", "SELECT 2 => OK", "MSET b 2 c 3 => OK", "XGROUP CREATE s g $ MKSTREAM => OK");
+        var changes = Read("0");
+        Assert.Equal(
+            ["set 0 a", "mset 2 b c", "xgroup|create 2 s"],
+            changes.Select(change => change.Summary));
+        Assert.Equal("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n", changes[0].Fields["request"]);
+        Assert.StartsWith("*6\r\n$6\r\nXGROUP\r\n$6\r\nCREATE\r\n", changes[2].Fields["request"], StringComparison.Ordinal);
+        var age = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - long.Parse(changes[0].Fields["time"], CultureInfo.InvariantCulture);
+        Assert.InRange(age, -1000, 60_000);
+    }
+
+    /// <summary>Otherwise a consumer that replays the stream would apply writes that never took effect.</summary>
+    [Fact]
+    public void Commands_without_effect_are_omitted()
+    {
+        _client.Run(
+            "SET a 1 => OK",
+            "SET a 2 NX => nil",
+            "DEL none => 0",
+            "LPUSH a x => -WRONGTYPE Operation against a key holding the wrong kind of value",
+            "WATCH a => OK",
+            "MULTI => OK", "SET b 1 => QUEUED", "DEL none => QUEUED", "INCR b => QUEUED", "EXEC => [OK, 0, 2]");
+        var other = _fixture.Connect();
+        _client.Run("WATCH a => OK");
+        other.Run("APPEND a 3 => 2");
+        _client.Run("MULTI => OK", "SET b 5 => QUEUED", "EXEC => nil", "SETRANGE a 0 x => 2", "GETDEL b => 2");
+        Assert.Equal(
+            ["set 0 a", "set 0 b", "incr 0 b", "append 0 a", "setrange 0 a", "getdel 0 b"], Read("0").Select(change => change.Summary));
+    }
+
+    [Fact]
+    public void Rolled_back_transaction_is_omitted()
+    {
+        _client.Do("SET", "long", new string('a', 700 * 1024));
+        _client.Run("MULTI => OK");
+        for (var i = 0; i < 60; i++)
+            _client.Run("GETEX long PERSIST => QUEUED", $"SET k{i} a => QUEUED");
+        Assert.StartsWith("ERR the transaction asks for more", _client.Request("EXEC").Text, StringComparison.Ordinal);
+        _client.Run("SET a 1 => OK");
+        Assert.Equal(["set 0 long", "set 0 a"], Read("0").Select(change => change.Summary));
+    }
+
+    [Fact]
+    public void Consumers_get_each_change_once_when_they_resume_from_an_id()
+    {
+        var ids = new List<string>();
+        var last = "0";
+        for (var i = 0; i < 10; i++)
+            _client.Send($"SET {i} a\r\nDEL none\r\nMULTI\r\nSET x{i} a\r\nDEL x{i}\r\nEXEC\r\n");
+        for (var i = 0; i < 60; i++)
+            _client.Read();
+        while (Read(last, "COUNT 2") is { Count: > 0 } changes)
+        {
+            Assert.True(changes.Count <= 2);
+            ids.AddRange(changes.Select(change => change.Id));
+            last = ids[^1];
+        }
+
+        Assert.Equal(30, ids.Count);
+        Assert.Equal(ids, Read("0").Select(change => change.Id));
+        Assert.Equal(ids[^1], Read("+").Single().Id);
+        Assert.Empty(Read("$"));
+        _client.Send($"XRANGE akkakv:changes {ids[3]} {ids[5]}\r\n");
+        Assert.Equal(ids[3..6], _client.Read().Items.Select(change => change.Items[0].Text));
+        var about = _client.Request("XINFO", "STREAM", "akkakv:changes").Items;
+        Assert.Equal($"last-generated-id, {ids[^1]}", $"{about[0]}, {about[1]}");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void All_blocked_consumers_get_the_next_change(bool hasLease)
+    {
+        _client.Run("SET a 1 => OK");
+        _fixture.Replica.HasLease = hasLease;
+        var consumers = Enumerable.Range(0, 20).Select(i => _fixture.SendAndBlock($"XREAD BLOCK 0 STREAMS akkakv:changes $")).ToList();
+        _client.Run("SET a 2 NX => nil", "SELECT 1 => OK", "SET b 2 => OK");
+        foreach (var consumer in consumers)
+            Assert.Equal("set 1 b", Changes(consumer.Read()).Single().Summary);
+        Assert.True(_client.Request("XREAD", "BLOCK", "10", "STREAMS", "akkakv:changes", "$").IsNull);
+    }
+
+    /// <summary>A consumer that has missed changes must not continue unaware of the gap.</summary>
+    [Fact]
+    public void Reading_compacted_changes_returns_an_error()
+    {
+        for (var i = 0; i < 5; i++)
+            _client.Do("SET", $"{i}", "a");
+        var ids = Read("0").Select(change => change.Id).ToList();
+        lock (_fixture.Replica.Entries)
+            _fixture.Replica.Entries.RemoveRange(0, 4);
+        Assert.StartsWith("GONE not all changes behind this id", ReadReply(ids[0]).Text, StringComparison.Ordinal);
+        Assert.Equal(ids[3..], Read("0").Select(change => change.Id));
+        Assert.Equal(ids[4..], Read(ids[3]).Select(change => change.Id));
+        Assert.Empty(Read("999999"));
+    }
+
+    [Theory]
+    [InlineData("SET akkakv:changes a", "nobody else writes to it")]
+    [InlineData("XADD akkakv:changes * a b", "nobody else writes to it")]
+    [InlineData("RENAME a akkakv:changes", "nobody else writes to it")]
+    [InlineData("XREADGROUP GROUP g c STREAMS akkakv:changes >", "nobody else writes to it")]
+    [InlineData("XREAD STREAMS akkakv:changes s 0 0", "alone and outside of transactions")]
+    [InlineData("XREAD STREAMS s akkakv:changes 0 0", "alone and outside of transactions")]
+    public void Change_stream_must_be_read_alone_and_cannot_be_written(string command, string error)
+    {
+        _client.Send(command + "\r\n");
+        Assert.Contains(error, _client.Read().Text, StringComparison.Ordinal);
+    }
+
+    private List<(string Id, string Summary, Dictionary<string, string> Fields)> Read(string after, string options = "") =>
+        Changes(ReadReply(after, options));
+
+    private Resp.RespValue ReadReply(string after, string options = "")
+    {
+        _client.Send($"XREAD {options} STREAMS akkakv:changes {after}\r\n");
+        return _client.Read();
+    }
+
+    private static List<(string Id, string Summary, Dictionary<string, string> Fields)> Changes(Resp.RespValue reply)
+    {
+        Assert.False(reply.IsError, reply.Text);
+        return reply.IsNull ? [] : [.. reply.Items[0].Items[1].Items.Select(change =>
+        {
+            var fields = change.Items[1].Items.Chunk(2).ToDictionary(pair => pair[0].Text, pair => pair[1].Text);
+            var keys = fields.Where(field => field.Key.StartsWith("key", StringComparison.Ordinal)).Select(field => field.Value);
+            return (change.Items[0].Text, string.Join(' ', [fields["command"], fields["database"], .. keys]), fields);
+        })];
+    }
+}
