@@ -84,11 +84,11 @@ internal sealed class Inbox
             if (frame.HasMore)
                 return null;
 
-            var whole = GC.AllocateUninitializedArray<byte>(_bytes);
-            for (var filled = 0; filled < whole.Length; filled += BlockBytes)
-                _blocks[filled / BlockBytes].AsSpan(0, Math.Min(BlockBytes, whole.Length - filled)).CopyTo(whole.AsSpan(filled));
+            var message = GC.AllocateUninitializedArray<byte>(_bytes);
+            for (var filled = 0; filled < message.Length; filled += BlockBytes)
+                _blocks[filled / BlockBytes].AsSpan(0, Math.Min(BlockBytes, message.Length - filled)).CopyTo(message.AsSpan(filled));
             Clear();
-            return whole;
+            return message;
         }
 
         public void Clear()

@@ -87,6 +87,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
     {
         private readonly List<StoreLoader> _stores = [];
         private ActorSystem? _system;
+        private ReplicaOptions? _options;
 
         public ReplicaView View { get; } = new(id);
 
@@ -101,12 +102,14 @@ internal sealed class InProcessCluster : IAsyncDisposable
 
         public IActorRef KeyValue { get; private set; } = ActorRefs.Nobody;
 
+        public PeerDirectory Peers => ReplicationThread.Of(System).Peers(_options!);
+
         public Address Address => servers._addresses[id.Slot];
 
         public void Start()
         {
             _system = ActorSystem.Create(SystemName, Configuration());
-            var options = Options();
+            var options = _options = Options();
             KeyValue = _system.ActorOf(KeyValueActor.Props(options), ActorPaths.ReplicaName);
             var singleton = ClusterSingletonManagerSettings.Create(_system).WithSingletonName(ActorPaths.LeaderName);
             _system.ActorOf(

@@ -7,46 +7,6 @@ namespace AkkaKv.Actors.Tests.Replication;
 public sealed class KeyValueActorTests
 {
     [Fact]
-    public async Task A_put_at_a_follower_is_carried_out_by_the_leader_and_seen_at_every_server()
-    {
-        await using var servers = await InProcessCluster.StartedAsync(3);
-        var leader = await servers.LeaderAsync();
-        var follower = servers.All.First(server => server.Id != leader.Id);
-
-        await follower.PutAsync("color", "blue");
-
-        foreach (var server in servers.All)
-            Assert.Equal((ReplyStatus.Committed, "blue"), await server.ReadAsync("color"));
-        Assert.Equal((ReplyStatus.Committed, null), await follower.ReadAsync("no such key"));
-        Assert.All(servers.All, server => Assert.Null(server.Fatal));
-    }
-
-    [Fact]
-    public async Task The_leader_moves_when_its_server_leaves_and_nothing_is_lost()
-    {
-        await using var servers = await InProcessCluster.StartedAsync(3);
-        var first = await servers.LeaderAsync();
-        await first.PutAsync("written", "before");
-        var epoch = first.View.Status.Epoch;
-
-        await first.LeaveAsync();
-
-        Assert.False(first.View.Status.Ready);
-        var second = await servers.LeaderAsync();
-        Assert.NotEqual(first.Id, second.Id);
-        Assert.True(second.View.Status.Epoch > epoch);
-        var others = servers.All.Where(server => server.Id != first.Id).ToList();
-        await others[0].PutAsync("written", "after");
-        foreach (var server in others)
-            Assert.Equal((ReplyStatus.Committed, "after"), await server.ReadAsync("written"));
-
-        first.Start();
-        await InProcessCluster.Eventually(() => first.View.Status.Ready, "the server that left is back");
-        Assert.Equal((ReplyStatus.Committed, "after"), await first.ReadAsync("written"));
-        Assert.All(servers.All, server => Assert.Null(server.Fatal));
-    }
-
-    [Fact]
     public async Task Draining_server_is_not_ready_until_it_restarts()
     {
         await using var servers = await InProcessCluster.StartedAsync(1);

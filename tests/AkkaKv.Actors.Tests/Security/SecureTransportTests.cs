@@ -47,7 +47,7 @@ public sealed class SecureTransportTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Transport_recovers_when_a_peer_disconnects_or_stalls_during_the_handshake(bool hangsUp)
+    public async Task Transport_recovers_when_a_peer_disconnects_or_stalls_during_the_handshake(bool disconnects)
     {
         var sender = Start(0);
         using (var listener = new TcpListener(IPAddress.Loopback, _ports[1]))
@@ -55,7 +55,7 @@ public sealed class SecureTransportTests : IDisposable
             listener.Start();
             var asking = AskAsync(sender, "hello", TimeSpan.FromSeconds(1));
             using var accepted = await listener.AcceptSocketAsync().WaitAsync(Timeout);
-            if (hangsUp)
+            if (disconnects)
                 accepted.Dispose();
             Assert.Null(await asking);
         }
