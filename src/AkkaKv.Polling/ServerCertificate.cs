@@ -165,11 +165,11 @@ public sealed class ServerCertificate
             }
             catch (CryptographicException failure)
             {
-                throw new IOException($"authority-file {file} contains a malformed certificate: {failure.Message}", failure);
+                throw new IOException($"ca-file {file} contains a malformed certificate: {failure.Message}", failure);
             }
 
             return authority.Count > 0 ? authority
-                : throw new IOException($"authority-file {file} contains no PEM certificate (expected -----BEGIN CERTIFICATE-----)");
+                : throw new IOException($"ca-file {file} contains no PEM certificate (expected -----BEGIN CERTIFICATE-----)");
         }
     }
 }

@@ -15,7 +15,7 @@ using AkkaKv.Hosting.Configuration;
 
 var options = SettingsReader.Read(args[0]).For(int.Parse(args[1], CultureInfo.InvariantCulture));
 var builder = WebApplication.CreateBuilder();
-builder.WebHost.UseUrls($"http://{options.Self.HttpPlace}");
+builder.WebHost.UseUrls($"http://{options.Self.HttpAddress}");
 builder.Services.AddAkka("sample", akka => akka.WithKeyValueStore(options, onFatal: _ => Environment.ExitCode = 1));
 builder.Services.AddKeyValueStore();
 

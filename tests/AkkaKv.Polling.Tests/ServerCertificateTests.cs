@@ -56,7 +56,7 @@ public sealed class ServerCertificateTests : IDisposable
         });
 
         var refusal = Assert.Throws<IOException>(() => new ServerCertificate(certificateFile, keyFile, _folder.AuthorityFile));
-        Assert.StartsWith($"authority-file {_folder.AuthorityFile} contains", refusal.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"ca-file {_folder.AuthorityFile} contains", refusal.Message, StringComparison.Ordinal);
         Assert.True(SpinWait.SpinUntil(() => running.Authority.Count == 0 || errors.Count > 0, TestTimeout));
         Assert.Equal([refusal.Message], errors);
         var policy = running.CreateServerOptions(requiresCertificate: true).CertificateChainPolicy!;

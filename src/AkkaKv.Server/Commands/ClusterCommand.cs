@@ -113,8 +113,8 @@ internal static class ClusterCommand
     {
         var server = child.Server;
         await child.Ready.WaitAsync(stop).ConfigureAwait(false);
-        var status = server.HttpPort == 0 ? "" : $", status at http://{server.HttpPlace}/";
-        output.WriteLine($"server {server.Id} is ready: clients at {server.Place(server.ClientPort)}{status}");
+        var status = server.HttpPort == 0 ? "" : $", status at http://{server.HttpAddress}/";
+        output.WriteLine($"server {server.Id} is ready: clients at {server.FormatAddress(server.ClientPort)}{status}");
     }
 
     /// <summary>
@@ -125,14 +125,14 @@ internal static class ClusterCommand
         var endpoints = settings.Servers.SelectMany(server => server.Ports, (server, port) => (server, port));
         foreach (var (server, port) in endpoints)
         {
-            using var listener = new TcpListener(server.Listening(port));
+            using var listener = new TcpListener(server.ResolveEndpoint(port));
             try
             {
                 listener.Start();
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
             {
-                return $"{server.Place(port)} is in use; is another cluster running on this machine?";
+                return $"{server.FormatAddress(port)} is in use; is another cluster running on this machine?";
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressNotAvailable)
             {
@@ -140,7 +140,7 @@ internal static class ClusterCommand
             }
             catch (SocketException e)
             {
-                return $"{server.Place(port)} cannot be used: {e.Message}";
+                return $"{server.FormatAddress(port)} cannot be used: {e.Message}";
             }
         }
 

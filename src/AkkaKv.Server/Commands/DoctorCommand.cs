@@ -130,7 +130,7 @@ internal static class DoctorCommand
     /// <summary>Returns client TLS settings that use a server's own certificate, or null if the client port does not use TLS.</summary>
     public static Tls? ToClientTls(TlsOptions options) => !options.Clients ? null : new Tls
     {
-        CaFile = options.AuthorityFile.Length == 0 ? null : options.AuthorityFile,
+        CaFile = options.CaFile.Length == 0 ? null : options.CaFile,
         CertificateFile = options.CertificateFile,
         KeyFile = options.KeyFile,
     };

@@ -64,14 +64,14 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
             };
         }
 
-        status["address"] = server.Place(server.ClientPort);
-        status["page"] = server.HttpPort == 0 ? null : $"http://{server.HttpPlace}/";
+        status["address"] = server.FormatAddress(server.ClientPort);
+        status["page"] = server.HttpPort == 0 ? null : $"http://{server.HttpAddress}/";
         return status;
     }
 
     private async Task<JsonNode> FetchAsync(ServerEndpoint server, string authorization)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{server.HttpPlace}/status");
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{server.HttpAddress}/status");
         if (authorization.Length > 0)
             request.Headers.TryAddWithoutValidation("Authorization", authorization);
         using var response = await _http.Value.SendAsync(request).ConfigureAwait(false);

@@ -33,7 +33,7 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxRequestBodySize = RequestBytesMax;
-            kestrel.Listen(self.Listening(self.HttpPort));
+            kestrel.Listen(self.ResolveEndpoint(self.HttpPort));
         });
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, NoSignalLifetime>();
@@ -54,7 +54,7 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
         {
             await app.DisposeAsync().ConfigureAwait(false);
             throw new IOException(
-                $"The HTTP port {self.HttpPlace} cannot be used: {problem.Message}", e);
+                $"The HTTP port {self.HttpAddress} cannot be used: {problem.Message}", e);
         }
     }
 

@@ -11,7 +11,7 @@ internal static class PrometheusWriter
 {
     public static string Write(KeyValueStore store)
     {
-        var (text, statistics) = (new StringBuilder(), store.Look());
+        var (text, statistics) = (new StringBuilder(), store.ReadStatistics());
         foreach (var metric in Figure.All)
             WriteMetric(text, metric.PrometheusName, metric.IsCounter, metric.Help, metric.Read(statistics));
         WriteHistograms(

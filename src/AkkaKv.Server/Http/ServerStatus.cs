@@ -11,7 +11,7 @@ internal static class ServerStatus
 {
     public static JsonObject Create(KeyValueStore store, RecentEvents events)
     {
-        var (options, statistics) = (store.Options, store.Look());
+        var (options, statistics) = (store.Options, store.ReadStatistics());
         var status = statistics.Status;
         using var process = Process.GetCurrentProcess();
         return new JsonObject
