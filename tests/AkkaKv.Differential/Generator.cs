@@ -81,7 +81,7 @@ internal sealed class Generator
         step.Name == "SET" && step.Has("GET")
         && step.ValuesOf("IFDEQ").Concat(step.ValuesOf("IFDNE")).Any(digest => digest.Length != 16);
 
-    /// <summary>True if a mutation has moved a small number into the position of a duration, which could then end during the episode.</summary>
+    /// <summary>True if a mutation has moved a small number into the position of a duration, which could end mid-episode.</summary>
     private static bool DependsOnTiming(Step step)
     {
         var position = step.Name switch

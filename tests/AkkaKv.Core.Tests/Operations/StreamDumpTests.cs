@@ -50,7 +50,8 @@ public sealed class StreamDumpTests
             + $"[[name, g1, consumers, 3, pending, 2, last-delivered-id, 2000-7, entries-read, {first}, lag, 1], "
             + $"[name, g2, consumers, 0, pending, 0, last-delivered-id, 1005-0, entries-read, {second}, lag, 2]]");
         Transcript.Verify(_log, "XINFO CONSUMERS k g1 = "
-            + $"[[name, ann, pending, 1, idle, 478, inactive, {478 + offset}], [name, bob, pending, 1, idle, 460, inactive, {460 + offset}], "
+            + $"[[name, ann, pending, 1, idle, 478, inactive, {478 + offset}], "
+            + $"[name, bob, pending, 1, idle, 460, inactive, {460 + offset}], "
             + $"[name, idle, pending, 0, idle, 493, inactive, {493 + offset}]]");
     }
 
