@@ -75,9 +75,6 @@ public sealed class Replica : IReplicaView
         _time = new ClusterClock(clock);
         _incarnation = recovered.Incarnation;
         _log = new ReplicaLog(recovered.Snapshot, recovered.Entries);
-        foreach (var entry in recovered.Entries) recovered.State.MarkPending(entry);
-
-        recovered.State.ReplayedUpTo = _log.Last.Index;
         _leases = new LeaseHolder(rules, settings.Lease, _incarnation);
         _localReads = new LocalReads(_leases, clock, recovered.State);
         _reads = new ReadQueue(settings, rules, nonce);
@@ -95,6 +92,8 @@ public sealed class Replica : IReplicaView
         _removals = new RemovalProposer(_time, _memory, _forwarder, Ready);
         _onEntryApplied = OnEntryApplied;
 
+        foreach (var entry in recovered.Entries) State.MarkPending(entry);
+        State.ReplayedUpTo = _log.Last.Index;
         _acceptor.Recover(recovered);
         _snapshots.OnTaken(recovered.Snapshot);
         _divergence.OnState(State);
