@@ -153,7 +153,7 @@ public static class PeerMessageCodec
         Message.Nominate m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
         Message.Promote m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.Proven),
         Message.Prepare m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
-        Message.Inspected m => writer.Byte((byte)m.Mode).Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.HearsLeader),
+        Message.Inspected m => writer.Byte((byte)m.Mode).Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.HasActiveLeader),
         Message.Nominated m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
         Message.Promoted m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
         Message.Promised m => writer.Guid(m.Store.Value).Position(m.Last).Int64(m.LastTimestamp).Int64(m.SinceAck.Ticks)

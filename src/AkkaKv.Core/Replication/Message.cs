@@ -105,8 +105,8 @@ public abstract record Message(Epoch Epoch)
     /// <param name="Mode">Whether the store votes.</param>
     /// <param name="Store">The store's id.</param>
     /// <param name="Cluster">The store's cluster or, while it is uninitialized, its nomination.</param>
-    /// <param name="HearsLeader">Whether the replica has heard from another leader instance within the lease duration.</param>
-    public sealed record Inspected(Epoch Epoch, StoreMode Mode, StoreId Store, ClusterId Cluster, bool HearsLeader) : Message(Epoch);
+    /// <param name="HasActiveLeader">Whether the replica has heard from another leader instance within the lease duration.</param>
+    public sealed record Inspected(Epoch Epoch, StoreMode Mode, StoreId Store, ClusterId Cluster, bool HasActiveLeader) : Message(Epoch);
 
     /// <summary>Confirms that the store's nomination for the cluster is durable.</summary>
     public sealed record Nominated(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);

@@ -174,7 +174,7 @@ public sealed class Replica : IReplicaView
     /// </summary>
     private bool AcceptsEntries => DiskSpace >= DiskSpace.Low || (DiskSpace == DiskSpace.Short && _leader.AreDisksFull != false);
 
-    private bool RefusesGrowth => _leader.AreDisksFull == true && _leader.IsHeard;
+    private bool RefusesGrowth => _leader.AreDisksFull == true && _leader.IsActive;
 
     private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
 
@@ -242,7 +242,7 @@ public sealed class Replica : IReplicaView
         State.SetTime(now);
         AdvanceCommit();
         if (_leases.IsValid(now)) _reads.OnLease(State, now);
-        if (_leader.IsHeard)
+        if (_leader.IsActive)
         {
             if (ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log.BytesAfter(Applied), now);
             if (_leader.HasQuorum) _forwarder.Send(_acceptor.Promised, Ready, now);
@@ -409,8 +409,8 @@ public sealed class Replica : IReplicaView
     {
         if (_acceptor.RefuseIdentity(inspect.Epoch, ClusterId.None, inspect.Configuration)) return;
         if (!_acceptor.IsSettled) return;
-        var hearsLeader = _leader.IsHeard && _acceptor.Promised.Nonce != inspect.Epoch.Nonce;
-        ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, hearsLeader));
+        var hasActiveLeader = _leader.IsActive && _acceptor.Promised.Nonce != inspect.Epoch.Nonce;
+        ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, hasActiveLeader));
     }
 
     private void OnNominate(Message.Nominate nominate)
@@ -651,9 +651,9 @@ public sealed class Replica : IReplicaView
     private void TryLeave(Instant now)
     {
         if (_leavesBy is not { } by) return;
-        var hearsAnother = _leader.IsHeard && _acceptor.Promised.Leader != _settings.Self && _acceptor.MayVote;
-        if (!hearsAnother && now < by) return;
-        if (hearsAnother) ToLeader(new Message.Leave(_acceptor.Promised, _incarnation));
+        var hasRemoteLeader = _leader.IsActive && _acceptor.Promised.Leader != _settings.Self && _acceptor.MayVote;
+        if (!hasRemoteLeader && now < by) return;
+        if (hasRemoteLeader) ToLeader(new Message.Leave(_acceptor.Promised, _incarnation));
         NextWake = Instant.Never;
         _stopped = true;
     }
@@ -661,7 +661,7 @@ public sealed class Replica : IReplicaView
     private Instant Wake(Instant now)
     {
         if (MustFlushAgain) return now;
-        var wake = Instant.Min(_forwarder.NextWake(_leader.IsServing), _reads.NextWake(_leader.IsHeard));
+        var wake = Instant.Min(_forwarder.NextWake(_leader.IsServing), _reads.NextWake(_leader.IsActive));
         wake = Instant.Min(wake, _snapshots.Sender.NextWake);
         if (_leavesBy is { } by) wake = Instant.Min(wake, by);
         if (Applied < Committed && _applier.PausedUntil is { } resumeAt) wake = Instant.Min(wake, resumeAt);
@@ -679,18 +679,18 @@ public sealed class Replica : IReplicaView
 
     private ReplicaStatus Describe(Instant now)
     {
-        var heard = _leader.IsHeard;
-        var role = heard && _acceptor.Promised.Leader == _settings.Self ? ReplicaRole.Leader : ReplicaRole.Follower;
+        var isLeaderActive = _leader.IsActive;
+        var role = isLeaderActive && _acceptor.Promised.Leader == _settings.Self ? ReplicaRole.Leader : ReplicaRole.Follower;
         return new ReplicaStatus
         {
             AsOf = now,
             Id = _settings.Self,
-            Role = heard ? role : ReplicaRole.Searching,
+            Role = isLeaderActive ? role : ReplicaRole.Searching,
             Mode = _acceptor.Mode,
             ClusterId = _acceptor.Cluster,
             Epoch = _acceptor.Promised,
             EpochSince = _status is { } before && before.Epoch == _acceptor.Promised ? before.EpochSince : _time.Now,
-            Leader = heard ? _acceptor.Promised.Leader : null,
+            Leader = isLeaderActive ? _acceptor.Promised.Leader : null,
             Commit = Applied,
             Last = _log.Last,
             Snapshot = _snapshots.Latest,
@@ -708,7 +708,7 @@ public sealed class Replica : IReplicaView
             IsOutOfMemory = IsOutOfMemory(),
             MemoryPeak = _memory.Peak,
             EvictionPolicy = _settings.EvictionPolicy,
-            Peers = heard ? _leader.Peers : ImmutableArray<PeerStatus>.Empty,
+            Peers = isLeaderActive ? _leader.Peers : ImmutableArray<PeerStatus>.Empty,
         };
     }
 }

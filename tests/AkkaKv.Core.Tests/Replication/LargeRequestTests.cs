@@ -144,7 +144,7 @@ public sealed class LargeRequestTests
         ready.Clear();
         forwarder.Send(epoch, ready, now);
         Assert.Single(ready.Send);
-        Assert.Equal(now + took, forwarder.NextWake(leaderHeard: true));
+        Assert.Equal(now + took, forwarder.NextWake(hasLeader: true));
 
         ready.Clear();
         forwarder.PauseLargeRequests(now + took, took); // Other entries were slow too.

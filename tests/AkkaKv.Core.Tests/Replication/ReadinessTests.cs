@@ -52,7 +52,7 @@ public sealed class ReadinessTests
         Assert.Equal(ReplyStatus.Committed, after.Status);
     }
 
-    /// <summary>The new leader is heard at once, but must wait for the old leases to expire.</summary>
+    /// <summary>The new leader makes contact at once, but must wait for the old leases to expire.</summary>
     [Fact]
     public void No_server_is_ready_before_the_new_leader_commits()
     {

@@ -155,7 +155,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
             case Effect.InstallSnapshot install:
                 var bytes = _arriving[install.Transfer].ToArray();
                 Store.Install(bytes, install.Position);
-                replica.OnSnapshotInstalled(install.Transfer, install.Position, TestStore.Decode(bytes, keepsItems: false));
+                replica.OnSnapshotInstalled(install.Transfer, install.Position, TestStore.Decode(bytes, loadsItems: false));
                 break;
             case Effect.LoadSnapshot:
                 OnLoading?.Invoke();

@@ -112,9 +112,9 @@ internal sealed class TestStore(StoreId id)
         return output.WrittenSpan.ToArray();
     }
 
-    public static KeyValueState Decode(ReadOnlySpan<byte> snapshot, bool keepsItems = true)
+    public static KeyValueState Decode(ReadOnlySpan<byte> snapshot, bool loadsItems = true)
     {
-        var reader = new SnapshotReader(keepsItems);
+        var reader = new SnapshotReader(loadsItems);
         reader.Append(snapshot);
         return reader.Complete();
     }

@@ -19,7 +19,7 @@ public enum Divergence : byte
     Repairing = 2,
 }
 
-/// <summary>What a heartbeat carries for the comparison of checksums (rule R25).</summary>
+/// <summary>The checksum comparison that a heartbeat carries (rule R25).</summary>
 /// <param name="Probe">The committed index whose checksum the leader asks for.</param>
 /// <param name="Agreed">The newest checksum that a majority has reported; null before the first.</param>
 /// <param name="IsDisputed">Replicas have reported different checksums, and none of them has a majority.</param>

@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Replication;
 internal sealed class DivergenceDetector
 {
     /// <summary>
-    /// How many checksums are retained. A replica that applies more entries than this between a probe and its result, usually two
+    /// The number of retained checksums. A replica that applies more entries than this between a probe and its result, usually two
     /// heartbeats, misses that comparison.
     /// </summary>
     internal const int HistoryMax = 16 * 1024;

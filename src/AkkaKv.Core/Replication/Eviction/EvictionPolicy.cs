@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Core.Replication;
 
-/// <summary>Which keys are evicted when the data exceeds the memory limit.</summary>
+/// <summary>The policy that selects keys to evict when the data exceeds the memory limit.</summary>
 public enum EvictionPolicy : byte
 {
     /// <summary>Evicts nothing. Commands that need memory are refused.</summary>

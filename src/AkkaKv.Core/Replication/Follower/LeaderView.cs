@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Core.Replication;
 
-/// <summary>What a replica knows about the leader of its promised epoch, from that leader's messages.</summary>
+/// <summary>A replica's view of the leader of its promised epoch, built from that leader's messages.</summary>
 internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acceptor acceptor)
 {
-    private Epoch _heardEpoch;
-    private Instant _heardAt;
+    private Epoch _contactEpoch;
+    private Instant _contactAt;
 
     /// <summary>Whether the leader has sent a heartbeat or entries within the lease duration.</summary>
-    public bool IsHeard => _heardEpoch == acceptor.Promised && _heardEpoch != Epoch.None && clock.Now < _heardAt + settings.Lease;
+    public bool IsActive => _contactEpoch == acceptor.Promised && _contactEpoch != Epoch.None && clock.Now < _contactAt + settings.Lease;
 
     /// <summary>
     /// Whether a majority responds to the leader, according to its heartbeats. Before the first one, its promises imply it.
@@ -17,10 +17,10 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
     public bool HasQuorum { get; private set; } = true;
 
     /// <summary>
-    /// Whether the leader is heard and has a quorum. A replica always hears a leader on its own server, even an isolated one. Requests are
+    /// Whether the leader is active and has a quorum. A leader on the replica's own server is active even when it is isolated. Requests are
     /// not sent to such a leader, so they are known not to have been executed.
     /// </summary>
-    public bool IsServing => IsHeard && HasQuorum;
+    public bool IsServing => IsActive && HasQuorum;
 
     /// <summary>The highest commit index that the leader has announced.</summary>
     public LogIndex Commit { get; private set; }
@@ -40,7 +40,7 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
     public void OnEpoch(LogIndex applied) =>
         (Commit, IsBarrierCommitted, HasQuorum, AreDisksFull, Peers) = (applied, false, true, null, []);
 
-    public void OnContact() => (_heardEpoch, _heardAt) = (acceptor.Promised, clock.Now);
+    public void OnContact() => (_contactEpoch, _contactAt) = (acceptor.Promised, clock.Now);
 
     /// <summary>Records a commit index. It is zero until the leader has committed its barrier.</summary>
     public void OnCommit(LogIndex commit)
@@ -57,5 +57,5 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
         OnContact();
     }
 
-    public void OnStandDown() => _heardEpoch = Epoch.None;
+    public void OnStandDown() => _contactEpoch = Epoch.None;
 }

@@ -47,12 +47,12 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     public long Bytes => _pendingBytes;
 
     /// <summary>Returns the time at which <see cref="Expire"/> or, if there is a leader, <see cref="Send"/> is due.</summary>
-    public Instant NextWake(bool leaderHeard)
+    public Instant NextWake(bool hasLeader)
     {
         if (Count == 0) return Instant.Never;
         var deadline = _large.NextDeadline;
         if (_pending.Count > 0) deadline = Instant.Min(deadline, _pending[_pending.Low]!.Deadline);
-        if (!leaderHeard) return deadline;
+        if (!hasLeader) return deadline;
         deadline = Instant.Min(deadline, _large.NextStart);
         return Instant.Min(deadline, (_session == 0 ? _opened : _sweptAt) + settings.RetryInterval);
     }

@@ -76,7 +76,8 @@ public sealed class LeaderInstance
     public Instant NextWake { get; private set; }
 
     /// <summary>The entry that the leader appended last, for the simulation's checkers; null before the barrier.</summary>
-    internal (LogPosition Position, long Stamp)? LastAppended => _term is { IsAdopted: true } ? (_term.Last, _term.LastTimestamp) : null;
+    internal (LogPosition Position, long Timestamp)? LastAppended =>
+        _term is { IsAdopted: true } ? (_term.Last, _term.LastTimestamp) : null;
 
     /// <summary>Processes a message.</summary>
     public void Step(ReplicaId from, Message message)
@@ -255,7 +256,7 @@ public sealed class LeaderInstance
         if (from == _settings.Self && inspected.Mode == StoreMode.Voter)
         {
             // A deposed instance returns only when the cluster has no leader. A new instance takes over at once.
-            if (_yields && inspected.HearsLeader) BackOff(now);
+            if (_yields && inspected.HasActiveLeader) BackOff(now);
             else BeginAsVoter(inspected.Cluster, now);
             return;
         }

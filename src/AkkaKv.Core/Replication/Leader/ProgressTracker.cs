@@ -56,10 +56,10 @@ internal sealed class ProgressTracker(ReplicationSettings settings, ProtocolRule
     {
         get
         {
-            Span<long> heard = stackalloc long[All.Length];
-            for (var i = 0; i < heard.Length; i++) heard[i] = All[i].AckedAt.Nanoseconds;
-            heard.Sort();
-            return Instant.Min(Own.AckedAt, new Instant(heard[heard.Length - Quorum.Size(heard.Length)]));
+            Span<long> ackedAt = stackalloc long[All.Length];
+            for (var i = 0; i < ackedAt.Length; i++) ackedAt[i] = All[i].AckedAt.Nanoseconds;
+            ackedAt.Sort();
+            return Instant.Min(Own.AckedAt, new Instant(ackedAt[ackedAt.Length - Quorum.Size(ackedAt.Length)]));
         }
     }
 

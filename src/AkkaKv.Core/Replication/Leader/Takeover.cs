@@ -14,8 +14,8 @@ internal sealed class Takeover
     private readonly StoreId[] _uninitialized;
     private readonly Epoch _uninitializedIn;
     private readonly Instant[] _leasesEnd;
-    private readonly Instant[] _heardAt;
-    private Instant? _heardMajorityAt;
+    private readonly Instant[] _receivedAt;
+    private Instant? _majorityAt;
 
     /// <summary>Starts a takeover.</summary>
     /// <param name="settings">The replication settings.</param>
@@ -31,7 +31,7 @@ internal sealed class Takeover
         Epoch = epoch;
         _promises = new Message.Promised?[settings.ReplicaCount];
         _leasesEnd = new Instant[settings.ReplicaCount];
-        _heardAt = new Instant[settings.ReplicaCount];
+        _receivedAt = new Instant[settings.ReplicaCount];
         _uninitialized = new StoreId[settings.ReplicaCount];
         knownUninitialized.BySlot.CopyTo(_uninitialized);
         _uninitializedIn = knownUninitialized.In;
@@ -74,7 +74,7 @@ internal sealed class Takeover
     {
         if (_promises[from.Slot] is not null) return;
         _promises[from.Slot] = promised;
-        _heardAt[from.Slot] = now;
+        _receivedAt[from.Slot] = now;
         _leasesEnd[from.Slot] = _rules.LeasesEnd(now, promised.SinceAck, _settings.LeaseWait);
     }
 
@@ -106,8 +106,8 @@ internal sealed class Takeover
 
         var count = _promises.Count(static promise => promise is not null);
         if (_promises[_settings.Self.Slot] is null || count < _settings.Majority) return false;
-        _heardMajorityAt ??= now;
-        if (!FindTime(now) && count < _settings.ReplicaCount && now < _heardMajorityAt + _settings.RetryInterval) return false;
+        _majorityAt ??= now;
+        if (!FindTime(now) && count < _settings.ReplicaCount && now < _majorityAt + _settings.RetryInterval) return false;
         if (Best.Last.Epoch != _uninitializedIn) ForgetUninitialized();
         LeasesEnd = now;
         var uninitialized = KnownUninitialized.Where((isKnown, slot) => isKnown && _promises[slot] is null).Count();
@@ -125,7 +125,7 @@ internal sealed class Takeover
         var readings = new List<ClockReading>();
         for (var slot = 0; slot < _promises.Length; slot++)
         {
-            if (_promises[slot] is { } promise) readings.Add(promise.Clocks.After(now - _heardAt[slot]));
+            if (_promises[slot] is { } promise) readings.Add(promise.Clocks.After(now - _receivedAt[slot]));
         }
 
         Time = ClusterClock.ChooseInitialTime(CollectionsMarshal.AsSpan(readings), _promises.Length, Best.LastTimestamp, out var isCertain);

@@ -22,10 +22,10 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     public int Count { get; private set; }
 
     /// <summary>Returns the time at which <see cref="Expire"/> or, if a leader is known, <see cref="SendRequests"/> is due.</summary>
-    public Instant NextWake(bool leaderHeard)
+    public Instant NextWake(bool hasLeader)
     {
         var wake = _byDeadline.TryPeek(out var oldest) ? oldest.Deadline : Instant.Never;
-        if (!leaderHeard) return wake;
+        if (!hasLeader) return wake;
         if (_waiting.Count > 0) wake = Instant.Min(wake, _requestedAt + settings.RetryInterval);
         if (_parked.Count > 0) wake = Instant.Min(wake, _commitRequestedAt + settings.CommitRequestDelay);
         return wake;
