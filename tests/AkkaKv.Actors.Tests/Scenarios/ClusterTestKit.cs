@@ -34,6 +34,9 @@ public abstract class ClusterTestKit() : Akka.TestKit.Xunit2.TestKit("akka.test.
     {
         _cluster = await InProcessCluster.StartedAsync(3);
         Leader = await FindSingletonAsync();
+
+        // A server's first write opens its session with a log entry of its own. Do that now, so that each test's write is one entry.
+        await Task.WhenAll(Servers.Select(server => server.PutAsync("warm-up", "")));
     }
 
     public async Task DisposeAsync()
