@@ -62,7 +62,7 @@ public sealed class ChaosTests
         {
             if (!server.IsRunning || cluster.LocalGet(server.Id.Slot, "n") is not { } text) continue;
             var value = text == "(none)" ? 0 : long.Parse(text);
-            Assert.True(seen <= value, $"{server.Id} says {value} after {seen} was seen.");
+            Assert.True(seen <= value, $"{server.Id} returned {value} after {seen} was seen.");
             seen = value;
         }
 

@@ -181,7 +181,7 @@ public sealed class SnapshotTransferTests
         {
             var put = cluster.Put(1, "k", $"v{i}");
             cluster.Run(50);
-            Assert.True(put.Status == ReplyStatus.Committed, $"Write {i} has no answer after 50 ms.");
+            Assert.True(put.Status == ReplyStatus.Committed, $"Write {i} has no reply after 50 ms.");
         }
 
         Assert.Equal("v99", cluster.LocalGet(2, "k"));
