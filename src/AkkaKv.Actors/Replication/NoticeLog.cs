@@ -105,7 +105,7 @@ internal static class NoticeLog
         Notice.TakeoverStarted n => $"Requesting promises from all replicas to become the leader (epoch {n.Epoch.Round})",
         Notice.Leading n => $"This server now leads (epoch {n.Epoch.Round}), continuing the log after entry {n.Adopted.Index}",
         Notice.BarrierCommitted n => $"Committed entry {n.Barrier}, the first of epoch {n.Epoch.Round}, and all earlier entries",
-        Notice.Deposed n => $"No longer the leader: epoch {n.By.Round} has superseded epoch {n.Epoch.Round}",
+        Notice.Deposed n => $"Abandoning epoch {n.Epoch.Round}: it is superseded by epoch {n.By.Round}",
         Notice.RejoinStarted n => $"Starting a new epoch to fill the uninitialized store of server {serverIds[n.Replica.Slot]}",
         Notice.HolderReadmitted n => $"Server {serverIds[n.Replica.Slot]} may hold a read lease again",
         Notice.SnapshotOrdered n => $"Server {serverIds[n.Replica.Slot]} needs a snapshot; server {serverIds[n.Source.Slot]} sends it",
