@@ -139,7 +139,7 @@ public sealed class KeyValueActor : ReplicationShell
                 replica.OnLogRead(read.Ticket, read.Previous, read.Entries);
                 return true;
             case DiskSpaceChanged change:
-                NoticeLog.WriteDiskSpace(Log, before: replica.DiskSpace, change.Value);
+                NoticeLog.WriteDiskSpace(Log, before: replica.DiskRoom, change.Value);
                 replica.OnDiskSpace(change.Value);
                 _schedule.OnDiskSpaceChanged(change.Value);
                 return true;
@@ -386,7 +386,7 @@ public sealed class KeyValueActor : ReplicationShell
 
     internal sealed record Persisted(long Ticket);
 
-    internal sealed record DiskSpaceChanged(DiskSpace Value);
+    internal sealed record DiskSpaceChanged(DiskRoom Value);
 
     internal sealed record Checkpointed(LogPosition Position);
 

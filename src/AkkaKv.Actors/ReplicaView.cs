@@ -101,7 +101,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
             Snapshot = LogIndex.Zero,
             LeaseValid = false,
             Ready = false,
-            Room = DiskSpace.Enough,
+            Room = DiskRoom.Enough,
             RefusesGrowth = false,
             PendingRequests = 0,
             ParkedReads = 0,

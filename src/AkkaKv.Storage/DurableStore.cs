@@ -27,7 +27,7 @@ public sealed class DurableStore : IDisposable
     private readonly int _segmentBytes;
     private readonly int _retainedSegments;
     private KeyValueState? _state;
-    private DiskSpace _diskSpace = DiskSpace.Enough;
+    private DiskRoom _diskSpace = DiskRoom.Enough;
     private long _cleanupDueAt;
 
     private DurableStore(
@@ -182,7 +182,7 @@ public sealed class DurableStore : IDisposable
     /// </summary>
     /// <param name="pause">Throttles deletion; null for no throttling. See <see cref="IFileSystem.DeleteDurably"/>.</param>
     /// <returns>The disk space status.</returns>
-    public DiskSpace CleanUp(Action<TimeSpan>? pause = null)
+    public DiskRoom CleanUp(Action<TimeSpan>? pause = null)
     {
         Identity = UpdateIdentity(Identity, Log.Content);
         Snapshots.DropBefore(Log.Base.Index);
@@ -191,7 +191,7 @@ public sealed class DurableStore : IDisposable
         // finishes one.
         Log.DropThrough(LogIndex.Min(Log.Base.Index, Snapshots.OldestOpen()), pause, _retainedSegments);
         _diskSpace = UpdateReserve();
-        if (_diskSpace == DiskSpace.Enough) return _diskSpace;
+        if (_diskSpace == DiskRoom.Enough) return _diskSpace;
         Log.DropThrough(Log.Base.Index, pause);
         return _diskSpace = UpdateReserve();
     }
@@ -303,7 +303,7 @@ public sealed class DurableStore : IDisposable
     /// so that a snapshot is triggered before space runs out, and so that a state that fills half the disk is not rewritten after every few
     /// bytes.
     /// </summary>
-    private DiskSpace UpdateReserve()
+    private DiskRoom UpdateReserve()
     {
         var written = Log.Written;
         var (current, pending) = Snapshots.Measure(Log.Base.Index);
@@ -311,11 +311,11 @@ public sealed class DurableStore : IDisposable
         var needed = Math.Max(0, next - pending);
         var headroom = Math.Max(_segmentBytes / 2, next / 8);
         Volatile.Write(ref _cleanupDueAt, written + (headroom / 2));
-        if (_reserve.TryResize(needed + headroom, _segmentBytes)) return DiskSpace.Enough;
+        if (_reserve.TryResize(needed + headroom, _segmentBytes)) return DiskRoom.Enough;
 
         // Hysteresis: leaving the Short state takes some extra space. Otherwise the status would flap.
-        if (_diskSpace == DiskSpace.Short) needed += headroom / 2;
-        return _reserve.Has(needed + _segmentBytes) || _reserve.TryResize(needed, _segmentBytes) ? DiskSpace.Low : DiskSpace.Short;
+        if (_diskSpace == DiskRoom.Short) needed += headroom / 2;
+        return _reserve.Has(needed + _segmentBytes) || _reserve.TryResize(needed, _segmentBytes) ? DiskRoom.Low : DiskRoom.Short;
     }
 
     private void VerifySnapshot(LogPosition position)

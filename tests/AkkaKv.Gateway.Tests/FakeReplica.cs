@@ -115,7 +115,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         LeaseValid = HasLease,
         Ready = true,
         IsOutOfMemory = State.MemoryBytes > MemoryBytesMax,
-        Room = DiskSpace.Enough,
+        Room = DiskRoom.Enough,
         RefusesGrowth = AreDisksFull,
         PendingRequests = 0,
         ParkedReads = 0,

@@ -13,16 +13,16 @@ public sealed class DiskReserveTests
     {
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Appends(1, 1, 300));
-        Assert.Equal(DiskSpace.Enough, store.CleanUp());
+        Assert.Equal(DiskRoom.Enough, store.CleanUp());
         _disk.CapacityBytes = _disk.UsedBytes;
 
         // These entries stand for deletions, which need another segment.
         store.WriteAll(Records.Appends(1, 301, 420));
-        Assert.Equal(DiskSpace.Short, store.CleanUp());
+        Assert.Equal(DiskRoom.Short, store.CleanUp());
         store.WriteSnapshot(Records.At(1, 420), 20_000);
         Assert.True(store.Log.TryCheckpoint(Records.At(1, 420)));
 
-        Assert.Equal(DiskSpace.Enough, store.CleanUp());
+        Assert.Equal(DiskRoom.Enough, store.CleanUp());
     }
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class DiskReserveTests
     {
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Appends(1, 1, 100));
-        Assert.Equal(DiskSpace.Enough, store.CleanUp());
+        Assert.Equal(DiskRoom.Enough, store.CleanUp());
         _disk.CapacityBytes = _disk.UsedBytes;
 
         long index = 101;
@@ -48,14 +48,14 @@ public sealed class DiskReserveTests
         store.CleanUp();
         _disk.CapacityBytes = _disk.UsedBytes;
         store.WriteAll(Records.Appends(1, 11, 20));
-        Assert.Equal(DiskSpace.Low, store.CleanUp());
+        Assert.Equal(DiskRoom.Low, store.CleanUp());
         store.WriteAll(Records.Appends(1, 21, 100));
-        Assert.Equal(DiskSpace.Short, store.CleanUp());
+        Assert.Equal(DiskRoom.Short, store.CleanUp());
 
         _disk.CapacityBytes = _disk.UsedBytes + (16 * 1024);
-        Assert.Equal(DiskSpace.Short, store.CleanUp());
+        Assert.Equal(DiskRoom.Short, store.CleanUp());
         _disk.CapacityBytes = _disk.UsedBytes + (64 * 1024);
-        Assert.Equal(DiskSpace.Enough, store.CleanUp());
+        Assert.Equal(DiskRoom.Enough, store.CleanUp());
     }
 
     [Fact]

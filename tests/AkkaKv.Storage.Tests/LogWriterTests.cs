@@ -75,9 +75,9 @@ public sealed class LogWriterTests
         _disk.CapacityBytes = 20 * 1024;
         using var writer = new LogWriter(store, _listener);
         for (var index = 1; index <= 200; index++) writer.Enqueue([Ticketed(Records.Append(1, index))]);
-        _listener.WaitForDiskSpace(DiskSpace.None);
+        _listener.WaitForDiskSpace(DiskRoom.None);
         _disk.CapacityBytes = long.MaxValue;
-        _listener.WaitForDiskSpace(DiskSpace.Enough);
+        _listener.WaitForDiskSpace(DiskRoom.Enough);
         _listener.WaitForTicket(200);
     }
 
@@ -88,7 +88,7 @@ public sealed class LogWriterTests
         _disk.CapacityBytes = 20 * 1024;
         using var writer = new LogWriter(store, _listener);
         for (var index = 1; index <= 200; index++) writer.Enqueue([Ticketed(Records.Append(1, index))]);
-        _listener.WaitForDiskSpace(DiskSpace.None);
+        _listener.WaitForDiskSpace(DiskRoom.None);
         writer.Enqueue([Ticketed(Records.Truncate(store.Log.Last.Value + 1)), Ticketed(Records.Promise(9))]);
         _listener.WaitForTicket(202);
         Assert.Equal(Records.Epoch(9), store.Log.Promised);
@@ -123,7 +123,7 @@ public sealed class LogWriterTests
 
         using var writer = new LogWriter(store, _listener);
         writer.Checkpoint(Records.At(1, 20));
-        _listener.WaitForDiskSpace(DiskSpace.Short);
+        _listener.WaitForDiskSpace(DiskRoom.Short);
         _disk.CapacityBytes = long.MaxValue;
         Assert.Equal(Records.At(1, 20), _listener.WaitForCheckpoint());
     }
@@ -201,7 +201,7 @@ public sealed class LogWriterTests
 
     private sealed class Listener : ILogWriterListener
     {
-        private readonly BlockingCollection<DiskSpace> _diskSpace = [];
+        private readonly BlockingCollection<DiskRoom> _diskSpace = [];
         private readonly BlockingCollection<LogPosition> _checkpoints = [];
         private readonly BlockingCollection<Exception> _failures = [];
         private readonly List<long> _tickets = [];
@@ -225,7 +225,7 @@ public sealed class LogWriterTests
 
         public void OnCheckpoint(LogPosition position) => _checkpoints.Add(position);
 
-        public void OnDiskSpaceChanged(DiskSpace space) => _diskSpace.Add(space);
+        public void OnDiskSpaceChanged(DiskRoom space) => _diskSpace.Add(space);
 
         public void OnFailed(Exception failure) => _failures.Add(failure);
 
@@ -235,7 +235,7 @@ public sealed class LogWriterTests
                 while (_tickets is not [.., var last] || last < ticket) Assert.True(Monitor.Wait(_tickets, TestTimeout));
         }
 
-        public void WaitForDiskSpace(DiskSpace space)
+        public void WaitForDiskSpace(DiskRoom space)
         {
             while (Wait(_diskSpace) != space)
             {

@@ -11,7 +11,7 @@ internal sealed class LogWriterRelay(IActorRef replica) : ILogWriterListener
 
     public void OnCheckpoint(LogPosition position) => replica.Tell(new KeyValueActor.Checkpointed(position), ActorRefs.NoSender);
 
-    public void OnDiskSpaceChanged(DiskSpace space) => replica.Tell(new KeyValueActor.DiskSpaceChanged(space), ActorRefs.NoSender);
+    public void OnDiskSpaceChanged(DiskRoom space) => replica.Tell(new KeyValueActor.DiskSpaceChanged(space), ActorRefs.NoSender);
 
     public void OnFailed(Exception failure) => replica.Tell(new KeyValueActor.Failed(failure), ActorRefs.NoSender);
 }

@@ -21,9 +21,9 @@ internal static class NoticeLog
     public static void WriteSnapshotRejection(ILoggingAdapter log, ImmutableArray<int> serverIds, ReplicaId peer, string reason) =>
         log.Warning("The snapshot from server {0} could not be installed: {1}", serverIds[peer.Slot], reason);
 
-    public static void WriteDiskSpace(ILoggingAdapter log, DiskSpace before, DiskSpace now)
+    public static void WriteDiskSpace(ILoggingAdapter log, DiskRoom before, DiskRoom now)
     {
-        var (wasShort, isShort) = (before <= DiskSpace.Short, now <= DiskSpace.Short);
+        var (wasShort, isShort) = (before <= DiskRoom.Short, now <= DiskRoom.Short);
         if (isShort && !wasShort)
             log.Warning("The disk is full and accepts no more data until space is freed. Reads and deletions still work");
         else if (wasShort && !isShort)

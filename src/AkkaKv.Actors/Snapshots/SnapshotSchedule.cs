@@ -45,7 +45,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     private bool _isRequested;
     private bool _wasRequested;
     private bool _isChanged;
-    private DiskSpace _diskSpace = DiskSpace.Enough;
+    private DiskRoom _diskSpace = DiskRoom.Enough;
     private int _failures;
     private Instant _startedAt;
     private Instant _backoffUntil = clock.Now;
@@ -54,9 +54,9 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
 
     private bool IsIntervalReached => _bytes >= IntervalBytes;
 
-    private long IntervalBytes => Math.Max(bytesMin, _lastLength) / (_diskSpace == DiskSpace.Enough ? 1 : LowSpaceDivisor);
+    private long IntervalBytes => Math.Max(bytesMin, _lastLength) / (_diskSpace == DiskRoom.Enough ? 1 : LowSpaceDivisor);
 
-    private bool IsShort => _diskSpace <= DiskSpace.Short;
+    private bool IsShort => _diskSpace <= DiskRoom.Short;
 
     /// <summary>Restores the schedule from what recovery found on disk.</summary>
     /// <param name="snapshotLength">The snapshot's size; null if there is none.</param>
@@ -73,7 +73,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     public void OnRequested() => _isRequested = true;
 
     /// <summary>Records a change in free disk space.</summary>
-    public void OnDiskSpaceChanged(DiskSpace diskSpace) => _diskSpace = diskSpace;
+    public void OnDiskSpaceChanged(DiskRoom diskSpace) => _diskSpace = diskSpace;
 
     /// <param name="records">The records that are being appended to the log.</param>
     /// <param name="workDone">See <see cref="AkkaKv.Core.State.KeyValueState.WorkDone"/>.</param>

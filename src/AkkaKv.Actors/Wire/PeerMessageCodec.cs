@@ -304,10 +304,10 @@ public static class PeerMessageCodec
 
     private static FeatureLevels ReadLevels(ref WireReader reader) => new(reader.Int32(), reader.Int32());
 
-    private static WireWriter WriteMemory(WireWriter writer, MemoryStatus memory) =>
+    private static WireWriter WriteMemory(WireWriter writer, MemoryFigures memory) =>
         writer.Int64(memory.Bytes).Int64(memory.Max).Bool(memory.Evicts);
 
-    private static MemoryStatus ReadMemory(ref WireReader reader) => new(reader.Int64(), reader.Int64(), reader.Bool());
+    private static MemoryFigures ReadMemory(ref WireReader reader) => new(reader.Int64(), reader.Int64(), reader.Bool());
 
     private static StoreMode ReadMode(ref WireReader reader) => (StoreMode)reader.Byte() switch
     {

@@ -32,7 +32,7 @@ public sealed record Selector
     public static readonly Selector All = new()
     {
         Commands = [CommandRule.ForAll(isAllowed: true)],
-        Keys = [new KeyPattern(NamePattern.All, KeyPermissions.Both)],
+        Keys = [new KeyPattern(NamePattern.All, KeyRights.Both)],
         Channels = [NamePattern.All],
     };
 
@@ -44,7 +44,7 @@ public sealed record Selector
     public ImmutableArray<NamePattern> Channels { get; private init; } = [];
 
     /// <summary>True if the selector allows all commands, keys and channels.</summary>
-    public bool AllowsAll => Commands is [{ IsAllowed: true }] && AllowsAllKeys(KeyPermissions.Both) && AllowsAllChannels;
+    public bool AllowsAll => Commands is [{ IsAllowed: true }] && AllowsAllKeys(KeyRights.Both) && AllowsAllChannels;
 
     private bool AllowsAllChannels => Channels is [{ IsAll: true }];
 
@@ -54,10 +54,10 @@ public sealed record Selector
 
     public string ChannelsText => string.Join(' ', Channels.Select(static pattern => "&" + pattern.Text));
 
-    public bool AllowsAllKeys(KeyPermissions permissions)
+    public bool AllowsAllKeys(KeyRights rights)
     {
         foreach (var pattern in Keys)
-            if (pattern.Pattern.IsAll && (pattern.Permissions & permissions) == permissions) return true;
+            if (pattern.Pattern.IsAll && (pattern.Rights & rights) == rights) return true;
         return false;
     }
 
@@ -71,7 +71,7 @@ public sealed record Selector
         {
             case "allcommands": return TryAdd("+@all", out changed);
             case "nocommands": return TryAdd("-@all", out changed);
-            case "allkeys" or "~*": changed = this with { Keys = [new KeyPattern(NamePattern.All, KeyPermissions.Both)] }; return "";
+            case "allkeys" or "~*": changed = this with { Keys = [new KeyPattern(NamePattern.All, KeyRights.Both)] }; return "";
             case "resetkeys": changed = this with { Keys = [] }; return "";
             case "allchannels" or "&*": changed = this with { Channels = [NamePattern.All] }; return "";
             case "resetchannels": changed = this with { Channels = [] }; return "";
@@ -117,14 +117,14 @@ public sealed record Selector
     public bool AllowsPrefix(ReadOnlySpan<byte> prefix)
     {
         foreach (var pattern in Keys)
-            if ((pattern.Permissions & KeyPermissions.Read) != 0 && pattern.Pattern.Covers(prefix)) return true;
+            if ((pattern.Rights & KeyRights.Read) != 0 && pattern.Pattern.Covers(prefix)) return true;
         return false;
     }
 
-    private bool AllowsKey(ReadOnlySpan<byte> key, KeyPermissions permissions, ref int steps)
+    private bool AllowsKey(ReadOnlySpan<byte> key, KeyRights permissions, ref int steps)
     {
         foreach (var pattern in Keys)
-            if ((pattern.Permissions & permissions) == permissions && pattern.Pattern.Matches(key, ref steps)) return true;
+            if ((pattern.Rights & permissions) == permissions && pattern.Pattern.Matches(key, ref steps)) return true;
         return false;
     }
 
@@ -137,14 +137,14 @@ public sealed record Selector
 
     private Denial? AuthorizeKeys(CommandSpec command, RequestArguments arguments)
     {
-        if (command.Keys.First == 0 || !command.Accepts(arguments.Count) || AllowsAllKeys(KeyPermissions.Both)) return null;
+        if (command.Keys.First == 0 || !command.Accepts(arguments.Count) || AllowsAllKeys(KeyRights.Both)) return null;
         var (steps, all) = (StepsMax, command.PermissionsIn(arguments));
         var (first, last, target) =
             (command.Keys.FirstIn(arguments), command.Keys.LastIn(arguments), command.Keys.DestinationIn(arguments));
         for (var i = first; i <= last && i < arguments.Count; i += command.Keys.Step)
             if (!AllowsKey(arguments[i], command.PermissionsFor(i == first, i == last, all), ref steps)) return Deny(arguments[i]);
-        if (target > 0 && !AllowsKey(arguments[target], KeyPermissions.Write, ref steps)) return Deny(arguments[target]);
-        if (AllowsAllKeys(KeyPermissions.Read) || command.UndeclaredKeyOption(arguments) is not { } option) return null;
+        if (target > 0 && !AllowsKey(arguments[target], KeyRights.Write, ref steps)) return Deny(arguments[target]);
+        if (AllowsAllKeys(KeyRights.Read) || command.UndeclaredKeyOption(arguments) is not { } option) return null;
         return new(DenialKind.ManyKeys, option);
     }
 
@@ -181,14 +181,14 @@ public sealed record Selector
     {
         changed = this;
         if (KeyPattern.Parse(text) is not { } pattern) return null;
-        if (AllowsAllKeys(KeyPermissions.Both)) return NoEffect("allkeys", "resetkeys", "patterns");
+        if (AllowsAllKeys(KeyRights.Both)) return NoEffect("allkeys", "resetkeys", "patterns");
         if (Keys.Length >= RulesMax) return TooMany;
         var known = Keys.FirstOrDefault(old => old.Pattern.Text == pattern.Pattern.Text);
         changed = this with
         {
             Keys = known is null
                 ? Keys.Add(pattern)
-                : Keys.Replace(known, new KeyPattern(known.Pattern, known.Permissions | pattern.Permissions)),
+                : Keys.Replace(known, new KeyPattern(known.Pattern, known.Rights | pattern.Rights)),
         };
         return "";
     }

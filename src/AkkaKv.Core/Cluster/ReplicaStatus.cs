@@ -77,7 +77,7 @@ public sealed record ReplicaStatus
     public bool IsChecksumDisputed { get; init; }
 
     /// <summary>The level of free space on this server's disk.</summary>
-    public required DiskSpace Room { get; init; }
+    public required DiskRoom Room { get; init; }
 
     /// <summary>True if too few servers have disk space for more data, so that all servers reject commands that add data.</summary>
     public required bool RefusesGrowth { get; init; }
@@ -87,7 +87,7 @@ public sealed record ReplicaStatus
     public required int ParkedReads { get; init; }
 
     /// <summary>The memory that the data uses, and its limit.</summary>
-    public MemoryStatus Memory { get; init; }
+    public MemoryFigures Memory { get; init; }
 
     /// <summary>True if commands that need memory are rejected because the memory limit is reached (rule R23).</summary>
     public bool IsOutOfMemory { get; init; }

@@ -79,21 +79,21 @@ public abstract class CommandSpec
     public bool Accepts(int arguments) => Arity >= 0 ? arguments == Arity : arguments >= -Arity;
 
     /// <summary>The key permissions that the command's flags require, see <see cref="CommandFlags.HidesContents"/>.</summary>
-    public KeyPermissions Permissions =>
-        (Is(CommandFlags.Write) ? KeyPermissions.Write : KeyPermissions.None)
-            | (Is(CommandFlags.HidesContents) ? KeyPermissions.None : KeyPermissions.Read);
+    public KeyRights Permissions =>
+        (Is(CommandFlags.Write) ? KeyRights.Write : KeyRights.None)
+            | (Is(CommandFlags.HidesContents) ? KeyRights.None : KeyRights.Read);
 
     /// <summary>Returns the key permissions that a request requires, for commands whose options change them.</summary>
-    public virtual KeyPermissions PermissionsIn(RequestArguments arguments) => Permissions;
+    public virtual KeyRights PermissionsIn(RequestArguments arguments) => Permissions;
 
     /// <summary>Returns the permissions that one key of the key range requires.</summary>
     /// <param name="all">The result of <see cref="PermissionsIn"/>.</param>
-    public KeyPermissions PermissionsFor(bool isFirst, bool isLast, KeyPermissions all) => Keys.Roles switch
+    public KeyRights PermissionsFor(bool isFirst, bool isLast, KeyRights all) => Keys.Roles switch
     {
-        KeyRoles.IntoFirst => isFirst ? all : KeyPermissions.Read,
-        KeyRoles.IntoLast => isLast ? KeyPermissions.Write : KeyPermissions.Read,
-        KeyRoles.MovesToLast => isLast ? KeyPermissions.Write : KeyPermissions.Both,
-        _ => Keys.Destination > 0 || Keys.StoreFrom > 0 ? KeyPermissions.Read : all,
+        KeyRoles.IntoFirst => isFirst ? all : KeyRights.Read,
+        KeyRoles.IntoLast => isLast ? KeyRights.Write : KeyRights.Read,
+        KeyRoles.MovesToLast => isLast ? KeyRights.Write : KeyRights.Both,
+        _ => Keys.Destination > 0 || Keys.StoreFrom > 0 ? KeyRights.Read : all,
     };
 
     /// <summary>

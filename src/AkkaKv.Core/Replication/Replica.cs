@@ -141,7 +141,7 @@ public sealed class Replica : IReplicaView
     public Instant NextWake { get; private set; }
 
     /// <summary>The free disk space, as last reported by the host.</summary>
-    public DiskSpace DiskSpace { get; private set; } = DiskSpace.Enough;
+    public DiskRoom DiskRoom { get; private set; } = DiskRoom.Enough;
 
     /// <summary>
     /// Whether committed entries remain to be applied. The host calls <see cref="Flush"/> again after the input that is queued by then.
@@ -172,7 +172,7 @@ public sealed class Replica : IReplicaView
     /// <summary>
     /// R19: while a majority continues without this disk, its remaining space is reserved for when it is needed for a quorum.
     /// </summary>
-    private bool AcceptsEntries => DiskSpace >= DiskSpace.Low || (DiskSpace == DiskSpace.Short && _leader.AreDisksFull != false);
+    private bool AcceptsEntries => DiskRoom >= DiskRoom.Low || (DiskRoom == DiskRoom.Short && _leader.AreDisksFull != false);
 
     private bool RefusesGrowth => _leader.AreDisksFull == true && _leader.IsActive;
 
@@ -295,7 +295,7 @@ public sealed class Replica : IReplicaView
     public void OnReachable(int servers) => _reachable = servers;
 
     /// <summary>Records a change in free disk space (rule R19).</summary>
-    public void OnDiskSpace(DiskSpace space) => DiskSpace = space;
+    public void OnDiskSpace(DiskRoom space) => DiskRoom = space;
 
     /// <summary>Receives the result of <see cref="Effect.ReadLog"/>.</summary>
     /// <param name="ticket">The effect's ticket.</param>
@@ -479,7 +479,7 @@ public sealed class Replica : IReplicaView
         if (heartbeat.Checksums is { } round) CompareChecksums(round, now);
         AdvanceCommit();
         if (_settings.Reads == ReadMode.Lease && !State.IsMetadataOnly && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
-        var isDiskFull = DiskSpace <= DiskSpace.Short;
+        var isDiskFull = DiskRoom <= DiskRoom.Short;
         ToLeader(new Message.HeartbeatAcknowledged(
             heartbeat.Epoch, heartbeat.Sequence, _follower.Verified, _follower.Received, _incarnation, isDiskFull, _time.Wall, Levels)
         {
@@ -700,7 +700,7 @@ public sealed class Replica : IReplicaView
             Divergence = _divergence.Repair.Divergence,
             DivergedPeers = _divergence.DivergedPeers,
             IsChecksumDisputed = _divergence.IsDisputed,
-            Room = DiskSpace,
+            Room = DiskRoom,
             RefusesGrowth = RefusesGrowth,
             PendingRequests = _forwarder.Count,
             ParkedReads = _reads.Count,

@@ -125,7 +125,7 @@ internal static class InfoCommand
         Field(text, "aof_rewrite_in_progress", 0);
         Field(text, "aof_rewrite_scheduled", 0);
         Field(text, "aof_last_bgrewrite_status", "ok");
-        Field(text, "aof_last_write_status", status.Room <= DiskSpace.Short ? "err" : "ok"); // The disk is full.
+        Field(text, "aof_last_write_status", status.Room <= DiskRoom.Short ? "err" : "ok"); // The disk is full.
     }
 
     /// <summary>

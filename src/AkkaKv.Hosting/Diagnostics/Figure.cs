@@ -18,7 +18,7 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
         Gauge("ready", "1 while linearizable reads and writes are served.", m => m.Status.Ready ? 1 : 0),
         Gauge("leader", "1 while the leader runs on this server.", m => m.Status.Role == ReplicaRole.Leader ? 1 : 0),
         Gauge("lease.valid", "1 while this server holds a read lease and serves reads locally.", m => m.Status.LeaseValid ? 1 : 0),
-        Gauge("disk.full", "1 while this server's disk is too full for more data.", m => m.Status.Room <= DiskSpace.Short ? 1 : 0),
+        Gauge("disk.full", "1 while this server's disk is too full for more data.", m => m.Status.Room <= DiskRoom.Short ? 1 : 0),
         Gauge("diverged", "1 while this server's data differs from the majority's.", m => m.Status.Divergence == Divergence.None ? 0 : 1),
         Gauge("checksum.disputed", "1 while the servers' data differs and no majority agrees.", m => m.Status.IsChecksumDisputed ? 1 : 0),
         Gauge("epoch.round", "Round of the epoch that this replica follows.", m => m.Status.Epoch.Round),

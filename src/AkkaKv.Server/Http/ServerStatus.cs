@@ -36,7 +36,7 @@ internal static class ServerStatus
             ["dataMax"] = status.Memory.Max,
             ["process"] = process.WorkingSet64,
             ["processor"] = process.TotalProcessorTime.TotalSeconds,
-            ["disk"] = DescribeDisk(options.DataDirectory, isFull: status.Room <= DiskSpace.Short),
+            ["disk"] = DescribeDisk(options.DataDirectory, isFull: status.Room <= DiskRoom.Short),
             ["clients"] = statistics.Gateway.Clients,
             ["commands"] = statistics.Gateway.Commands,
             ["syncs"] = statistics.Disk.Syncs,

@@ -20,7 +20,7 @@ public interface ILogWriterListener
     /// Reports a change in free disk space. While the disk is full, entries wait, but promises and truncations are still written. A
     /// truncation from the first waiting entry cancels all waiting entries, so the records after it can become durable at once.
     /// </summary>
-    void OnDiskSpaceChanged(DiskSpace space);
+    void OnDiskSpaceChanged(DiskRoom space);
 
     /// <summary>Reports a disk failure or a broken invariant. Nothing more is written, and the process must stop (rule R13).</summary>
     void OnFailed(Exception failure);

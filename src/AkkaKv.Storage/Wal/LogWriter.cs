@@ -42,8 +42,8 @@ public sealed class LogWriter : IDisposable
     private bool _isCleanupRequested = true;
     private bool _isCleanupStopping;
     private bool _isFull;
-    private DiskSpace _reserveSpace = DiskSpace.Enough;
-    private DiskSpace _reportedSpace = DiskSpace.Enough;
+    private DiskRoom _reserveSpace = DiskRoom.Enough;
+    private DiskRoom _reportedSpace = DiskRoom.Enough;
     private LogWriterCounters _counters;
 
     public LogWriter(DurableStore store, ILogWriterListener listener)
@@ -249,12 +249,12 @@ public sealed class LogWriter : IDisposable
     /// <summary>
     /// Combines the observations of the writer thread and the cleanup thread, and reports any change. Null leaves a value unchanged.
     /// </summary>
-    private void ReportDiskSpace(bool? isFull, DiskSpace? reserveSpace)
+    private void ReportDiskSpace(bool? isFull, DiskRoom? reserveSpace)
     {
         lock (_spaceLock)
         {
             (_isFull, _reserveSpace) = (isFull ?? _isFull, reserveSpace ?? _reserveSpace);
-            var space = _isFull ? DiskSpace.None : _reserveSpace;
+            var space = _isFull ? DiskRoom.None : _reserveSpace;
             if (space == _reportedSpace) return;
             _reportedSpace = space;
             _listener.OnDiskSpaceChanged(space);
@@ -298,7 +298,7 @@ public sealed class LogWriter : IDisposable
     /// </summary>
     private bool WaitForCleanupRequest()
     {
-        TimedWait.While(_cleanupLock, _reserveSpace == DiskSpace.Enough ? TimeSpan.FromHours(1) : DiskFullRetryInterval, () =>
+        TimedWait.While(_cleanupLock, _reserveSpace == DiskRoom.Enough ? TimeSpan.FromHours(1) : DiskFullRetryInterval, () =>
             !_isCleanupRequested && !_isCleanupStopping);
         lock (_cleanupLock)
         {

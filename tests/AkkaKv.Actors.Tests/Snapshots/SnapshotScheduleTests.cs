@@ -131,7 +131,7 @@ public sealed class SnapshotScheduleTests
     {
         var clock = new SettableClock();
         var schedule = ForSingleServer(long.MaxValue, clock);
-        schedule.OnDiskSpaceChanged(DiskSpace.Short);
+        schedule.OnDiskSpaceChanged(DiskRoom.Short);
         Assert.False(schedule.IsDue);
 
         Log(schedule, 1);
@@ -145,7 +145,7 @@ public sealed class SnapshotScheduleTests
         clock.Now += TimeSpan.FromSeconds(1);
         Assert.True(schedule.IsDue);
 
-        schedule.OnDiskSpaceChanged(DiskSpace.Enough);
+        schedule.OnDiskSpaceChanged(DiskRoom.Enough);
         Assert.False(schedule.IsDue);
     }
 
@@ -155,7 +155,7 @@ public sealed class SnapshotScheduleTests
         var schedule = ForSingleServer(8 * EntryBytes);
         Log(schedule, 1);
         Assert.False(schedule.IsDue);
-        schedule.OnDiskSpaceChanged(DiskSpace.Low);
+        schedule.OnDiskSpaceChanged(DiskRoom.Low);
         Assert.True(schedule.IsDue);
     }
 

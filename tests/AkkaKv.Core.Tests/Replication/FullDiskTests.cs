@@ -22,7 +22,7 @@ public sealed class FullDiskTests
         Assert.Equal(ReplyStatus.Committed, Settle(Delete(1)));
         Assert.Equal("(none)", _cluster.LocalGet(2, "k"));
 
-        foreach (var server in _cluster.Servers) server.Replica!.OnDiskSpace(DiskSpace.Enough);
+        foreach (var server in _cluster.Servers) server.Replica!.OnDiskSpace(DiskRoom.Enough);
         _cluster.Run(200);
         Assert.Equal(ReplyStatus.Committed, Settle(_cluster.Put(1, "k", "w")));
     }
@@ -85,7 +85,7 @@ public sealed class FullDiskTests
 
     private void Fill(params int[] slots)
     {
-        foreach (var slot in slots) _cluster.Servers[slot].Replica!.OnDiskSpace(DiskSpace.Short);
+        foreach (var slot in slots) _cluster.Servers[slot].Replica!.OnDiskSpace(DiskRoom.Short);
         _cluster.Run(200);
     }
 

@@ -181,8 +181,8 @@ public sealed class CommandTableTests
         return Join(specs.EnumerateArray().Where(static keys => !StringsOf(keys, "flags").Contains("NOT_KEY")).Select(static keys =>
         {
             var flags = StringsOf(keys, "flags").ToArray();
-            return (flags.Contains("ACCESS") ? KeyPermissions.Read : 0)
-                | (flags.Intersect(["INSERT", "UPDATE", "DELETE"]).Any() ? KeyPermissions.Write : 0);
+            return (flags.Contains("ACCESS") ? KeyRights.Read : 0)
+                | (flags.Intersect(["INSERT", "UPDATE", "DELETE"]).Any() ? KeyRights.Write : 0);
         }));
     }
 
@@ -193,10 +193,10 @@ public sealed class CommandTableTests
         var hasTarget = command.Keys.Destination > 0 || command.Keys.StoreFrom > 0;
         var (first, last) =
             (command.PermissionsFor(true, false, command.Permissions), command.PermissionsFor(false, true, command.Permissions));
-        return Join(hasTarget ? [first, last, KeyPermissions.Write] : [first, last]);
+        return Join(hasTarget ? [first, last, KeyRights.Write] : [first, last]);
     }
 
-    private static string Join(IEnumerable<KeyPermissions> permissions) => string.Join(' ', permissions.Distinct().Order());
+    private static string Join(IEnumerable<KeyRights> permissions) => string.Join(' ', permissions.Distinct().Order());
 
     /// <summary>Returns the first key, last key and step across all key specifications, as COMMAND reports them.</summary>
     private static string KeysOf(JsonElement command)

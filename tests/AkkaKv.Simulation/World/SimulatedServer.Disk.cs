@@ -20,8 +20,8 @@ internal sealed partial class SimulatedServer
     private DurableStore? _store;
     private bool _isWriting;
     private bool _isFull;
-    private DiskSpace _spaceAfterCleanup = DiskSpace.Enough;
-    private DiskSpace _reportedSpace = DiskSpace.Enough;
+    private DiskRoom _spaceAfterCleanup = DiskRoom.Enough;
+    private DiskRoom _reportedSpace = DiskRoom.Enough;
     private bool _discards;
     private bool _failsNextSync;
     private int _discarded;
@@ -229,7 +229,7 @@ internal sealed partial class SimulatedServer
     {
         _spaceAfterCleanup = _store!.CleanUp();
         ReportDiskSpace();
-        if (_spaceAfterCleanup != DiskSpace.Enough) RetryLater(() => TryRun(CleanUp));
+        if (_spaceAfterCleanup != DiskRoom.Enough) RetryLater(() => TryRun(CleanUp));
     });
 
     private void SetFull(bool isFull)
@@ -251,7 +251,7 @@ internal sealed partial class SimulatedServer
     private void ReportDiskSpace()
     {
         var replica = Replica!;
-        var space = _isFull ? DiskSpace.None : _spaceAfterCleanup;
+        var space = _isFull ? DiskRoom.None : _spaceAfterCleanup;
         if (_reportedSpace == space) return;
         _reportedSpace = space;
         _cluster.Trace.Log($"{Id} reports disk space: {space}");
@@ -262,7 +262,7 @@ internal sealed partial class SimulatedServer
     {
         _store = null;
         _isWriting = _isFull = _failsNextSync = false;
-        _spaceAfterCleanup = _reportedSpace = DiskSpace.Enough;
+        _spaceAfterCleanup = _reportedSpace = DiskRoom.Enough;
         _waiting.Clear();
         _view?.Dispose();
         _view = null;

@@ -144,7 +144,7 @@ internal sealed partial class SimulatedServer
     {
         // Take no snapshots after healing. With such a short log tail, a lagging replica would otherwise never catch up.
         if (_cluster.IsHealed && _cluster.Plan.Has(Faults.CrashInside)) return;
-        var isShort = _reportedSpace <= DiskSpace.Short && replica.State.AppliedIndex > _snapshotAt;
+        var isShort = _reportedSpace <= DiskRoom.Short && replica.State.AppliedIndex > _snapshotAt;
         if (isShort || replica.State.AppliedIndex - _snapshotAt >= _cluster.Plan.EffectiveEntriesPerSnapshot) BeginSnapshot(replica);
     }
 

@@ -20,8 +20,8 @@ internal sealed class BitField() : Operation(
     public override bool IsReadOnly(RequestArguments arguments) =>
         BitFieldSubcommand.Check(arguments, out var onlyGets) is null && onlyGets;
 
-    public override KeyPermissions PermissionsIn(RequestArguments arguments) =>
-        IsReadOnly(arguments) ? KeyPermissions.Read : KeyPermissions.Both;
+    public override KeyRights PermissionsIn(RequestArguments arguments) =>
+        IsReadOnly(arguments) ? KeyRights.Read : KeyRights.Both;
 
     internal override void Run(ref Execution x)
     {

@@ -16,10 +16,10 @@ internal abstract class SetOperation(int code, string syntax, string summary) : 
 {
     private protected override string EventName => "set";
 
-    public sealed override KeyPermissions PermissionsIn(RequestArguments arguments) =>
+    public sealed override KeyRights PermissionsIn(RequestArguments arguments) =>
         arguments.Count == 3 || SetOptions.Read(arguments, 3, Name, isSingleKey: true) is { ReturnsOld: false, ReadsValue: false }
-            ? KeyPermissions.Write
-            : KeyPermissions.Both;
+            ? KeyRights.Write
+            : KeyRights.Both;
 
     public sealed override string? Check(RequestArguments arguments) =>
         arguments.Count == 3 ? null : SetOptions.Read(arguments, 3, Name, isSingleKey: true).Error;

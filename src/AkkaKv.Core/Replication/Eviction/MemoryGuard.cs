@@ -12,28 +12,28 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     private const long EvictionLagBytesMax = 64 * 1024 * 1024;
 
     private readonly KeyEvictor _evictor = new(settings.EvictionPolicy, seed);
-    private MemoryStatus _announced;
+    private MemoryFigures _announced;
     private Instant _announcedUntil = new(long.MinValue);
 
     /// <summary>Records the size and the limit that the leader announced.</summary>
-    public void OnLimit(MemoryStatus memory, Instant now)
+    public void OnLimit(MemoryFigures memory, Instant now)
     {
         _announced = memory;
         _announcedUntil = now + (settings.Lease * 2);
     }
 
     /// <summary>Returns the smallest limit of this server and of the servers that respond to the leader; 0 for none.</summary>
-    public long MaxAt(Instant now) => MemoryStatus.SmallerMax(settings.MemoryBytesMax, now < _announcedUntil ? _announced.Max : 0);
+    public long MaxAt(Instant now) => MemoryFigures.SmallerMax(settings.MemoryBytesMax, now < _announcedUntil ? _announced.Max : 0);
 
     /// <summary>The largest size measured, in bytes.</summary>
     public long Peak { get; private set; }
 
     /// <summary>Returns this server's memory use and its configured limit.</summary>
-    public MemoryStatus Measure(KeyValueState state)
+    public MemoryFigures Measure(KeyValueState state)
     {
         var bytes = state.MemoryBytes;
         Peak = Math.Max(Peak, bytes);
-        return new MemoryStatus(bytes, settings.MemoryBytesMax, Evicts(state));
+        return new MemoryFigures(bytes, settings.MemoryBytesMax, Evicts(state));
     }
 
     /// <summary>Appends the keys to evict so that the data fits again, or some of them. Only the leader's server calls it.</summary>

@@ -46,7 +46,7 @@ internal sealed class Progress(ReplicaId id)
     /// <summary>The feature level that the replica's build supports (R22); 0 until it is reported.</summary>
     public int Level { get; set; }
 
-    public MemoryStatus Memory { get; set; }
+    public MemoryFigures Memory { get; set; }
 
     // Log replication.
 

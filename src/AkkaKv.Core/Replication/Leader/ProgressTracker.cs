@@ -122,12 +122,12 @@ internal sealed class ProgressTracker(ReplicationSettings settings, ProtocolRule
     }
 
     /// <summary>R23: all servers hold the same data, so the smallest limit among the responding servers applies to all.</summary>
-    public MemoryStatus ClusterMemory(Instant now)
+    public MemoryFigures ClusterMemory(Instant now)
     {
         long max = 0;
         foreach (var progress in All)
         {
-            if (progress.HasPromised && IsAlive(progress, now)) max = MemoryStatus.SmallerMax(max, progress.Memory.Max);
+            if (progress.HasPromised && IsAlive(progress, now)) max = MemoryFigures.SmallerMax(max, progress.Memory.Max);
         }
 
         return Own.Memory with { Max = max };

@@ -48,7 +48,7 @@ public abstract class Item
     public virtual long ExpireAt => NoExpiry;
 
     /// <summary>Returns true if the key is absent after an entry with this timestamp.</summary>
-    public bool IsExpired(long timestamp) => EndsAt <= timestamp;
+    public bool IsExpired(long stamp) => EndsAt <= stamp;
 
     /// <summary>The earliest expiry of the key or of any of its hash fields, in Unix milliseconds.</summary>
     public virtual long DueAt => ExpireAt;

@@ -1,7 +1,7 @@
 namespace AkkaKv.Core;
 
 /// <summary>The level of free space on a server's disk. Each level allows everything that the lower ones allow.</summary>
-public enum DiskSpace : byte
+public enum DiskRoom : byte
 {
     /// <summary>No space even for writes that would free space. All writes wait.</summary>
     None,

@@ -2,7 +2,7 @@ namespace AkkaKv.Core.Access;
 
 /// <summary>The access to a key that a command needs or that a user is granted.</summary>
 [Flags]
-public enum KeyPermissions : byte
+public enum KeyRights : byte
 {
     /// <summary>Access to metadata only: the existence, type and size of the key.</summary>
     None = 0,
