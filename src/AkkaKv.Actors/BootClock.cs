@@ -9,7 +9,7 @@ namespace AkkaKv.Actors;
 /// A clock based on Linux's CLOCK_BOOTTIME. Unlike <see cref="System.Diagnostics.Stopwatch"/> (CLOCK_MONOTONIC), it advances while the
 /// machine is suspended, so a lease cannot outlive a suspend (hazard H23). On other systems it falls back to the Stopwatch.
 /// </summary>
-public sealed partial class BootClock : IClock
+internal sealed partial class BootClock : IClock
 {
     /// <summary>The environment variable with a factor for the clock rate. Only for tests of clock drift between servers.</summary>
     public const string RateVariable = "AKKAKV_TEST_CLOCK_RATE";

@@ -16,7 +16,7 @@ namespace AkkaKv.Actors;
 /// One server's replica. Turns messages into calls on the pure <see cref="Replica"/>, and executes the resulting disk writes, messages and
 /// background tasks. All protocol decisions are made by <see cref="Replica"/>.
 /// </summary>
-public sealed class KeyValueActor : ReplicationShell
+internal sealed class KeyValueActor : ReplicationShell
 {
     private readonly Reachability _reachability;
     private readonly SnapshotSchedule _schedule;

@@ -14,7 +14,7 @@ namespace AkkaKv.Actors;
 /// Asks to one replica have different senders, so their order is not guaranteed (hazard H30). Safety does not depend on the singleton being
 /// unique: epochs and majorities make a second instance harmless.
 /// </remarks>
-public sealed class LeaderActor : ReplicationShell
+internal sealed class LeaderActor : ReplicationShell
 {
     private readonly LeaderInstance _leader;
     private bool _isSteppingDown;

@@ -7,7 +7,7 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>The configuration and dependencies of one server's replica and leader actors.</summary>
-public sealed record ReplicaOptions
+internal sealed record ReplicaOptions
 {
     /// <summary>The protocol settings, including this server's slot.</summary>
     public required ReplicationSettings Replication { get; init; }

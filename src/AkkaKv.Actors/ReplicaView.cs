@@ -53,7 +53,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// Marks the server as not ready because it is draining its clients. The replica continues to serve its peers. The mark is cleared when
     /// the next replica starts.
     /// </summary>
-    public void SendClientsAway() => _isDraining = true;
+    internal void SendClientsAway() => _isDraining = true;
 
     /// <summary>
     /// Whether this server's member status is Up. All members then know it, so its membership survives the loss of any other server.

@@ -15,7 +15,7 @@ namespace AkkaKv.Actors;
 /// </para>
 /// </summary>
 /// <remarks>Selected by <c>akka.scheduler.implementation</c>. Other actors' timers and one-shot timers are never throttled.</remarks>
-public sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
+internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
     private readonly object _gate = new();
     private readonly PriorityQueue<Job, TimeSpan> _jobs = new();

@@ -9,7 +9,7 @@ namespace AkkaKv.Actors;
 /// Opens and recovers a store in the background. Recovering a large store takes seconds, so it starts before the actor system does. This
 /// object owns the store until it is disposed.
 /// </summary>
-public sealed class StoreLoader : IAsyncDisposable
+internal sealed class StoreLoader : IAsyncDisposable
 {
     // The recovered data is as large as the log, so this reference is cleared once the replica has taken it.
     private Task<RecoveryResult>? _recovered;

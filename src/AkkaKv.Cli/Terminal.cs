@@ -1,7 +1,7 @@
 namespace AkkaKv.Cli;
 
 /// <summary>The entry points of the console for other programs.</summary>
-public static class Terminal
+internal static class Terminal
 {
     /// <summary>Runs the console.</summary>
     /// <returns>The exit code.</returns>

@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core;
 
 /// <summary>Identifies the code that applies the log (rule R25). The version number is too coarse: many builds share one.</summary>
-public static class BuildIdentity
+internal static class BuildIdentity
 {
     /// <summary>The module ids of the state machine's assemblies, combined. The compiler derives each from the content.</summary>
     public static ulong Current { get; } = IdOf(typeof(KeyValueState)) ^ IdOf(typeof(LuaMachine)) ^ IdOf(typeof(ReplyWriter));

@@ -4,7 +4,7 @@ namespace AkkaKv.Core;
 /// The versions of the replicated state machine (rule R22). An entry is applied by the rules of the level that the log had reached before
 /// it, so replies, error texts and costs of a released level never change.
 /// </summary>
-public static class FeatureLevel
+internal static class FeatureLevel
 {
     /// <summary>The level of a log that contains no <c>RaiseLevel</c> command.</summary>
     public const int Initial = 1;

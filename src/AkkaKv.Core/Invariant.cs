@@ -6,7 +6,7 @@ namespace AkkaKv.Core;
 /// <summary>
 /// Assertions that stay enabled in production. A replica in an invalid state must stop, because continuing would spread the damage.
 /// </summary>
-public static class Invariant
+internal static class Invariant
 {
     /// <summary>Throws an <see cref="InvariantException"/> that quotes the condition, if it is false.</summary>
     public static void Holds(
@@ -22,7 +22,7 @@ public static class Invariant
 /// <summary>
 /// An assertion of the core failed. The host stops the process (rule R13); it never retries or restarts an actor with the same objects.
 /// </summary>
-public sealed class InvariantException : Exception
+internal sealed class InvariantException : Exception
 {
     public InvariantException()
     {

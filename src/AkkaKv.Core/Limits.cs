@@ -4,7 +4,7 @@ namespace AkkaKv.Core;
 /// The limits of the core, in one file so that they can be compared. Key and value sizes are settings, for which these are the defaults and
 /// ceilings. All limits also apply to data received from peers.
 /// </summary>
-public static class Limits
+internal static class Limits
 {
     /// <summary>The maximum number of servers in a cluster. Supported sizes are 1, 3, 5 and 7.</summary>
     public const int ReplicasMax = 7;

@@ -4,7 +4,7 @@ namespace AkkaKv.Core;
 /// The data has a feature level that only a newer version supports (rule R22). Nothing is damaged. The host ends the process, and the
 /// server must be started with a version that supports the level.
 /// </summary>
-public sealed class SoftwareTooOldException : Exception
+internal sealed class SoftwareTooOldException : Exception
 {
     public SoftwareTooOldException()
     {

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaKv.Gateway;
 
 /// <summary>Compares byte arrays by content. Dictionaries that use it can be searched with a span, without allocating.</summary>
-public sealed class ByteArrayComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
+internal sealed class ByteArrayComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static readonly ByteArrayComparer Instance = new();
 

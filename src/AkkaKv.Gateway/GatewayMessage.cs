@@ -3,7 +3,7 @@ using System.Net;
 namespace AkkaKv.Gateway;
 
 /// <summary>The requests and replies of <see cref="TcpGatewayActor"/>.</summary>
-public abstract record GatewayMessage
+internal abstract record GatewayMessage
 {
     private GatewayMessage()
     {

@@ -9,7 +9,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway;
 
 /// <summary>The startup settings of a gateway. The default limits suit a server on a trusted network.</summary>
-public sealed record GatewaySettings
+internal sealed record GatewaySettings
 {
     /// <summary>The endpoint to listen on. Port 0 selects a free port, which <see cref="GatewayMessage.GetBound"/> returns.</summary>
     public required IPEndPoint Endpoint { get; init; }

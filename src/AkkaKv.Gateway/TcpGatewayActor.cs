@@ -18,7 +18,7 @@ namespace AkkaKv.Gateway;
 /// Owns the listening socket and tracks every connection. The actor accepts clients up to the limit, checks their deadlines, announces
 /// leader changes to subscribers, and drains the connections when the server stops. The connections themselves run on event loop threads.
 /// </summary>
-public sealed class TcpGatewayActor : ReceiveActor, IWithTimers
+internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 {
     private const int ListenBacklog = 1024;
 

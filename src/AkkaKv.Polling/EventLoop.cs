@@ -7,7 +7,7 @@ namespace AkkaKv.Polling;
 /// A thread that polls many sockets and calls their <see cref="LoopMember"/>s. Callbacks must not block or run for long, because that would
 /// stall every other member of the loop.
 /// </summary>
-public class EventLoop : IDisposable
+internal class EventLoop : IDisposable
 {
     /// <summary>
     /// An environment variable for tests. When it is set, a server on Linux uses the code paths for other operating systems.

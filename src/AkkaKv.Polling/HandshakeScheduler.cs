@@ -5,7 +5,7 @@ namespace AkkaKv.Polling;
 /// order with limited concurrency, so a flood of new connections cannot starve established clients of CPU.
 /// </summary>
 /// <param name="concurrencyMax">The maximum number of steps that run at once.</param>
-public sealed class HandshakeScheduler(int concurrencyMax) : IThreadPoolWorkItem
+internal sealed class HandshakeScheduler(int concurrencyMax) : IThreadPoolWorkItem
 {
     private readonly Queue<IThreadPoolWorkItem> _steps = new();
     private int _running;

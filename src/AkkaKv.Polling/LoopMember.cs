@@ -4,7 +4,7 @@ namespace AkkaKv.Polling;
 /// An object that is driven by an <see cref="EventLoop"/>, usually the owner of a socket. All callbacks run on the loop's thread, one at a
 /// time. Other threads notify the member with <see cref="Post"/>.
 /// </summary>
-public abstract class LoopMember(EventLoop loop)
+internal abstract class LoopMember(EventLoop loop)
 {
     private int _signals;
 

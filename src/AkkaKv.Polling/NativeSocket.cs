@@ -8,7 +8,7 @@ namespace AkkaKv.Polling;
 /// Direct Linux socket and epoll calls. .NET's async sockets poll on one thread and continue on another, and that handoff costs more than a
 /// GET. Only <see cref="Poll"/> blocks. Other calls are retried when a signal interrupts them.
 /// </summary>
-public static unsafe partial class NativeSocket
+internal static unsafe partial class NativeSocket
 {
     public const int In = 0x1;
     public const int Out = 0x4;

@@ -4,7 +4,7 @@ namespace AkkaKv.Polling;
 /// A non-blocking connection that belongs to a <see cref="LoopMember"/>. All methods must be called on the loop's thread. Readiness is
 /// level-triggered: <see cref="LoopMember.OnReady"/> is called for as long as the connection stays ready.
 /// </summary>
-public abstract class PolledConnection : IDisposable
+internal abstract class PolledConnection : IDisposable
 {
     /// <summary>The events that the member is waiting for, as <see cref="NativeSocket"/> flags. Readable from any thread.</summary>
     public int Interest { get; protected set; }

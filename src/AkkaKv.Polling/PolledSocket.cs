@@ -6,7 +6,7 @@ namespace AkkaKv.Polling;
 /// A plain socket that is polled by an event loop. It must be disposed on the loop's thread. Otherwise its descriptor could be reused for a
 /// new connection while an event for the old one is still pending.
 /// </summary>
-public sealed class PolledSocket : PolledConnection
+internal sealed class PolledSocket : PolledConnection
 {
     private readonly LoopMember _member;
     private readonly Socket _socket;

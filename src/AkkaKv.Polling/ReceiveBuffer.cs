@@ -6,7 +6,7 @@ namespace AkkaKv.Polling;
 /// A contiguous buffer for a connection's unconsumed input. It starts small, grows as bytes arrive (never because of a declared length),
 /// and shrinks after an unusually large request. An empty buffer can release its memory.
 /// </summary>
-public sealed class ReceiveBuffer : IDisposable
+internal sealed class ReceiveBuffer : IDisposable
 {
     private const int InitialBytes = 4 * 1024;
     private const int RetainedBytesMax = 64 * 1024;

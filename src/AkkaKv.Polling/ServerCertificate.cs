@@ -8,7 +8,7 @@ namespace AkkaKv.Polling;
 /// A server's certificate, private key and trusted CAs, loaded from PEM files. Changed files are reloaded and apply to new connections, so
 /// certificates can be renewed without a restart. Thread-safe.
 /// </summary>
-public sealed class ServerCertificate
+internal sealed class ServerCertificate
 {
     /// <summary>The minimum interval between checks for changed files.</summary>
     private const int ReloadMilliseconds = 1000;

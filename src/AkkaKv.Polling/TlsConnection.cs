@@ -11,7 +11,7 @@ namespace AkkaKv.Polling;
 /// and the member receives no events until the handshake ends. There is no handshake timeout: the member may dispose the connection at any
 /// time.
 /// </summary>
-public sealed class TlsConnection : PolledConnection
+internal sealed class TlsConnection : PolledConnection
 {
     /// <summary>The maximum payload of a TLS record. This also bounds the data buffered for a client that does not read.</summary>
     private const int RecordBytesMax = 16 * 1024;

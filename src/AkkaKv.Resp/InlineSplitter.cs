@@ -7,7 +7,7 @@ namespace AkkaKv.Resp;
 /// <remarks>
 /// The unquoted arguments are written to <c>output</c>. Unquoting never adds bytes, so a buffer as long as the line is enough.
 /// </remarks>
-public ref struct InlineSplitter(ReadOnlySpan<byte> line, Span<byte> output)
+internal ref struct InlineSplitter(ReadOnlySpan<byte> line, Span<byte> output)
 {
     private readonly ReadOnlySpan<byte> _line = line;
     private readonly Span<byte> _output = output;

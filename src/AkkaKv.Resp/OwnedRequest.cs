@@ -5,7 +5,7 @@ namespace AkkaKv.Resp;
 /// <summary>
 /// A request that is built in memory rather than parsed from a connection. It owns a copy of the command name and the arguments.
 /// </summary>
-public sealed class OwnedRequest
+internal sealed class OwnedRequest
 {
     private readonly byte[] _data;
     private readonly ArgumentRange[] _ranges;

@@ -6,7 +6,7 @@ namespace AkkaKv.Resp;
 /// Parses replies from a connection's input into <see cref="RespValue"/> trees. Until a reply is complete, each call must pass the same
 /// bytes as the previous one, plus any that have arrived since. Invalid input never throws.
 /// </summary>
-public sealed class ReplyReader
+internal sealed class ReplyReader
 {
     private readonly ReplyScanner _scanner = new();
 

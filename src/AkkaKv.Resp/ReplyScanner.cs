@@ -8,7 +8,7 @@ namespace AkkaKv.Resp;
 /// <see cref="ReplyReader"/>. The scan is incremental: until a reply is complete, each call must pass the same bytes as the previous one,
 /// plus any that have arrived since. Scanning does not allocate, and invalid input never throws.
 /// </summary>
-public sealed class ReplyScanner
+internal sealed class ReplyScanner
 {
     /// <summary>The maximum nesting depth. Deeper replies are rejected so that a recursive parser cannot overflow the stack.</summary>
     public const int DepthMax = 32;

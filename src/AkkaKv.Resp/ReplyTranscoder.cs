@@ -6,7 +6,7 @@ namespace AkkaKv.Resp;
 /// Copies RESP3 replies to a client of either protocol version. Types that RESP2 lacks are converted as in <see cref="ReplyWriter"/>. The
 /// input must come from this server: malformed input throws.
 /// </summary>
-public static class ReplyTranscoder
+internal static class ReplyTranscoder
 {
     /// <summary>Consumes the first reply of <paramref name="replies"/> and writes it to <paramref name="writer"/>.</summary>
     public static void Copy(scoped ref ReadOnlySpan<byte> replies, ReplyWriter writer) => Copy(ref replies, 1, writer);

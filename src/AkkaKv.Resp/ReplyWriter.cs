@@ -8,7 +8,7 @@ namespace AkkaKv.Resp;
 /// Writes replies into pooled buffers, in RESP2 or RESP3. Types that RESP2 lacks use the closest equivalent: a map becomes a flat array, a
 /// double or verbatim string becomes a bulk string, and a push becomes an array. Not thread-safe.
 /// </summary>
-public sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
+internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
 {
     private const int RetainedBytesMax = 64 * 1024;
 

@@ -5,10 +5,10 @@ using System.Text;
 namespace AkkaKv.Resp;
 
 /// <summary>The offset and length of one argument within a request's bytes.</summary>
-public readonly record struct ArgumentRange(int Start, int Length);
+internal readonly record struct ArgumentRange(int Start, int Length);
 
 /// <summary>A view of one request's arguments, starting with the command name. Valid only as long as the underlying bytes.</summary>
-public readonly ref struct RequestArguments
+internal readonly ref struct RequestArguments
 {
     private readonly ReadOnlySpan<byte> _data;
     private readonly ReadOnlySpan<ArgumentRange> _ranges;
@@ -52,7 +52,7 @@ public readonly ref struct RequestArguments
 }
 
 /// <summary>A growable list of arguments that owns a copy of their bytes.</summary>
-public sealed class OwnedArguments
+internal sealed class OwnedArguments
 {
     private readonly ArrayBufferWriter<byte> _data = new();
     private readonly List<ArgumentRange> _ranges = [];

@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 namespace AkkaKv.Resp;
 
 /// <summary>The result of <see cref="RequestParser.Read"/>.</summary>
-public enum RequestStatus
+internal enum RequestStatus
 {
     /// <summary>The request is incomplete. Call again with the same bytes plus those that arrive next.</summary>
     NeedMoreData,
@@ -25,7 +25,7 @@ public enum RequestStatus
 /// Parsing is incremental, so a large request that arrives in many reads is scanned once. Until a request is complete, each call must pass
 /// the same bytes as the previous one, plus any that have arrived since. Error texts match those of Redis where it has one.
 /// </remarks>
-public sealed class RequestParser(RespLimits limits)
+internal sealed class RequestParser(RespLimits limits)
 {
     private const int RetainedRangesMax = 256;
     private const int RetainedInlineBytesMax = 4096;

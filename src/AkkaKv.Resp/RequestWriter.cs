@@ -5,7 +5,7 @@ using System.Text;
 namespace AkkaKv.Resp;
 
 /// <summary>Encodes client requests as RESP arrays of bulk strings.</summary>
-public static class RequestWriter
+internal static class RequestWriter
 {
     /// <summary>Writes the array header. The count <paramref name="arguments"/> includes the command name.</summary>
     public static void Begin(IBufferWriter<byte> output, int arguments) => WriteHeader(output, (byte)'*', arguments);

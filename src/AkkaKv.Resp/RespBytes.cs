@@ -7,7 +7,7 @@ namespace AkkaKv.Resp;
 /// <summary>
 /// Fast encoders for headers and bulk strings, which make up most of a large reply. The paths for short values are inlined.
 /// </summary>
-public static class RespBytes
+internal static class RespBytes
 {
     /// <summary>The maximum length of a header: the type byte, a number and CRLF.</summary>
     public const int HeaderBytesMax = RespNumber.DigitsMax + 3;

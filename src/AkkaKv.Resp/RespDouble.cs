@@ -6,7 +6,7 @@ namespace AkkaKv.Resp;
 /// <summary>
 /// Formats doubles as Redis does: the shortest digits that round-trip, an exponent (<c>1e+20</c>) instead of many zeros, and <c>inf</c>.
 /// </summary>
-public static class RespDouble
+internal static class RespDouble
 {
     /// <summary>The maximum length of a formatted double.</summary>
     public const int CharsMax = 32;

@@ -11,7 +11,7 @@ namespace AkkaKv.Resp;
 /// <param name="BulkBytesMax">The maximum length of one argument.</param>
 /// <param name="RequestBytesMax">The maximum length of an encoded request, including headers.</param>
 /// <param name="InlineBytesMax">The maximum length of an inline command, including its line ending.</param>
-public sealed record RespLimits(
+internal sealed record RespLimits(
     int ArgumentsMax = 1_048_576,
     int BulkBytesMax = 8 * 1024 * 1024,
     int RequestBytesMax = 16 * 1024 * 1024,

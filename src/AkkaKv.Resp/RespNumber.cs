@@ -3,7 +3,7 @@ using System.Buffers.Text;
 namespace AkkaKv.Resp;
 
 /// <summary>Parses integers as strictly as Redis: no plus sign, whitespace, leading zeros or trailing bytes.</summary>
-public static class RespNumber
+internal static class RespNumber
 {
     /// <summary>The maximum length of a formatted <c>long</c>, including its sign.</summary>
     public const int DigitsMax = 20;

@@ -3,7 +3,7 @@ using System.Text;
 namespace AkkaKv.Resp;
 
 /// <summary>The reply types of RESP2 and RESP3.</summary>
-public enum RespKind
+internal enum RespKind
 {
     /// <summary>A null, in any of its encodings.</summary>
     Null,
@@ -49,7 +49,7 @@ public enum RespKind
 /// A parsed reply tree, for consoles and tests. Servers and load generators use <see cref="ReplyScanner"/> instead, which does not
 /// allocate.
 /// </summary>
-public sealed record RespValue(RespKind Kind, ReadOnlyMemory<byte> Bytes, long Integer, IReadOnlyList<RespValue> Items)
+internal sealed record RespValue(RespKind Kind, ReadOnlyMemory<byte> Bytes, long Integer, IReadOnlyList<RespValue> Items)
 {
     internal static readonly RespValue Null = new(RespKind.Null, default, 0, []);
 

@@ -4,7 +4,7 @@ namespace AkkaKv.Storage;
 /// Data that was once durable is corrupt, missing or stale (rule R12). The server refuses to start and exits with code 3. With
 /// <c>--discard-damaged</c>, it instead quarantines the files, starts uninitialized and recovers the data from its peers.
 /// </summary>
-public sealed class DamagedDataException : Exception
+internal sealed class DamagedDataException : Exception
 {
     public DamagedDataException()
         : this("damaged data")

@@ -19,7 +19,7 @@ namespace AkkaKv.Storage;
 /// The log is the source of truth. A snapshot becomes current when a log record that refers to it is durable. Only then are the previous
 /// snapshot and the covered segments deleted. The identity file mirrors the log.
 /// </remarks>
-public sealed class DurableStore : IDisposable
+internal sealed class DurableStore : IDisposable
 {
     private readonly IDisposable _lock;
     private readonly IFileSystem _files;

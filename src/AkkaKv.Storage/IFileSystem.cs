@@ -5,7 +5,7 @@ namespace AkkaKv.Storage;
 /// <see cref="IFile.Sync"/>, and names are durable after <see cref="SyncDirectory"/>. Every failure throws
 /// <see cref="StorageFailureException"/>; only interrupted calls are retried.
 /// </summary>
-public interface IFileSystem
+internal interface IFileSystem
 {
     /// <summary>The directory's path, for error messages.</summary>
     string Root { get; }
@@ -54,7 +54,7 @@ public interface IFileSystem
 }
 
 /// <summary>An open file. Reads may run concurrently with each other and with writes. Writes must not run concurrently.</summary>
-public interface IFile : IDisposable
+internal interface IFile : IDisposable
 {
     string Name { get; }
 

@@ -7,7 +7,7 @@ namespace AkkaKv.Storage;
 /// Release 3d2f6b6 had neither TLS nor the setting <c>insecure-cluster</c>, and its configurations must keep working on their own data.
 /// A marker file records that a directory came from that release, because the log no longer shows it after the first start.
 /// </summary>
-public static class InsecureClusterExemption
+internal static class InsecureClusterExemption
 {
     private const int BytesPerRead = 4 * 1024 * 1024;
 

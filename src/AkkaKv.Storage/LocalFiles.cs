@@ -3,7 +3,7 @@ using AkkaKv.Storage.FileSystem;
 namespace AkkaKv.Storage;
 
 /// <summary>Selects the <see cref="IFileSystem"/> implementation for this operating system.</summary>
-public static class LocalFiles
+internal static class LocalFiles
 {
     /// <summary>Opens a directory, creating it if needed.</summary>
     /// <param name="directory">The directory's path.</param>

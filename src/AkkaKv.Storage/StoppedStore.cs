@@ -7,7 +7,7 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Storage;
 
 /// <summary>Read-only access to the data directory of a stopped server.</summary>
-public sealed class StoppedStore : IDisposable
+internal sealed class StoppedStore : IDisposable
 {
     private readonly IFileSystem _files;
     private readonly IDisposable _lock;

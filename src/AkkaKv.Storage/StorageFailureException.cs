@@ -6,7 +6,7 @@ namespace AkkaKv.Storage;
 /// A file system call failed. On the write path this stops the process (rule R13): after a failed write or fsync the content on disk is
 /// unknown, and a retry could falsely report success.
 /// </summary>
-public sealed class StorageFailureException : Exception
+internal sealed class StorageFailureException : Exception
 {
     private const int IoErrorNumber = 5;
     internal const int NoSpace = 28;

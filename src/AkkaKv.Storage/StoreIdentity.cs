@@ -12,7 +12,7 @@ namespace AkkaKv.Storage;
 /// <param name="Server">The server that owns the data.</param>
 /// <param name="StoreId">The store's unique id.</param>
 /// <param name="ClusterId">The cluster that the store has joined; none while it is uninitialized.</param>
-public sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterId ClusterId)
+internal sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterId ClusterId)
 {
     /// <summary>The format version of the whole directory. Any other version is rejected.</summary>
     private const string FormatLine = "akkakv-store 2";

@@ -4,7 +4,7 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Storage;
 
 /// <summary>A store's owner and on-disk layout.</summary>
-public sealed record StoreOptions
+internal sealed record StoreOptions
 {
     /// <summary>The server that the directory must belong to.</summary>
     public required ReplicaId Server { get; init; }

@@ -4,7 +4,7 @@ namespace AkkaKv.Storage;
 /// The data directory is intact but this server cannot use it: another process has locked it, it belongs to another server, its format
 /// version is unsupported, or access is denied. Nothing was modified.
 /// </summary>
-public sealed class StoreRefusedException : Exception
+internal sealed class StoreRefusedException : Exception
 {
     public StoreRefusedException()
     {

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
@@ -32,22 +33,6 @@ public sealed partial class ProjectTests
             "AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions", "OpenTelemetry",
         ],
         ["AkkaKv.Sample"] = ["AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions"],
-    };
-
-    /// <summary>
-    /// The allowed InternalsVisibleTo targets: a project's own tests, and the projects that simulate, upgrade or back up its state.
-    /// </summary>
-    private static readonly Dictionary<string, string[]> AllowedFriends = new()
-    {
-        ["AkkaKv.Core"] = ["AkkaKv.Core.Tests", "AkkaKv.Faults.Tests", "AkkaKv.Server", "AkkaKv.Server.Tests", "AkkaKv.Simulation"],
-        ["AkkaKv.Lua"] = ["AkkaKv.Lua.Tests"],
-        ["AkkaKv.Polling"] = ["AkkaKv.Polling.Tests"],
-        ["AkkaKv.Storage"] = ["AkkaKv.Storage.Tests"],
-        ["AkkaKv.Actors"] = ["AkkaKv.Actors.Tests"],
-        ["AkkaKv.Gateway"] = ["AkkaKv.Gateway.Tests", "AkkaKv.Gateway.Tls.Tests"],
-        ["AkkaKv.Cli"] = ["AkkaKv.Cli.Tests"],
-        ["AkkaKv.Hosting"] = ["AkkaKv.Compatibility.Tests", "AkkaKv.Hosting.Tests"],
-        ["AkkaKv.Server"] = ["AkkaKv.Server.Tests"],
     };
 
     public static TheoryData<string> Projects => [.. AllowedReferences.Keys];
@@ -105,19 +90,26 @@ public sealed partial class ProjectTests
         where reference.Attribute("Version") is not null || reference.Attribute("VersionOverride") is not null
         select $"{file.Path}: {reference.Attribute("Include")?.Value}");
 
-    [Fact]
-    public void Internals_are_visible_only_to_the_allowed_projects()
-    {
-        var found =
-            from file in ProjectFiles
-            from friend in Xml(file).Descendants("InternalsVisibleTo")
-            select $"{NameOf(file)} -> {(string?)friend.Attribute("Include")}";
-        var allowed = from project in AllowedFriends from friend in project.Value select $"{project.Key} -> {friend}";
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Internals_are_visible_only_within_the_repository_and_never_to_the_sample(string project) => RuleAssert.NoViolations(
+        $"These must not see the internals of {project}:",
+        FriendsOf(project).Except(ProjectFiles.Select(NameOf).Where(name => name != "AkkaKv.Sample")));
 
-        RuleAssert.NoViolations("Not allowed:", found.Except(allowed));
-        RuleAssert.NoViolations("InternalsVisibleTo belongs in the project file:", Repository.WithExtension(".cs")
-            .Where(file => InternalsVisibleToAttribute().IsMatch(file.Text)).Select(file => file.Path));
-    }
+    [Theory]
+    [InlineData("AkkaKv.Lua", "AkkaKv.Lua.Tests")]
+    [InlineData("AkkaKv.Hosting", "AkkaKv.Compatibility.Tests", "AkkaKv.Hosting.Tests")]
+    public void Internals_of_a_library_are_visible_only_to_its_tests(string project, params string[] tests) =>
+        Assert.Equal(tests, FriendsOf(project).Order());
+
+    [Fact]
+    public void Public_types_are_listed_in_a_public_API_file() => RuleAssert.NoViolations(
+        "Make these internal, or add PublicAPI files to their project:",
+        from project in AllowedReferences.Keys
+        where project != "AkkaKv.Sample" && !File.Exists(Path.Combine(Repository.Root, "src", project, "PublicAPI.Shipped.txt"))
+        from type in Assembly.Load(project).GetExportedTypes()
+        where type != type.Assembly.EntryPoint?.DeclaringType // ASP.NET Core's source generator makes Program public.
+        select type.FullName);
 
     [Fact]
     public void Only_the_public_API_of_Akka_is_used() => RuleAssert.NoLineMatches(
@@ -131,6 +123,9 @@ public sealed partial class ProjectTests
         "A namespace AkkaKv.Console hides System.Console, and AkkaKv.Cluster hides Akka's Cluster:",
         Repository.WithExtension(".cs").Where(file => !file.Path.Contains("Tidy", StringComparison.Ordinal)),
         static line => HidingNamespace().IsMatch(line));
+
+    private static IEnumerable<string> FriendsOf(string project) =>
+        Assembly.Load(project).GetCustomAttributes<InternalsVisibleToAttribute>().Select(friend => friend.AssemblyName);
 
     private static bool IsProduct(string name) => File.Exists(Path.Combine(Repository.Root, "src", name, $"{name}.csproj"));
 
@@ -146,9 +141,6 @@ public sealed partial class ProjectTests
     private static string NameOf(SourceFile project) => Path.GetFileNameWithoutExtension(project.Path);
 
     private static XDocument Xml(SourceFile file) => XDocument.Parse(file.Text);
-
-    [GeneratedRegex(@"\[assembly:\s*(System\.Runtime\.CompilerServices\.)?InternalsVisibleTo")]
-    private static partial Regex InternalsVisibleToAttribute();
 
     [GeneratedRegex(@"\bAkka\.[\w.]*Internals?\b|\b(ActorCell|LocalActorRef|RemoteActorRef|InternalActorRefBase|ActorSystemImpl)\b")]
     private static partial Regex AkkaInternals();

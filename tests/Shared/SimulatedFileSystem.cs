@@ -76,7 +76,7 @@ public sealed class SimulatedCrashException : Exception
 /// A deterministic in-memory disk that can lose unsynced data, fill up, fail calls, tear writes and corrupt bytes. The object survives
 /// simulated crashes: call <see cref="Kill"/> or <see cref="LosePower"/>, then reopen the store on it.
 /// </summary>
-public sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
+internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
 {
     public const int NoEntry = 2;
     public const int IoError = 5;

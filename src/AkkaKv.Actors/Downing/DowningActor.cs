@@ -14,7 +14,7 @@ namespace AkkaKv.Actors;
 /// the two live servers are a majority.
 /// </para>
 /// </summary>
-public sealed class DowningActor : ReceiveActor, IWithTimers
+internal sealed class DowningActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(200);
 

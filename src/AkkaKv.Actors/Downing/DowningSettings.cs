@@ -6,7 +6,7 @@ namespace AkkaKv.Actors;
 /// <summary>The settings of <see cref="DowningActor"/>.</summary>
 /// <param name="Servers">The Akka.NET addresses of all configured servers, including this one.</param>
 /// <param name="DownAfter">How long a server may be unreachable before it is downed.</param>
-public sealed record DowningSettings(ImmutableArray<Address> Servers, TimeSpan DownAfter)
+internal sealed record DowningSettings(ImmutableArray<Address> Servers, TimeSpan DownAfter)
 {
     /// <summary>The size of a majority of the configured servers.</summary>
     public int Majority => (Servers.Length / 2) + 1;

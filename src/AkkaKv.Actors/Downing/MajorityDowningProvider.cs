@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Cluster;
 
@@ -12,12 +13,13 @@ namespace AkkaKv.Actors;
 /// Selected by <c>akka.cluster.downing-provider-class</c>. Reads the servers' addresses from <c>akkakv.servers</c> and their ids from
 /// <c>akkakv.server-ids</c>. <c>akkakv.down-after</c> is the timeout for an unreachable server whose process may still exist.
 /// </remarks>
-public sealed class MajorityDowningProvider : IDowningProvider
+internal sealed class MajorityDowningProvider : IDowningProvider
 {
     private readonly DowningSettings _settings;
 
     /// <param name="system">The actor system whose configuration is read.</param>
-    /// <param name="cluster">Unused; Akka.NET requires this constructor signature.</param>
+    /// <param name="cluster">Unused.</param>
+    [SuppressMessage("Style", "IDE0060", Justification = "Akka.NET calls this constructor by reflection.")]
     public MajorityDowningProvider(ActorSystem system, Cluster cluster)
     {
         var config = system.Settings.Config;

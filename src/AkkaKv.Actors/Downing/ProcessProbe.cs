@@ -4,7 +4,7 @@ using Akka.Actor;
 namespace AkkaKv.Actors;
 
 /// <summary>Determines whether a process is listening at an address.</summary>
-public interface IProcessProbe
+internal interface IProcessProbe
 {
     /// <summary>Returns true if the host refuses connections to the address, and false if that is not certain.</summary>
     Task<bool> IsGoneAsync(Address address);
@@ -18,7 +18,7 @@ public interface IProcessProbe
 /// and a partition causes a timeout, so neither counts as gone. Two refusals are required, because one may come from a process that is just
 /// starting.
 /// </summary>
-public sealed class ProcessProbe : IProcessProbe
+internal sealed class ProcessProbe : IProcessProbe
 {
     private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(500);

@@ -15,7 +15,7 @@ namespace AkkaKv.Actors;
 /// from a larger cluster was removed while it was partitioned or frozen. It leaves its own cluster and joins the larger one.
 /// </para>
 /// </summary>
-public sealed class MembershipActor : ReceiveActor, IWithTimers
+internal sealed class MembershipActor : ReceiveActor, IWithTimers
 {
     /// <summary>The name of this actor on every server.</summary>
     public const string Name = "membership";

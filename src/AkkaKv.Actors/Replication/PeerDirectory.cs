@@ -165,7 +165,7 @@ internal sealed class PeerDirectory : IDisposable
 }
 
 /// <summary>The names of a server's actors.</summary>
-public static class ActorPaths
+internal static class ActorPaths
 {
     /// <summary>The name of every server's <see cref="KeyValueActor"/>.</summary>
     public const string ReplicaName = "key-value";

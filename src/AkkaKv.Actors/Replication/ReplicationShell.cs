@@ -12,7 +12,7 @@ namespace AkkaKv.Actors;
 /// them together. Batches therefore grow with load, and a single request is not delayed.
 /// </para>
 /// </summary>
-public abstract class ReplicationShell : UntypedActor
+internal abstract class ReplicationShell : UntypedActor
 {
     private readonly Part _part;
     private readonly ActorTimer _timer;

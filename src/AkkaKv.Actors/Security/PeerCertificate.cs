@@ -13,7 +13,7 @@ namespace AkkaKv.Actors;
 /// </summary>
 /// <param name="certificate">This server's certificate.</param>
 /// <param name="hosts">The configured hosts of all servers.</param>
-public sealed class PeerCertificate(ServerCertificate certificate, ImmutableArray<string> hosts) : Setup
+internal sealed class PeerCertificate(ServerCertificate certificate, ImmutableArray<string> hosts) : Setup
 {
     private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1";
 

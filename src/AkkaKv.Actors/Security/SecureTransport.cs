@@ -14,7 +14,7 @@ namespace AkkaKv.Actors;
 /// but terminates the actor system when an outbound handshake fails. One bad certificate, or one server that dies during a handshake, would
 /// then stop all other servers.
 /// </summary>
-public sealed class SecureTransport : Transport
+internal sealed class SecureTransport : Transport
 {
     /// <summary>The maximum number of pending inbound handshakes. Beyond it, the oldest is closed.</summary>
     private const int PendingHandshakesMax = 128;

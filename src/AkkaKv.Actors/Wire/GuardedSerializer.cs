@@ -11,7 +11,7 @@ namespace AkkaKv.Actors;
 /// stack overflows, which ends the process. This wrapper allows only the depth that servers use: a cluster message in an actor selection
 /// envelope. It also prevents Akka.NET from loading a type that the manifest names.
 /// </summary>
-public abstract class GuardedSerializer : SerializerWithStringManifest
+internal abstract class GuardedSerializer : SerializerWithStringManifest
 {
     private const int DepthMax = 2;
 
@@ -52,13 +52,13 @@ public abstract class GuardedSerializer : SerializerWithStringManifest
 }
 
 /// <summary>The serializer for cluster messages.</summary>
-public sealed class GuardedClusterSerializer(ExtendedActorSystem system)
+internal sealed class GuardedClusterSerializer(ExtendedActorSystem system)
     : GuardedSerializer(system, new ClusterMessageSerializer(system));
 
 /// <summary>The serializer for actor selection envelopes.</summary>
-public sealed class GuardedEnvelopeSerializer(ExtendedActorSystem system)
+internal sealed class GuardedEnvelopeSerializer(ExtendedActorSystem system)
     : GuardedSerializer(system, new MessageContainerSerializer(system));
 
 /// <summary>The serializer for byte arrays.</summary>
-public sealed class GuardedBytesSerializer(ExtendedActorSystem system)
+internal sealed class GuardedBytesSerializer(ExtendedActorSystem system)
     : GuardedSerializer(system, new ByteArraySerializer(system));

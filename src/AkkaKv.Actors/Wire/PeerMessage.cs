@@ -7,7 +7,7 @@ namespace AkkaKv.Actors;
 /// <param name="from">The sending server.</param>
 /// <param name="sender">Whether that server's replica or leader sent the message.</param>
 /// <param name="message">The protocol message.</param>
-public sealed class PeerMessage(ReplicaId from, Part sender, Message message)
+internal sealed class PeerMessage(ReplicaId from, Part sender, Message message)
 {
     private const int ShortBytesMax = 32 * 1024;
 

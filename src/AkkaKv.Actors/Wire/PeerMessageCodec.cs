@@ -18,7 +18,7 @@ namespace AkkaKv.Actors;
 /// The stream identifies the sending server. For rolling upgrades, a server ignores unknown kinds and any bytes after the fields that it
 /// knows. New kinds can therefore be added, and new fields appended.
 /// </summary>
-public static class PeerMessageCodec
+internal static class PeerMessageCodec
 {
     private const int HeaderBytes = 2 + EpochBytes;
     private const int EpochBytes = 17;

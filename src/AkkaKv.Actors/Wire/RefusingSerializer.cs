@@ -9,7 +9,7 @@ namespace AkkaKv.Actors;
 /// Replaces, in <c>hocon/akka.conf</c>, the Akka.NET serializers that servers do not need. Those would let anyone who can reach the cluster
 /// port instantiate arbitrary types.
 /// </summary>
-public sealed class RefusingSerializer : SerializerWithStringManifest
+internal sealed class RefusingSerializer : SerializerWithStringManifest
 {
     /// <param name="system">The actor system that creates the serializer.</param>
     public RefusingSerializer(ExtendedActorSystem system)

@@ -6,7 +6,7 @@ namespace AkkaKv.Actors;
 /// <param name="Own">All bytes except the borrowed block.</param>
 /// <param name="BorrowedAt">The offset in those bytes at which the block belongs.</param>
 /// <param name="Borrowed">The borrowed block, which must not be modified.</param>
-public readonly record struct WireBytes(ReadOnlyMemory<byte> Own, int BorrowedAt = 0, ReadOnlyMemory<byte> Borrowed = default)
+internal readonly record struct WireBytes(ReadOnlyMemory<byte> Own, int BorrowedAt = 0, ReadOnlyMemory<byte> Borrowed = default)
 {
     /// <summary>The total length of the message.</summary>
     public int Length => Own.Length + Borrowed.Length;

@@ -1,7 +1,7 @@
 namespace AkkaKv.Cli;
 
 /// <summary>The ACL user and the password with which a client authenticates.</summary>
-public sealed record Credentials(string User, string Password)
+internal sealed record Credentials(string User, string Password)
 {
     /// <summary>The user that <c>requirepass</c> protects.</summary>
     public const string DefaultUser = "default";

@@ -9,7 +9,7 @@ namespace AkkaKv.Cli;
 /// A client connection that fails over between servers. After a server is lost, the next command goes to another one. A command that got no
 /// reply is retried only if it is read-only. The login and the selected database carry over to the new server; a transaction does not.
 /// </summary>
-public sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) : IDisposable
+internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(100);

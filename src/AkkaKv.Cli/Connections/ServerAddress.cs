@@ -4,7 +4,7 @@ using System.Globalization;
 namespace AkkaKv.Cli;
 
 /// <summary>The client address of a server, with the settings needed to connect to it.</summary>
-public sealed record ServerAddress(string Host, int Port)
+internal sealed record ServerAddress(string Host, int Port)
 {
     /// <summary>The TLS settings; null for plain TCP.</summary>
     public Tls? Tls { get; init; }

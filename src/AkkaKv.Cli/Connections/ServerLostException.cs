@@ -1,7 +1,7 @@
 namespace AkkaKv.Cli;
 
 /// <summary>Thrown when no server is reachable, or the connection is lost before the reply arrives.</summary>
-public sealed class ServerLostException : Exception
+internal sealed class ServerLostException : Exception
 {
     public ServerLostException()
     {

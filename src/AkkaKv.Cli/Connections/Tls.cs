@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace AkkaKv.Cli;
 
 /// <summary>The TLS settings of a client.</summary>
-public sealed record Tls
+internal sealed record Tls
 {
     /// <summary>The PEM file with the CA certificates to trust; null to use the system's trust store.</summary>
     public string? CaFile { get; init; }

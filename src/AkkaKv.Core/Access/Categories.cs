@@ -2,7 +2,7 @@ namespace AkkaKv.Core.Access;
 
 /// <summary>The ACL categories of commands, with Redis's names and order. Most are derived from the specification of a command.</summary>
 [Flags]
-public enum Categories
+internal enum Categories
 {
     None = 0,
     Keyspace = 1 << 0,

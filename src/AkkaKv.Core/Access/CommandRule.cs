@@ -19,7 +19,7 @@ public sealed class CommandRule
     }
 
     /// <summary>Returns the rule <c>+@all</c> or <c>-@all</c>.</summary>
-    public static CommandRule ForAll(bool isAllowed) => new(isAllowed ? "+@all" : "-@all", Categories.All);
+    internal static CommandRule ForAll(bool isAllowed) => new(isAllowed ? "+@all" : "-@all", Categories.All);
 
     /// <summary>The rule in lower case.</summary>
     public string Text { get; }
@@ -28,6 +28,9 @@ public sealed class CommandRule
 
     public bool AppliesToAll => _categories == Categories.All;
 
+    [Obsolete("Use AppliesToAll.")]
+    public bool IsAboutAll => AppliesToAll;
+
     /// <summary>The subject of the rule: a command, a command with a subcommand or first argument, or a category.</summary>
     public string Name { get; }
 
@@ -35,7 +38,7 @@ public sealed class CommandRule
     public string Command { get; }
 
     /// <summary>Parses a rule. Returns null if it is malformed. It does not check that the command exists.</summary>
-    public static CommandRule? Parse(string text)
+    internal static CommandRule? Parse(string text)
     {
         text = text.ToLowerInvariant();
         if (text.Length < 2) return null;
@@ -49,7 +52,7 @@ public sealed class CommandRule
         later.AppliesToAll || Name == later.Name || (_argument is not null && Command == later.Name);
 
     /// <summary>Returns true if the rule applies to a request.</summary>
-    public bool Matches(CommandSpec command, RequestArguments arguments)
+    internal bool Matches(CommandSpec command, RequestArguments arguments)
     {
         if (_categories != Categories.None) return (command.Categories & _categories) != 0;
         if (_argument is null) return command.Name == Command || command.Parent == Command;

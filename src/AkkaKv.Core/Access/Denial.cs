@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Access;
 
 /// <summary>The kind of permission that is missing. A higher value is more specific, because the earlier checks passed.</summary>
-public enum DenialKind : byte
+internal enum DenialKind : byte
 {
     Command,
     Key,
@@ -12,7 +12,7 @@ public enum DenialKind : byte
 /// <summary>The reason why a request is not authorized.</summary>
 /// <param name="Kind">The kind of permission that is missing.</param>
 /// <param name="Name">The name of the command, key or channel.</param>
-public sealed record Denial(DenialKind Kind, string Name)
+internal sealed record Denial(DenialKind Kind, string Name)
 {
     /// <summary>The reason as ACL LOG reports it.</summary>
     public string Reason => Kind switch

@@ -4,7 +4,7 @@ namespace AkkaKv.Core.Access;
 public sealed record KeyPattern(NamePattern Pattern, KeyRights Rights)
 {
     /// <summary>Parses a key rule. Returns null if it is malformed.</summary>
-    public static KeyPattern? Parse(string text)
+    internal static KeyPattern? Parse(string text)
     {
         var (permissions, tilde) = (KeyRights.None, text.IndexOf('~', StringComparison.Ordinal));
         if (tilde == 0) return new(new NamePattern(text[1..]), KeyRights.Both);

@@ -12,7 +12,7 @@ public enum KeyRights : byte
 }
 
 /// <summary>Describes which keys a command writes and which it reads.</summary>
-public enum KeyRoles : byte
+internal enum KeyRoles : byte
 {
     /// <summary>
     /// All keys need the same access. If there is a separate destination key, it is written and the others are only read.

@@ -45,6 +45,9 @@ public sealed class NamePattern
         return _isPrefix || GlobPattern.Match(_bytes, name, ref steps) == GlobMatch.Yes;
     }
 
+    [Obsolete("Use Matches.")]
+    public bool Fits(ReadOnlySpan<byte> name, ref int steps) => Matches(name, ref steps);
+
     /// <summary>Returns true if every name with this prefix matches.</summary>
     public bool Covers(ReadOnlySpan<byte> prefix) => _isPrefix && prefix.StartsWith(_prefix);
 }

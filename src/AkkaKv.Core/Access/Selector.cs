@@ -88,7 +88,7 @@ public sealed record Selector
     }
 
     /// <summary>Returns null if the request is allowed; otherwise the reason for the denial.</summary>
-    public Denial? Authorize(CommandSpec command, RequestArguments arguments)
+    internal Denial? Authorize(CommandSpec command, RequestArguments arguments)
     {
         if (command.ImpliedCommand(arguments) is { } implied && Authorize(implied, arguments) is { } denial) return denial;
         var isAllowed = false;

@@ -24,6 +24,9 @@ public sealed record User(string Name)
     /// </summary>
     public bool IsEnabled { get; private init; }
 
+    [Obsolete("Use IsEnabled.")]
+    public bool IsOn => IsEnabled;
+
     /// <summary>True if any password is accepted.</summary>
     public bool NeedsNoPassword { get; private init; }
 
@@ -41,8 +44,14 @@ public sealed record User(string Name)
     /// <summary>The number of key patterns in all selectors, which bounds the work of checking one key.</summary>
     public int KeyPatternCount { get; private init; }
 
+    [Obsolete("Use KeyPatternCount.")]
+    public int KeyPatterns => KeyPatternCount;
+
     /// <summary>True if the user may do everything, so that authorization can be skipped.</summary>
     public bool IsUnrestricted { get; private init; }
+
+    [Obsolete("Use IsUnrestricted.")]
+    public bool MayDoAll => IsUnrestricted;
 
     /// <summary>True if a client can act as this user without authenticating.</summary>
     public bool IsOpen => IsEnabled && NeedsNoPassword;
@@ -73,7 +82,7 @@ public sealed record User(string Name)
     /// </summary>
     /// <param name="command">The command.</param>
     /// <param name="arguments">The arguments. The command name among them is ignored.</param>
-    public Denial? Authorize(CommandSpec command, RequestArguments arguments)
+    internal Denial? Authorize(CommandSpec command, RequestArguments arguments)
     {
         if (IsUnrestricted) return null;
         Denial? denial = null;
@@ -93,6 +102,9 @@ public sealed record User(string Name)
             if (selector.AllowsChannel(channel, isPattern)) return true;
         return false;
     }
+
+    [Obsolete("Use MaySubscribe.")]
+    public bool MayHear(ReadOnlySpan<byte> channel, bool isPattern) => MaySubscribe(channel, isPattern);
 
     /// <summary>Returns true if the user may read all keys with this prefix.</summary>
     public bool MayReadAll(ReadOnlySpan<byte> prefix)

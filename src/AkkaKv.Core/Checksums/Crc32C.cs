@@ -7,7 +7,7 @@ namespace AkkaKv.Core;
 /// CRC-32C (Castagnoli, reflected, as in iSCSI and ext4), the checksum of every record and block. It uses the CPU instruction where
 /// available, eight bytes at a time.
 /// </summary>
-public static class Crc32C
+internal static class Crc32C
 {
     /// <summary>Returns the checksum of a span.</summary>
     public static uint Compute(ReadOnlySpan<byte> data) => Append(0, data);

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core;
 
 /// <summary>The CRC-64 (Jones, reflected) that ends a Redis DUMP payload, computed with slicing-by-8 tables.</summary>
-public static class Crc64
+internal static class Crc64
 {
     private const ulong Polynomial = 0x95ac9329ac4bc9b5;
 

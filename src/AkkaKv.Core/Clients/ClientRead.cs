@@ -3,7 +3,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core;
 
 /// <summary>The part of the state that a read depends on.</summary>
-public enum ReadScope : byte
+internal enum ReadScope : byte
 {
     /// <summary>One key.</summary>
     Key = 1,
@@ -18,7 +18,7 @@ public enum ReadScope : byte
 /// <param name="scope">The part of the state that the read depends on.</param>
 /// <param name="key">The key, if the scope is one key. The memory must not change until the sink is called.</param>
 /// <param name="sink">Receives the result.</param>
-public sealed class ClientRead(ReadScope scope, ReadOnlyMemory<byte> key, IClientReadSink sink)
+internal sealed class ClientRead(ReadScope scope, ReadOnlyMemory<byte> key, IClientReadSink sink)
 {
     public ReadScope Scope { get; } = scope;
 
@@ -28,7 +28,7 @@ public sealed class ClientRead(ReadScope scope, ReadOnlyMemory<byte> key, IClien
 }
 
 /// <summary>Receives the result of a read. Exactly one method is called, once, and it must not throw.</summary>
-public interface IClientReadSink
+internal interface IClientReadSink
 {
     /// <summary>
     /// Called on the replica's thread when reading <paramref name="state"/> is linearizable. The method must quickly collect what it needs

@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core;
 
 /// <summary>The outcome of a write request, which determines what the client may assume.</summary>
-public enum ReplyStatus : byte
+internal enum ReplyStatus : byte
 {
     /// <summary>
     /// Durable on a majority and applied exactly once; the results are available. The write survives the failure of any minority.
@@ -49,11 +49,11 @@ public enum ReplyStatus : byte
 /// <param name="WasExpensive">
 /// True if the request took much work to apply. The session's next request then yields to those of other clients.
 /// </param>
-public readonly record struct ClientReply(
+internal readonly record struct ClientReply(
     ReplyStatus Status, ReadOnlyMemory<byte> Results, EntryTimes? Times = null, bool WasExpensive = false);
 
 /// <summary>Receives the reply to a write request.</summary>
-public interface IClientReplySink
+internal interface IClientReplySink
 {
     /// <summary>Called exactly once, on the replica's thread. It must be fast and must not throw.</summary>
     void OnReply(ClientReply reply);
@@ -63,7 +63,7 @@ public interface IClientReplySink
 }
 
 /// <summary>Observes the reads made by a client's scripts and transactions. It must be fast and must not throw.</summary>
-public interface IReadObserver
+internal interface IReadObserver
 {
     /// <summary>Called before a command reads the keys in its arguments.</summary>
     void OnRead(Operation operation, RequestArguments arguments);

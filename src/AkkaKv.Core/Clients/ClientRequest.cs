@@ -8,7 +8,7 @@ namespace AkkaKv.Core;
 /// <param name="commands">The encoded commands. The memory must not change until the reply arrives.</param>
 /// <param name="count">The number of commands, at least 1.</param>
 /// <param name="sink">Receives the reply.</param>
-public sealed class ClientRequest(ReadOnlyMemory<byte> commands, int count, IClientReplySink sink)
+internal sealed class ClientRequest(ReadOnlyMemory<byte> commands, int count, IClientReplySink sink)
 {
     public ReadOnlyMemory<byte> Commands { get; } = commands;
 

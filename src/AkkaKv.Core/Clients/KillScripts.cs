@@ -8,4 +8,4 @@ namespace AkkaKv.Core;
 /// Called once, on the replica's thread, with the number of withdrawn requests and the number of script requests that can no longer be
 /// withdrawn.
 /// </param>
-public sealed record KillScripts(Action<int, int> Done);
+internal sealed record KillScripts(Action<int, int> Done);

@@ -6,7 +6,7 @@ namespace AkkaKv.Core;
 /// The interface through which other components of a server access its replica. A replica that restarts in the same process has a new view,
 /// so callers must not cache it.
 /// </summary>
-public interface IReplicaView
+internal interface IReplicaView
 {
     ILocalReads Reads { get; }
 

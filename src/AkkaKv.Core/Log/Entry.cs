@@ -27,6 +27,9 @@ public sealed class Entry(LogPosition position, long timestamp, EntryKind kind, 
 
     public long Timestamp { get; } = timestamp;
 
+    [Obsolete("Use Timestamp.")]
+    public long Stamp => Timestamp;
+
     public EntryKind Kind { get; } = kind;
 
     public ReadOnlyMemory<byte> Payload { get; } = payload;

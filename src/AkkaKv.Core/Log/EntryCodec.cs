@@ -18,7 +18,7 @@ namespace AkkaKv.Core;
 /// </code>
 /// An entry has no checksum, because disk records and wire frames have their own.
 /// </summary>
-public static class EntryCodec
+internal static class EntryCodec
 {
     public const int HeaderBytes = 38;
 

@@ -19,7 +19,7 @@ public interface ILogView
 }
 
 /// <summary>The log view of a server whose store is not open.</summary>
-public sealed class EmptyLog : ILogView
+internal sealed class EmptyLog : ILogView
 {
     public static readonly EmptyLog Instance = new();
 

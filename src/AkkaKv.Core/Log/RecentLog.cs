@@ -5,7 +5,7 @@ namespace AkkaKv.Core;
 /// read and verified only once. May be called from any thread.
 /// </summary>
 /// <param name="view">The server's replica.</param>
-public sealed class RecentLog(IReplicaView view) : ILogView
+internal sealed class RecentLog(IReplicaView view) : ILogView
 {
     private readonly Lock _lock = new();
     private volatile IReadOnlyList<Entry> _newest = [];

@@ -6,7 +6,7 @@ namespace AkkaKv.Core;
 /// </summary>
 /// <param name="bytes">The immutable payload, in a format that only gateways know.</param>
 /// <param name="onSent">Called once, on any thread, when the next message may be sent. It must be fast and must not throw.</param>
-public sealed class Broadcast(ReadOnlyMemory<byte> bytes, Action onSent)
+internal sealed class Broadcast(ReadOnlyMemory<byte> bytes, Action onSent)
 {
     public ReadOnlyMemory<byte> Bytes { get; } = bytes;
 
@@ -14,4 +14,4 @@ public sealed class Broadcast(ReadOnlyMemory<byte> bytes, Action onSent)
 }
 
 /// <summary>Asks a server's replica to forward the broadcasts of other gateways to the sender.</summary>
-public sealed record SubscribeToBroadcasts;
+internal sealed record SubscribeToBroadcasts;

@@ -8,7 +8,7 @@ namespace AkkaKv.Core;
 /// To wait for a change without missing it, start listening first and read afterwards. A change that the read does not see is applied
 /// later, and <see cref="Wants"/> is then called for it (see <see cref="State.KeyValueState"/>).
 /// </remarks>
-public interface IChangeListener
+internal interface IChangeListener
 {
     /// <summary>False if the listener is currently not interested in any change.</summary>
     bool IsListening { get; }
@@ -50,7 +50,7 @@ public sealed class ChangeFeed
     private volatile IScriptSubscribers? _subscribers;
 
     /// <summary>The receiver of the messages that scripts publish; null if there is none.</summary>
-    public IScriptSubscribers? Subscribers
+    internal IScriptSubscribers? Subscribers
     {
         get => _subscribers;
         set => _subscribers = value;
@@ -59,12 +59,12 @@ public sealed class ChangeFeed
     /// <summary>The currently registered listeners.</summary>
     internal ReadOnlySpan<IChangeListener> Listeners => _listeners;
 
-    public void Add(IChangeListener listener)
+    internal void Add(IChangeListener listener)
     {
         lock (_lock) _listeners = [.. _listeners, listener];
     }
 
-    public void Remove(IChangeListener listener)
+    internal void Remove(IChangeListener listener)
     {
         lock (_lock) _listeners = Array.FindAll(_listeners, other => other != listener);
     }
@@ -81,7 +81,7 @@ public sealed class ChangeFeed
     }
 
     /// <summary>Notifies all listeners that a snapshot replaced the state.</summary>
-    public void NotifyReplaced()
+    internal void NotifyReplaced()
     {
         foreach (var listener in _listeners) listener.OnReplaced();
     }

@@ -4,7 +4,7 @@ namespace AkkaKv.Core;
 /// The pub/sub subscribers of one server. Every replica runs every script, so each delivers published messages to its local subscribers.
 /// Members are called on the replica's thread, and must be fast, must not throw and must not call back.
 /// </summary>
-public interface IScriptSubscribers
+internal interface IScriptSubscribers
 {
     /// <summary>
     /// Returns true if a channel may have subscribers. The result differs between servers, so it is never exposed to a script.
@@ -19,4 +19,4 @@ public interface IScriptSubscribers
 /// <param name="IsSharded">True for a shard channel.</param>
 /// <param name="Channel">The channel, which must not be modified.</param>
 /// <param name="Content">The payload, which must not be modified.</param>
-public readonly record struct ScriptMessage(bool IsSharded, byte[] Channel, byte[] Content);
+internal readonly record struct ScriptMessage(bool IsSharded, byte[] Channel, byte[] Content);

@@ -38,7 +38,7 @@ public enum KeyEvents
 }
 
 /// <summary>A keyspace event and its name, such as <c>set</c> or <c>lpush</c>.</summary>
-public readonly record struct KeyEvent(string Name, KeyEvents Kind)
+internal readonly record struct KeyEvent(string Name, KeyEvents Kind)
 {
     internal static readonly KeyEvent New = new("new", KeyEvents.New);
     internal static readonly KeyEvent Overwritten = new("overwritten", KeyEvents.Overwritten);
@@ -62,4 +62,4 @@ public readonly record struct KeyEvent(string Name, KeyEvents Kind)
 /// <param name="Origin">
 /// The sink of the request that made the change, if a client of this server is still waiting for its reply; otherwise null.
 /// </param>
-public readonly record struct KeyChange(int Database, byte[]? Key, KeyEvent Event, ItemType? Type, IClientReplySink? Origin = null);
+internal readonly record struct KeyChange(int Database, byte[]? Key, KeyEvent Event, ItemType? Type, IClientReplySink? Origin = null);

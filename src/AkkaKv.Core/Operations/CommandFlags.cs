@@ -2,7 +2,7 @@ namespace AkkaKv.Core.Operations;
 
 /// <summary>The properties of a command. Most of them are the flags that Redis's COMMAND reports.</summary>
 [Flags]
-public enum CommandFlags
+internal enum CommandFlags
 {
     None = 0,
 

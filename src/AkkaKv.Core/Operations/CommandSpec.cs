@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>Which arguments of a command are channel names.</summary>
-public enum ChannelUse : byte
+internal enum ChannelUse : byte
 {
     None,
 
@@ -21,7 +21,7 @@ public enum ChannelUse : byte
 /// <summary>
 /// The static description of a command. Dispatch, arity errors, COMMAND, ACLs and the console's help are all derived from it.
 /// </summary>
-public abstract class CommandSpec
+internal abstract class CommandSpec
 {
     /// <param name="group">Redis's command group, such as string, generic or server.</param>
     /// <param name="line">

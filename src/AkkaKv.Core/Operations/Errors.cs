@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>Error texts that several commands share. Most are Redis's, and all are frozen (rule R22).</summary>
-public static class Errors
+internal static class Errors
 {
     public const string Syntax = "ERR syntax error";
     public const string NotAnInteger = "ERR value is not an integer or out of range";

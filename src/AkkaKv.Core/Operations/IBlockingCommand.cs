@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Operations;
 /// A blocking command. The command itself never blocks: in the log, in a transaction and in a script it replies nil if it can do nothing.
 /// The client's session blocks, and submits it again when one of its keys may have become ready.
 /// </summary>
-public interface IBlockingCommand
+internal interface IBlockingCommand
 {
     /// <summary>The type that a key must have to unblock the client.</summary>
     ItemType ReadyType { get; }

@@ -12,7 +12,7 @@ namespace AkkaKv.Core.Operations;
 /// <param name="Last">The index of the last key; negative values count from the end. Ignored if <see cref="CountAt"/> is set.</param>
 /// <param name="Step">The distance between keys.</param>
 /// <param name="CountAt">The index of the argument that gives the number of keys; 0 if there is none.</param>
-public readonly record struct KeySpec(int First, int Last, int Step, int CountAt = 0)
+internal readonly record struct KeySpec(int First, int Last, int Step, int CountAt = 0)
 {
     public static KeySpec None => default;
 

@@ -12,7 +12,7 @@ namespace AkkaKv.Core.Operations;
 /// A command on the data. One class declares, validates and executes it, and <see cref="OperationTable"/> discovers that class. Its result
 /// depends only on its arguments, the data, and the index and timestamp of its entry, so every replica computes the same.
 /// </summary>
-public abstract class Operation : CommandSpec
+internal abstract class Operation : CommandSpec
 {
     /// <summary>The index of the first field or member in a request without options; 0 if there is none.</summary>
     private readonly int _elementIndex;

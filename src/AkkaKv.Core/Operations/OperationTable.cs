@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>All data commands. They are discovered once by reflection, so adding a command takes only its class.</summary>
-public static class OperationTable
+internal static class OperationTable
 {
     /// <summary>The exclusive upper bound of codes. The log encodes the database in the bits above it.</summary>
     internal const int CodesMax = 4096;

@@ -13,7 +13,7 @@ namespace AkkaKv.Core.Operations;
 /// <param name="NoTouch">True if the read must not count as an access (CLIENT NO-TOUCH).</param>
 /// <param name="Policy">The eviction policy. Set only for commands with <see cref="CommandFlags.Nondeterministic"/>.</param>
 /// <param name="Observer">Is notified of the keys that a script reads; may be null.</param>
-public readonly record struct ReadEnvironment(
+internal readonly record struct ReadEnvironment(
     int ReplyBytesMax, long Now = 0, long RandomSeed = 0, uint UsageClock = 0, bool NoTouch = false, EvictionPolicy Policy = default,
     IReadObserver? Observer = null)
 {

@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Operations;
 /// The items that a read needs, looked up at one instant. The lookup is fast; a slow read then runs on any thread, while the data continues
 /// to change.
 /// </summary>
-public sealed class ReadSet : IDisposable
+internal sealed class ReadSet : IDisposable
 {
     /// <summary>The most keys that an inline read may name.</summary>
     public const int InlineKeysMax = 64;

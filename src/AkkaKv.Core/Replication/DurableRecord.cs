@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>The kind of a <see cref="DurableRecord"/>.</summary>
-public enum DurableRecordKind : byte
+internal enum DurableRecordKind : byte
 {
     /// <summary>Appends one entry to the log.</summary>
     Append = 1,
@@ -23,7 +23,7 @@ public enum DurableRecordKind : byte
 /// One change to a replica's durable state. Storage writes records in order into one log, and reports a ticket when that record and all
 /// earlier ones are durable. Recovery returns a prefix of the records, never a subset with gaps.
 /// </summary>
-public readonly record struct DurableRecord
+internal readonly record struct DurableRecord
 {
     public required DurableRecordKind Kind { get; init; }
 

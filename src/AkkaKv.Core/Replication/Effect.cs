@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>An asynchronous operation that a replica requests from its host.</summary>
-public abstract record Effect
+internal abstract record Effect
 {
     /// <summary>
     /// Reads the entries after an index from disk: as many as fit in <see cref="BytesMax"/>, but at least one. Result:
@@ -48,4 +48,4 @@ public abstract record Effect
 }
 
 /// <summary>Identifies a snapshot transfer by its epoch, its number in that epoch, and the other replica.</summary>
-public readonly record struct SnapshotTransfer(Epoch Epoch, long Number, ReplicaId Peer);
+internal readonly record struct SnapshotTransfer(Epoch Epoch, long Number, ReplicaId Peer);

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Replication;
 /// arrives, and messages of a past epoch have no effect.
 /// </summary>
 /// <param name="Epoch">The epoch that the message belongs to. A reply carries the epoch of its request.</param>
-public abstract record Message(Epoch Epoch)
+internal abstract record Message(Epoch Epoch)
 {
     // Leader to replica: starting an epoch.
 
@@ -232,9 +232,9 @@ public abstract record Message(Epoch Epoch)
 /// The incarnation that acknowledged the heartbeat. Without it, a duplicate heartbeat after a restart, followed by the delayed grant, would
 /// start a lease that the leader considers expired.
 /// </param>
-public readonly record struct LeaseGrant(ulong Sequence, long Incarnation);
+internal readonly record struct LeaseGrant(ulong Sequence, long Incarnation);
 
 /// <summary>A server's feature levels (rule R22).</summary>
 /// <param name="Known">The highest level that its build supports.</param>
 /// <param name="Agreed">The cluster's level, as of the entries that the server has applied.</param>
-public readonly record struct FeatureLevels(int Known, int Agreed);
+internal readonly record struct FeatureLevels(int Known, int Agreed);

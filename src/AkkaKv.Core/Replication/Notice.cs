@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>An event for the operator's log. The protocol does not depend on notices.</summary>
-public abstract record Notice
+internal abstract record Notice
 {
     /// <summary>Another server has another configuration, or belongs to another cluster; the two ignore each other (rule R17).</summary>
     public sealed record ConfigurationRefused(

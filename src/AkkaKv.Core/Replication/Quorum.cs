@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>Majority arithmetic. The protocol depends on the fact that any two majorities intersect.</summary>
-public static class Quorum
+internal static class Quorum
 {
     /// <summary>Returns the size of the smallest majority.</summary>
     public static int Size(int servers) => (servers / 2) + 1;

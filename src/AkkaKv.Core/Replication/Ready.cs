@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>The component of a server that a message is addressed to.</summary>
-public enum Part : byte
+internal enum Part : byte
 {
     Replica = 1,
     Leader,
@@ -14,14 +14,14 @@ public enum Part : byte
 /// <param name="To">The server.</param>
 /// <param name="Part">The component. A message to a leader that no longer exists may be dropped.</param>
 /// <param name="Message">The message. Several destinations may share one object, which then needs to be encoded only once.</param>
-public readonly record struct Outgoing(ReplicaId To, Part Part, Message Message);
+internal readonly record struct Outgoing(ReplicaId To, Part Part, Message Message);
 
 /// <summary>
 /// The work that a replica or leader hands to its host. The host takes all of it, then calls <see cref="Clear"/>. <see cref="Send"/> need
 /// not wait for <see cref="Persist"/>, because the replica holds back any message that depends on the disk until
 /// <see cref="Replica.OnPersisted"/>.
 /// </summary>
-public sealed class Ready
+internal sealed class Ready
 {
     /// <summary>The records to write, in this order and after all earlier ones.</summary>
     public List<DurableRecord> Persist { get; } = [];

@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Replication;
 /// The snapshot and the entries must belong to one history. If the snapshot is newer than the log's base, recovery may retain the entries
 /// after it only if the log contains the snapshot's last position, including its epoch. Otherwise the log starts empty after the snapshot.
 /// </remarks>
-public sealed record RecoveredReplica
+internal sealed record RecoveredReplica
 {
     /// <summary>
     /// Whether the store votes. A new store is uninitialized, and so is one whose damaged files were set aside (rule R12).

@@ -14,7 +14,7 @@ namespace AkkaKv.Core.Replication;
 /// are invoked inside these calls and must not call back. An <see cref="InvariantException"/> ends the process (rule R13).
 /// </para>
 /// </summary>
-public sealed class Replica : IReplicaView
+internal sealed class Replica : IReplicaView
 {
     private readonly ReplicationSettings _settings;
     private readonly ProtocolRules _rules;

@@ -16,7 +16,7 @@ public enum ReadMode : byte
 }
 
 /// <summary>The settings of a replica and its leader: those that all servers must agree on, and local tuning.</summary>
-public sealed record ReplicationSettings
+internal sealed record ReplicationSettings
 {
     /// <summary>The replica of this server.</summary>
     public required ReplicaId Self { get; init; }

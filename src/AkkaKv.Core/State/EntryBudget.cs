@@ -12,7 +12,7 @@ namespace AkkaKv.Core.State;
 /// <param name="SessionResultBytes">
 /// The limit for the results that a session retains for retries. A session that retains none always gets one command executed.
 /// </param>
-public sealed record EntryBudget(long WorkBytes, long SessionResultBytes)
+internal sealed record EntryBudget(long WorkBytes, long SessionResultBytes)
 {
     /// <summary>The work limit for one transaction or script, which cannot be split across entries.</summary>
     public long AtomicWorkBytes { get; init; } = Limits.TransactionWorkBytesMax;

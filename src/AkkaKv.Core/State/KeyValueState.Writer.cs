@@ -47,14 +47,17 @@ public sealed partial class KeyValueState
     public ChangeFeed? Feed
     {
         get => _databases.Notifier.Feed;
-        set => _databases.Notifier.Feed = value;
+        internal set => _databases.Notifier.Feed = value;
     }
 
     /// <summary>
     /// The last entry that predates the start of this replica. Messages that scripts publish in entries up to it are not delivered, because
     /// the current subscribers connected later.
     /// </summary>
-    public LogIndex ReplayedUpTo { get; set; }
+    public LogIndex ReplayedUpTo { get; internal set; }
+
+    [Obsolete("Use ReplayedUpTo.")]
+    public LogIndex OldUpTo => ReplayedUpTo;
 
     /// <summary>The commands that this build supports. Only simulations use a different set.</summary>
     internal OperationSet Operations
@@ -76,7 +79,7 @@ public sealed partial class KeyValueState
     public int Level { get; private set; } = 1;
 
     /// <summary>The checksum of all results up to <see cref="Applied"/> (rule R25); null below feature level 3.</summary>
-    public StateChecksum? Checksum => Level >= FeatureLevel.V3 ? _checksum : null;
+    internal StateChecksum? Checksum => Level >= FeatureLevel.V3 ? _checksum : null;
 
     /// <summary>The position of the last applied entry.</summary>
     public LogPosition Applied { get; private set; }
@@ -95,7 +98,7 @@ public sealed partial class KeyValueState
     /// </summary>
     /// <exception cref="InvariantException">The payload is malformed, so it was logged without validation.</exception>
     /// <exception cref="SoftwareTooOldException">The entry raises the feature level beyond what this build supports.</exception>
-    public void MarkPending(Entry entry)
+    internal void MarkPending(Entry entry)
     {
         Invariant.Holds(entry.Index.Value > _lastLog);
         if (entry.Kind != EntryKind.Barrier)
@@ -117,7 +120,7 @@ public sealed partial class KeyValueState
     /// <summary>Records that the entries after <paramref name="last"/>, none of them applied, were removed from the log.</summary>
     /// <param name="last">The new last entry.</param>
     /// <param name="timestamp">The timestamp of that entry.</param>
-    public void TruncateAfter(LogIndex last, long timestamp)
+    internal void TruncateAfter(LogIndex last, long timestamp)
     {
         Invariant.Holds(last.Value >= _applied);
         if (last.Value >= _lastLog) return;
@@ -129,7 +132,7 @@ public sealed partial class KeyValueState
 
     /// <summary>Applies the next committed entry, and reports the outcome of each of its requests to the sink.</summary>
     /// <exception cref="InvariantException">The entry is out of order, its timestamp decreases, or its payload is malformed.</exception>
-    public void Apply(Entry entry, IResultSink sink)
+    internal void Apply(Entry entry, IResultSink sink)
     {
         Invariant.Holds(!IsMetadataOnly);
         Invariant.Holds(entry.Index.Value == _applied + 1);
@@ -158,7 +161,7 @@ public sealed partial class KeyValueState
     /// The same items are found again until that proposal is applied.
     /// </summary>
     /// <returns>The database of the items.</returns>
-    public int CollectExpired(long nowUnixMilliseconds, int max, List<Item> into)
+    internal int CollectExpired(long nowUnixMilliseconds, int max, List<Item> into)
     {
         for (var database = 0; database < Limits.DatabasesMax && !_databases.IsExpiryHeld; database++)
         {
@@ -173,7 +176,7 @@ public sealed partial class KeyValueState
     internal ExpiryIndex? ExpiriesOf(int database) => _databases.Find(database)?.Expiries;
 
     /// <summary>Advances the clock with which key accesses are recorded for eviction.</summary>
-    public void SetTime(Instant now)
+    internal void SetTime(Instant now)
     {
         _startedAt ??= now;
         var clock = Usage.ClockAfter(now - _startedAt.Value);
@@ -192,7 +195,7 @@ public sealed partial class KeyValueState
     /// <param name="items">The approximate number of items to visit.</param>
     /// <param name="upTo">Items written after this index are not relocated.</param>
     /// <returns>The next cursor; 0 when all items have been visited.</returns>
-    public int Relocate(int cursor, int items, LogIndex upTo)
+    internal int Relocate(int cursor, int items, LogIndex upTo)
     {
         for (; cursor < Limits.DatabasesMax * KeyTable.PartitionCount && items > 0; cursor++)
         {
@@ -213,7 +216,7 @@ public sealed partial class KeyValueState
     /// Opens a view of the current state, which stays readable while the writer continues. Dispose the view if it is not read to the end.
     /// </summary>
     /// <param name="only">The single database to include; null for all.</param>
-    public PointInTimeView OpenView(int? only = null)
+    internal PointInTimeView OpenView(int? only = null)
     {
         Invariant.Holds(!IsMetadataOnly);
         var outcomes = only is null ? _databases.Outcomes.ToImage() : null;

@@ -89,7 +89,10 @@ public sealed partial class KeyValueState
     /// True if the state has everything from a snapshot except the items. It is a placeholder until they are loaded, used when memory does
     /// not allow two full states. It must not serve reads.
     /// </summary>
-    public bool IsMetadataOnly { get; init; }
+    public bool IsMetadataOnly { get; internal init; }
+
+    [Obsolete("Use IsMetadataOnly.")]
+    public bool IsHollow => IsMetadataOnly;
 
     /* Readers. */
 
@@ -104,6 +107,9 @@ public sealed partial class KeyValueState
 
     /// <summary>The timestamp of the last applied entry in Unix milliseconds; 0 before the first entry.</summary>
     public long Timestamp => Volatile.Read(ref _timestamp);
+
+    [Obsolete("Use Timestamp.")]
+    public long Stamp => Timestamp;
 
     /// <summary>
     /// Keys and fields whose expiry is at or before this time are gone: <see cref="Timestamp"/>, or 0 while expiry is held.

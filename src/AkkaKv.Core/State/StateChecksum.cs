@@ -10,7 +10,7 @@ namespace AkkaKv.Core.State;
 /// The calculation is part of the replicated state machine: servers of different builds compare their values. It covers nothing that may
 /// differ between healthy replicas, such as heap sizes, page layout or usage clocks.
 /// </remarks>
-public readonly record struct StateChecksum(ulong Value)
+internal readonly record struct StateChecksum(ulong Value)
 {
     /// <summary>Adds the result of one request.</summary>
     public StateChecksum WithResult(RequestOutcome outcome, ReadOnlySpan<byte> replies, long work) =>

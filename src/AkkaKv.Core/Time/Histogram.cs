@@ -19,11 +19,14 @@ public sealed class Histogram
     public IEnumerable<(long Nanoseconds, long Count)> Buckets =>
         _counts.Select(static (count, bucket) => (EndOf(bucket), count)).Where(static counted => counted.count > 0);
 
+    [Obsolete("Use Buckets.")]
+    public IEnumerable<(long Nanoseconds, long Count)> Classes => Buckets;
+
     /// <summary>Records a duration <paramref name="times"/> times. May be called from any thread.</summary>
     public void Add(long nanoseconds, int times) => Interlocked.Add(ref _counts[BucketOf(nanoseconds)], times);
 
     /// <summary>Records the duration between two instants.</summary>
-    public void Add(Instant from, Instant to) => Add(to.Nanoseconds - from.Nanoseconds, 1);
+    internal void Add(Instant from, Instant to) => Add(to.Nanoseconds - from.Nanoseconds, 1);
 
     /// <summary>Adds the current samples of another histogram.</summary>
     public void Add(Histogram other)
@@ -63,6 +66,9 @@ public sealed class Histogram
                 yield break;
         }
     }
+
+    [Obsolete("Use GetCumulativeBuckets.")]
+    public IEnumerable<(long Microseconds, long Count)> Doublings() => GetCumulativeBuckets();
 
     private static int BucketOf(long value)
     {

@@ -1,7 +1,7 @@
 namespace AkkaKv.Core;
 
 /// <summary>The monotonic clock and the wall clock of the machine. May be called from any thread.</summary>
-public interface IClock
+internal interface IClock
 {
     /// <summary>
     /// The current CLOCK_BOOTTIME, which unlike CLOCK_MONOTONIC advances while the machine is suspended (hazard H23). Its rate is trusted

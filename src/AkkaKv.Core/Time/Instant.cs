@@ -4,7 +4,7 @@ namespace AkkaKv.Core;
 /// A reading of this machine's CLOCK_BOOTTIME, in nanoseconds. Only the difference between two instants of one machine has a meaning, so
 /// instants are never sent to other machines.
 /// </summary>
-public readonly record struct Instant(long Nanoseconds) : IComparable<Instant>
+internal readonly record struct Instant(long Nanoseconds) : IComparable<Instant>
 {
     /// <summary>A value later than every instant, for timers that are not set.</summary>
     public static Instant Never => new(long.MaxValue);

@@ -6,7 +6,7 @@ namespace AkkaKv.Gateway.Replies;
 /// <summary>
 /// The errors for commands that did not complete. Both the prefix and the text state whether the command may have been executed.
 /// </summary>
-public static class StatusErrors
+internal static class StatusErrors
 {
     public const string ReplyTooLarge = "ERR the reply would be larger than this server allows; request less data at once";
 

@@ -8,7 +8,7 @@ namespace AkkaKv.Gateway.Statistics;
 /// Traces client commands as .NET activities (OpenTelemetry spans): one per command or per group of pipelined commands, with a child for
 /// each stage of a write. Activities are created after the command completes, and only while a listener is attached.
 /// </summary>
-public static class CommandActivities
+internal static class CommandActivities
 {
     /// <summary>The name of the activity source for this server's TCP clients.</summary>
     public const string SourceName = "AkkaKv.Clients";

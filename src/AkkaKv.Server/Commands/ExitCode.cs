@@ -1,7 +1,7 @@
 namespace AkkaKv.Server.Commands;
 
 /// <summary>The exit codes of the program.</summary>
-public static class ExitCode
+internal static class ExitCode
 {
     /// <summary>The subcommand succeeded, or the server was shut down on request.</summary>
     public const int Success = 0;

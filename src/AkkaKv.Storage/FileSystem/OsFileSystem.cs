@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 namespace AkkaKv.Storage.FileSystem;
 
 /// <summary>The data directory on Linux, accessed through system calls.</summary>
-public sealed class OsFileSystem : IFileSystem
+internal sealed class OsFileSystem : IFileSystem
 {
     private const int TruncateStepBytes = 4 * 1024 * 1024;
 

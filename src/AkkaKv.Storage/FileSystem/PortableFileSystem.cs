@@ -8,7 +8,7 @@ namespace AkkaKv.Storage.FileSystem;
 /// The data directory accessed through .NET's file API, for development on macOS and Windows. Synced content is durable (F_FULLFSYNC or
 /// FlushFileBuffers), but names are not: after a power loss a file may be missing or have its previous name.
 /// </summary>
-public sealed class PortableFileSystem : IFileSystem
+internal sealed class PortableFileSystem : IFileSystem
 {
     private const int NoEntry = 2;
     private const int IoError = 5;

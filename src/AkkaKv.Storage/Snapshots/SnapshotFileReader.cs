@@ -6,7 +6,7 @@ namespace AkkaKv.Storage.Snapshots;
 /// <summary>
 /// Reads a snapshot file and verifies its checksums. The file stays readable if it is deleted meanwhile. Not thread-safe.
 /// </summary>
-public sealed class SnapshotFileReader : IDisposable
+internal sealed class SnapshotFileReader : IDisposable
 {
     private readonly IFile _file;
     private readonly string _path;

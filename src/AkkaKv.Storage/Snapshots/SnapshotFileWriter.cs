@@ -8,7 +8,7 @@ namespace AkkaKv.Storage.Snapshots;
 /// Writes a snapshot file, under a temporary name until it is complete and durable. Not thread-safe. Disposing the writer before
 /// <see cref="Complete"/> deletes the file.
 /// </summary>
-public sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
+internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 {
     private readonly SnapshotStore _store;
     private readonly IFile _file;

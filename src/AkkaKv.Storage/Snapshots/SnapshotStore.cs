@@ -7,7 +7,7 @@ namespace AkkaKv.Storage.Snapshots;
 /// Manages a store's snapshot files. A complete file becomes current only when a checkpoint or restart record refers to it. The previous
 /// file is retained until then, so a crash always leaves a complete current snapshot.
 /// </summary>
-public sealed class SnapshotStore
+internal sealed class SnapshotStore
 {
     private readonly IFileSystem _files;
     private readonly Lock _lock = new();

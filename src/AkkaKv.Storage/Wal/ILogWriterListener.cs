@@ -6,7 +6,7 @@ namespace AkkaKv.Storage.Wal;
 /// Callbacks from the <see cref="LogWriter"/>'s threads. They must return quickly and must not throw. An actor turns each into a message to
 /// itself.
 /// </summary>
-public interface ILogWriterListener
+internal interface ILogWriterListener
 {
     /// <summary>
     /// Reports that every record up to <paramref name="ticket"/> is durable, or was cancelled by a durable record up to that ticket.

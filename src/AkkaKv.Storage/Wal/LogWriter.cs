@@ -13,7 +13,7 @@ namespace AkkaKv.Storage.Wal;
 /// The queue has no limit of its own, because rejecting a record would leave a gap in the log. The replica bounds it by limiting the
 /// entries in flight (<c>Limits</c>).
 /// </remarks>
-public sealed class LogWriter : IDisposable
+internal sealed class LogWriter : IDisposable
 {
     /// <summary>The threshold for a slow batch: ten times the worst case of a healthy disk.</summary>
     public static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(50);

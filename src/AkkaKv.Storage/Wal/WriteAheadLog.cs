@@ -12,7 +12,7 @@ namespace AkkaKv.Storage.Wal;
 /// <param name="First">The index of the oldest readable entry, or null if there is none.</param>
 /// <param name="Last">The index of the last durable entry.</param>
 /// <param name="Base">The last position that the current snapshot covers.</param>
-public readonly record struct LogSummary(int Segments, long Bytes, LogIndex? First, LogIndex Last, LogPosition Base);
+internal readonly record struct LogSummary(int Segments, long Bytes, LogIndex? First, LogIndex Last, LogPosition Base);
 
 /// <summary>
 /// A replica's durable log. Entries, truncations, promises and the store's mode share one ordered stream (hazard H16);
@@ -24,7 +24,7 @@ public readonly record struct LogSummary(int Segments, long Bytes, LogIndex? Fir
 /// each segment are reserved for promises, truncations and barriers, so the cluster can still elect a leader and serve reads on a full
 /// disk.
 /// </remarks>
-public sealed class WriteAheadLog : IDisposable, ILogView
+internal sealed class WriteAheadLog : IDisposable, ILogView
 {
     private readonly ISegmentSource _source;
     private readonly LogState _content;

@@ -1,7 +1,7 @@
 namespace AkkaKv.Verification;
 
 /// <summary>The result of a linearizability check.</summary>
-public enum Verdict
+internal enum Verdict
 {
     /// <summary>Some sequential order explains every reply.</summary>
     Ok,
@@ -18,7 +18,7 @@ public enum Verdict
 /// (Herlihy and Wing 1990). Uses the search of Wing and Gong (1993) with the memoization of Lowe (2017), which visits each set of
 /// linearized operations and its resulting value once. Linearizability is a local property, so each key is checked separately.
 /// </summary>
-public static class Checker
+internal static class Checker
 {
     /// <summary>The number of configurations to memoize before giving up. This bounds memory to a few hundred MB.</summary>
     public const int ConfigurationsMax = 2_000_000;

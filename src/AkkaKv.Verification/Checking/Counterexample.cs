@@ -3,7 +3,7 @@ using System.Text;
 namespace AkkaKv.Verification;
 
 /// <summary>Reduces a non-linearizable history to a short counterexample.</summary>
-public static class Counterexample
+internal static class Counterexample
 {
     /// <summary>
     /// Returns a small subset of the history that is still not linearizable. First drops every operation invoked after the violation was

@@ -10,7 +10,7 @@ namespace AkkaKv.Verification;
 /// <param name="From">The time when the client learned that it held the lock.</param>
 /// <param name="Until">The time when the client released the lock or could no longer rely on it.</param>
 /// <param name="WasLost">Whether the lock was free or held by another client while this client still relied on it.</param>
-public sealed record LockHold(int Client, string Lock, long? FencingToken, long From, long Until, bool WasLost = false)
+internal sealed record LockHold(int Client, string Lock, long? FencingToken, long From, long Until, bool WasLost = false)
 {
     /// <summary>Checks mutual exclusion and the order of fencing tokens.</summary>
     /// <returns>A description of each violation; empty if there is none.</returns>

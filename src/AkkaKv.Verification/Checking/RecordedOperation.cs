@@ -1,7 +1,7 @@
 namespace AkkaKv.Verification;
 
 /// <summary>The kinds of operation on a single key.</summary>
-public enum OperationKind
+internal enum OperationKind
 {
     /// <summary>Reads the key. Output: the value, or null if the key is absent.</summary>
     Get,
@@ -42,7 +42,7 @@ public enum OperationKind
 /// <param name="Output">The result; meaningless if the outcome is unknown.</param>
 /// <param name="Invoked">The earliest time at which the operation can take effect.</param>
 /// <param name="Returned">The latest time at which the operation can take effect; <see cref="Never"/> if the outcome is unknown.</param>
-public sealed record RecordedOperation(
+internal sealed record RecordedOperation(
     int Client, OperationKind Kind, string Key, string? Input, string? Expected, string? Output, long Invoked, long Returned)
 {
     /// <summary>

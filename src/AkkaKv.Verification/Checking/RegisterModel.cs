@@ -3,7 +3,7 @@ using System.Globalization;
 namespace AkkaKv.Verification;
 
 /// <summary>The sequential specification of one key, against which histories are checked.</summary>
-public static class RegisterModel
+internal static class RegisterModel
 {
     /// <summary>The value that represents a member that is in its set.</summary>
     public const string Present = "present";

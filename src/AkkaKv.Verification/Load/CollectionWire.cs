@@ -13,7 +13,7 @@ namespace AkkaKv.Verification.Load;
 /// <param name="Put">The write command.</param>
 /// <param name="Get">The read command.</param>
 /// <param name="Elements">The number of keys that share a collection.</param>
-public sealed record CollectionCommands(string Put, string Get, int Elements = CollectionCommands.DefaultElements)
+internal sealed record CollectionCommands(string Put, string Get, int Elements = CollectionCommands.DefaultElements)
 {
     public const int DefaultElements = 1000;
 }
@@ -26,7 +26,7 @@ public sealed record CollectionCommands(string Put, string Get, int Elements = C
 /// <param name="commands">The command templates.</param>
 /// <param name="waitFor">See <see cref="RespWire"/>.</param>
 /// <param name="authCommand">The AUTH command that starts the connection; null for no authentication.</param>
-public sealed class CollectionWire(Dataset data, CollectionCommands commands, int waitFor = 0, string[]? authCommand = null)
+internal sealed class CollectionWire(Dataset data, CollectionCommands commands, int waitFor = 0, string[]? authCommand = null)
     : WireProtocol(data)
 {
     /// <summary>The smallest ten-digit number. Scores have a fixed width, and real clients send no leading zeros.</summary>

@@ -7,7 +7,7 @@ namespace AkkaKv.Verification.Load;
 /// The keys of a run and the versions written to them, so that every value read can be verified. A value has a header with its run, key and
 /// version, followed by a slice of a fixed pattern that the key and version select.
 /// </summary>
-public sealed class Dataset
+internal sealed class Dataset
 {
     /// <summary>The size of a value's header, in bytes.</summary>
     public const int ValueBytesMin = 10;

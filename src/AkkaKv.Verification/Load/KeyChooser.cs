@@ -1,7 +1,7 @@
 namespace AkkaKv.Verification.Load;
 
 /// <summary>The distribution of requests over keys.</summary>
-public enum Distribution
+internal enum Distribution
 {
     /// <summary>All keys are equally likely.</summary>
     Uniform,

@@ -4,7 +4,7 @@ using System.Net;
 namespace AkkaKv.Verification.Load;
 
 /// <summary>The options for one run of the load generator.</summary>
-public sealed record LoadOptions
+internal sealed record LoadOptions
 {
     /// <summary>The servers, to which connections are assigned round-robin.</summary>
     public required ImmutableArray<IPEndPoint> Servers { get; init; }

@@ -14,7 +14,7 @@ namespace AkkaKv.Verification.Load;
 /// <param name="Problems">The count of each error, including during warm-up. Errors do not count as operations.</param>
 /// <param name="Stalls">The periods in which requests exceeded <see cref="LoadOptions.StallThreshold"/>.</param>
 /// <param name="Replies">The number of replies, including errors and those during warm-up.</param>
-public sealed record LoadResult(
+internal sealed record LoadResult(
     LoadOptions Options,
     int Keys,
     int ValueBytes,

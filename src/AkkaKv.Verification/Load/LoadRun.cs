@@ -4,7 +4,7 @@ using System.Globalization;
 namespace AkkaKv.Verification.Load;
 
 /// <summary>Runs the load generator.</summary>
-public static class LoadRun
+internal static class LoadRun
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 

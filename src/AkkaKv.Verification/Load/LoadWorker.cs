@@ -205,7 +205,7 @@ internal sealed class LoadWorker : IDisposable
 /// <param name="To">The time when the last of them completed.</param>
 /// <param name="Slowest">The highest latency.</param>
 /// <param name="Requests">The number of slow requests.</param>
-public sealed record Stall(TimeSpan From, TimeSpan To, TimeSpan Slowest, int Requests)
+internal sealed record Stall(TimeSpan From, TimeSpan To, TimeSpan Slowest, int Requests)
 {
     public Stall With(TimeSpan from, TimeSpan to) => new(
         from < From ? from : From, to > To ? to : To, to - from > Slowest ? to - from : Slowest, Requests + 1);

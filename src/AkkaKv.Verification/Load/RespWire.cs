@@ -9,7 +9,7 @@ namespace AkkaKv.Verification.Load;
 /// <param name="data">The keys and values.</param>
 /// <param name="waitFor">The number of replicas that must acknowledge each write (Redis's WAIT); 0 to send no WAIT.</param>
 /// <param name="usesScript">Whether to replace each write with a compare-and-delete script, like the one that releases a lock.</param>
-public sealed class RespWire(Dataset data, int waitFor = 0, bool usesScript = false) : WireProtocol(data)
+internal sealed class RespWire(Dataset data, int waitFor = 0, bool usesScript = false) : WireProtocol(data)
 {
     private const string Script = "if redis.call('get', KEYS[1]) ~= ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end";
 

@@ -3,7 +3,7 @@ using System.Buffers;
 namespace AkkaKv.Verification.Load;
 
 /// <summary>The classification of a reply.</summary>
-public enum ReplyKind
+internal enum ReplyKind
 {
     /// <summary>A write succeeded.</summary>
     Ok,
@@ -26,7 +26,7 @@ public enum ReplyKind
 
 /// <summary>Encodes the requests and parses the replies of one connection. Replies arrive in request order.</summary>
 /// <param name="data">The keys and values.</param>
-public abstract class WireProtocol(Dataset data)
+internal abstract class WireProtocol(Dataset data)
 {
     protected Dataset Data { get; } = data;
 

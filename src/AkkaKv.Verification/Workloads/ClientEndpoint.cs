@@ -4,7 +4,7 @@ namespace AkkaKv.Verification;
 /// <param name="Id">The server's id, for messages.</param>
 /// <param name="Host">The host name or address.</param>
 /// <param name="ClientPort">The RESP port.</param>
-public sealed record ClientEndpoint(int Id, string Host, int ClientPort)
+internal sealed record ClientEndpoint(int Id, string Host, int ClientPort)
 {
     /// <summary>The AUTH command that starts each connection; null for no authentication.</summary>
     public string[]? AuthCommand { get; init; }

@@ -8,7 +8,7 @@ namespace AkkaKv.Verification;
 /// The data type of a contested key, and the commands that clients run on it. The checker models registers, counters and lists. A score in
 /// a sorted set is checked as a counter, and the last entry of a stream as a register.
 /// </summary>
-public abstract class ContestedKeyType
+internal abstract class ContestedKeyType
 {
     /// <summary>The types of a workload's contested keys, one per key.</summary>
     public static readonly IReadOnlyList<ContestedKeyType> All =

@@ -6,7 +6,7 @@ namespace AkkaKv.Verification;
 /// The final check of a workload on a healthy cluster. Each key's history, including a final read at every server, must be linearizable,
 /// and every acknowledged write to a write-once key must be present at every server.
 /// </summary>
-public static class HistoryCheck
+internal static class HistoryCheck
 {
     private const int FinalReaderIdBase = 1_000;
     private const int KeysPerBatch = 100;

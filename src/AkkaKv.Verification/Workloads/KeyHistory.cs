@@ -5,7 +5,7 @@ namespace AkkaKv.Verification;
 /// The operations that clients ran on one key. A key is retired before its history becomes too expensive to check, because an operation
 /// with an unknown outcome stays concurrent with every later operation.
 /// </summary>
-public sealed class KeyHistory(string name, ContestedKeyType type)
+internal sealed class KeyHistory(string name, ContestedKeyType type)
 {
     private const int OperationsMax = 400;
     private const int UnknownWritesMax = 6;

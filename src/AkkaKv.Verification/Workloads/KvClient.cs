@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Verification;
 
 /// <summary>What a client knows about a command after one attempt.</summary>
-public enum OutcomeKind
+internal enum OutcomeKind
 {
     /// <summary>The command was executed, and the reply holds its result.</summary>
     Done,
@@ -24,7 +24,7 @@ public enum OutcomeKind
 /// <param name="Kind">Whether the command was executed.</param>
 /// <param name="Reply">The reply; null if none arrived.</param>
 /// <param name="Reason">The error message; empty if the command succeeded.</param>
-public sealed record Outcome(OutcomeKind Kind, RespValue? Reply, string Reason)
+internal sealed record Outcome(OutcomeKind Kind, RespValue? Reply, string Reason)
 {
     public bool IsDone => Kind == OutcomeKind.Done;
 
@@ -38,7 +38,7 @@ public sealed record Outcome(OutcomeKind Kind, RespValue? Reply, string Reason)
 /// A client of one server, with one command in flight at a time. It never retries, because the checks need the outcome of each attempt.
 /// After a lost connection, the next command reconnects.
 /// </summary>
-public sealed class KvClient(ClientEndpoint server, TimeSpan timeout) : IDisposable
+internal sealed class KvClient(ClientEndpoint server, TimeSpan timeout) : IDisposable
 {
     private readonly ArrayBufferWriter<byte> _request = new();
     private readonly ArrayBufferWriter<byte> _input = new();

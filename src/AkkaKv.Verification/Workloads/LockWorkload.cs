@@ -8,7 +8,7 @@ namespace AkkaKv.Verification;
 /// Clients at all servers that compete for locks the way lock libraries do. They acquire a lock with SET NX PX, or with a script that also
 /// returns a fencing token, and release it with a compare-and-delete script. Some clients sleep until their lock has expired.
 /// </summary>
-public sealed class LockWorkload : IAsyncDisposable
+internal sealed class LockWorkload : IAsyncDisposable
 {
     private const string Acquire =
         "if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return redis.call('incr', KEYS[2]) else return 0 end";

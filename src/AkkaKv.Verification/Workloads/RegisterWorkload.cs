@@ -7,7 +7,7 @@ namespace AkkaKv.Verification;
 /// Concurrent clients at all servers that contend for a few keys. Each client also writes write-once keys, and every acknowledged one must
 /// exist at the end, whatever faults occurred.
 /// </summary>
-public sealed class RegisterWorkload : IAsyncDisposable
+internal sealed class RegisterWorkload : IAsyncDisposable
 {
     private static readonly TimeSpan ThinkTime = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(20);

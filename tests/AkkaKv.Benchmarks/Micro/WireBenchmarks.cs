@@ -27,5 +27,5 @@ public class WireBenchmarks
     public int WriteReplicate() => PeerMessageCodec.Encode(new PeerMessage(new ReplicaId(0), Part.Leader, _message)).Length;
 
     [Benchmark]
-    public PeerMessage? ReadReplicate() => PeerMessageCodec.Decode(_bytes, new ReplicaId(0));
+    public object? ReadReplicate() => PeerMessageCodec.Decode(_bytes, new ReplicaId(0));
 }

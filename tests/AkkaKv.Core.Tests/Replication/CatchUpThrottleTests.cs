@@ -139,7 +139,7 @@ public sealed class CatchUpThrottleTests
     [Theory]
     [InlineData(100, null)] // An earlier grant is still valid.
     [InlineData(1_000, ReplyStatus.Committed)]
-    public void Writes_do_not_wait_for_a_replica_that_declines_leases(int milliseconds, ReplyStatus? atOnce)
+    internal void Writes_do_not_wait_for_a_replica_that_declines_leases(int milliseconds, ReplyStatus? atOnce)
     {
         var cluster = TestCluster.Running();
         cluster.Drops = (from, outgoing) =>

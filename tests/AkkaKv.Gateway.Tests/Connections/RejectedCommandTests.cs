@@ -12,7 +12,7 @@ public sealed class RejectedCommandTests
     [InlineData(ReplyStatus.Uncertain, "-UNCERTAIN ", "may or may not")]
     [InlineData(ReplyStatus.Busy, "-TRYAGAIN ", "not executed")]
     [InlineData(ReplyStatus.DiskFull, "-MISCONF ", "not executed")]
-    public void Error_states_whether_the_command_was_executed(ReplyStatus status, string prefix, string phrase)
+    internal void Error_states_whether_the_command_was_executed(ReplyStatus status, string prefix, string phrase)
     {
         using var fixture = new GatewayFixture();
         fixture.Replica.RejectWith = status;

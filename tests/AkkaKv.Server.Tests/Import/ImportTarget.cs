@@ -19,7 +19,7 @@ public sealed class ImportTarget : IAsyncLifetime, IDisposable
         _client = Terminal.Connect([Address]);
     }
 
-    public ServerAddress Address { get; }
+    internal ServerAddress Address { get; }
 
     public static string FileOf(string name) => Path.Combine(AppContext.BaseDirectory, "Import", "Files", name);
 

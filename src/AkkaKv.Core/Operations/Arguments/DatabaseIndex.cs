@@ -3,7 +3,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations;
 
 /// <summary>Validates database numbers in arguments.</summary>
-public static class DatabaseIndex
+internal static class DatabaseIndex
 {
     /// <summary>Returns the error for an argument that is not a database number; otherwise null.</summary>
     public static string? Check(RequestArguments arguments, int argument) =>

@@ -11,7 +11,7 @@ namespace AkkaKv.Core.Operations;
 /// <param name="arguments">The client's arguments; the name is empty.</param>
 /// <param name="valueBytesMax">The origin's value size limit, see <see cref="CommandFlags.GrowsValue"/>.</param>
 /// <param name="database">The selected database.</param>
-public readonly ref struct OperationFrame(Operation operation, RequestArguments arguments, int valueBytesMax, int database)
+internal readonly ref struct OperationFrame(Operation operation, RequestArguments arguments, int valueBytesMax, int database)
 {
     public Operation Operation { get; } = operation;
 
@@ -26,7 +26,7 @@ public readonly ref struct OperationFrame(Operation operation, RequestArguments 
 /// Decodes the commands that <see cref="OperationWriter"/> encodes. It reuses its argument ranges, so reading allocates nothing. Not
 /// thread-safe.
 /// </summary>
-public sealed class OperationReader
+internal sealed class OperationReader
 {
     private const int RangesRetained = 1024;
 

@@ -13,7 +13,7 @@ namespace AkkaKv.Core.Operations;
 /// sent it.
 /// </para>
 /// </summary>
-public sealed class OperationWriter
+internal sealed class OperationWriter
 {
     private const int RetainedBytesMax = 64 * 1024;
 

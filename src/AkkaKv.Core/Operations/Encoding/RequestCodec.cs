@@ -15,7 +15,7 @@ namespace AkkaKv.Core.Operations;
 /// <param name="low">The session has received the results of all lower sequence numbers, so they may be discarded.</param>
 /// <param name="count">The number of commands.</param>
 /// <param name="commands">The commands, for <see cref="OperationReader"/>.</param>
-public readonly ref struct RequestFrame(long sessionId, long sequence, long low, int count, ReadOnlySpan<byte> commands)
+internal readonly ref struct RequestFrame(long sessionId, long sequence, long low, int count, ReadOnlySpan<byte> commands)
 {
     public long SessionId { get; } = sessionId;
 
@@ -32,7 +32,7 @@ public readonly ref struct RequestFrame(long sessionId, long sequence, long low,
 /// Encodes the requests that an entry's payload contains. Each is, in little-endian: session i64, sequence i64, low i64, number of commands
 /// i32, length of the commands i32, commands.
 /// </summary>
-public static class RequestCodec
+internal static class RequestCodec
 {
     /// <summary>The length of a request's header.</summary>
     public const int HeaderBytes = (3 * sizeof(long)) + (2 * sizeof(int));

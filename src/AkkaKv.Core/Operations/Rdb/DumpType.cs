@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Operations.Rdb;
 /// <summary>
 /// The RDB type byte that starts a DUMP payload and identifies the data type and its encoding. Unlisted values are not supported.
 /// </summary>
-public enum DumpType : byte
+internal enum DumpType : byte
 {
     String = 0,
     List = 1,
@@ -50,7 +50,7 @@ public enum DumpType : byte
 }
 
 /// <summary>Maps RDB types to data types and encodings.</summary>
-public static class DumpTypes
+internal static class DumpTypes
 {
     /// <summary>The first RDB version of Valkey's own format. Redis assigns other meanings to some of its type numbers.</summary>
     internal const ushort FirstOfValkey = 80;

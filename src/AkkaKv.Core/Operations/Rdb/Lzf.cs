@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Operations.Rdb;
 /// starts a back reference: three bits for the length minus two (seven means that another length byte follows), then 13 bits for the
 /// distance.
 /// </summary>
-public static class Lzf
+internal static class Lzf
 {
     /// <summary>Returns false if the data is malformed or does not decompress to <paramref name="length"/> bytes.</summary>
     /// <param name="validateOnly">Whether to validate only, without writing to the target.</param>

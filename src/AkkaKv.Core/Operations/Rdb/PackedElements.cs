@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>How Redis packs small elements into one string.</summary>
-public enum Packing
+internal enum Packing
 {
     /// <summary>The string is the only element.</summary>
     None,
@@ -23,7 +23,7 @@ public enum Packing
 /// <summary>
 /// Reads the elements of a listpack, ziplist or intset. The input is untrusted, so every length is checked against the remaining bytes.
 /// </summary>
-public ref struct PackedElements
+internal ref struct PackedElements
 {
     /// <summary>The number of formatted integers that can be in use at once: a field, its value and its expiry.</summary>
     private const int NumberBuffers = 3;

@@ -42,7 +42,7 @@ internal abstract class EvalHash(int code, string name, string summary, CommandF
 /// <summary>
 /// The base of commands that run a script. A script may access keys that it does not declare, see <see cref="ScriptOnAnyKeys"/>.
 /// </summary>
-public abstract class ScriptOperation : Operation
+internal abstract class ScriptOperation : Operation
 {
     private protected ScriptOperation(int code, string line, string summary, CommandFlags flags) : base(
     code, "scripting", line, summary, flags | Common,

@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Scripts;
 
 /// <summary>A log command whose first argument is one encoded script command. The script may write to any key (rule R24).</summary>
-public abstract class ScriptEnvelope : Operation
+internal abstract class ScriptEnvelope : Operation
 {
     private protected const string Malformed = "ERR malformed script";
 

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// A script together with what only its client's server knows, so that every replica gives the same result (rule R24): the permissions of
 /// a user from that server's configuration, and the subscriber counts of the channels that the script names.
 /// </summary>
-public sealed class ScriptInContext() : ScriptEnvelope(
+internal sealed class ScriptInContext() : ScriptEnvelope(
     380, "SCRIPTINCONTEXT command user permissions subscribers", "Runs a script with what its client's server knows.")
 {
     public override int Level => FeatureLevel.V3;

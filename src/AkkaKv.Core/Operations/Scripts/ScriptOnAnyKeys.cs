@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// resubmits it in this envelope, for which all reads wait. The envelope also names a restricted user, whose permissions at that log
 /// position limit the script.
 /// </summary>
-public sealed class ScriptOnAnyKeys() : ScriptEnvelope(367, "SCRIPTONANYKEYS command [user]", "Runs a script that may write to any key.")
+internal sealed class ScriptOnAnyKeys() : ScriptEnvelope(367, "SCRIPTONANYKEYS command [user]", "Runs a script that may write to any key.")
 {
     /// <summary>Ends the replies of a request whose next script must be resubmitted in this envelope.</summary>
     public static ReadOnlySpan<byte> Mark => "|"u8;

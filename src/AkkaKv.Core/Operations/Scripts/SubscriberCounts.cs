@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// What PUBLISH and SPUBLISH return in a script, for those of its arguments that name a channel with subscribers. Each channel is encoded
 /// as three varints: the index of the argument, the count for PUBLISH and the count for SPUBLISH. Indexes rise.
 /// </summary>
-public sealed class SubscriberCounts
+internal sealed class SubscriberCounts
 {
     private readonly Dictionary<string, (int Plain, int Sharded)> _channels = new(StringComparer.Ordinal);
 

@@ -4,7 +4,7 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// A server's lossy cache of scripts that have written undeclared keys, which saves them the first attempt. A miss costs one retry, and a
 /// false hit makes reads wait unnecessarily. Thread-safe.
 /// </summary>
-public sealed class UndeclaredKeyScripts
+internal sealed class UndeclaredKeyScripts
 {
     private const int SlotCount = 4096;
 

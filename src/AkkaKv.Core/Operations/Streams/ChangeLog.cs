@@ -18,7 +18,7 @@ namespace AkkaKv.Core.Operations.Streams;
 /// <remarks>May be used on any thread that is allowed to read files.</remarks>
 /// <param name="state">This server's state.</param>
 /// <param name="log">This server's log.</param>
-public sealed class ChangeLog(KeyValueState state, ILogView log)
+internal sealed class ChangeLog(KeyValueState state, ILogView log)
 {
     public const string UnsupportedRead =
         "ERR akkakv:changes is the log of all changes; read it with XREAD or XRANGE, alone and outside of transactions";
@@ -241,7 +241,7 @@ public sealed class ChangeLog(KeyValueState state, ILogView log)
 }
 
 /// <summary>A command that reads the change log when its first key is <see cref="ChangeLog.Name"/>.</summary>
-public interface IChangeLogCommand
+internal interface IChangeLogCommand
 {
     /// <summary>Executes a validated request against the change log.</summary>
     /// <param name="arguments">The request.</param>

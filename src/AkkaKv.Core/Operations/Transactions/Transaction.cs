@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Operations.Transactions;
 /// changed. A command that fails has its error among the replies, and the others continue. A transaction that exceeds its budget is rolled
 /// back.
 /// </summary>
-public sealed class Transaction() : Operation(
+internal sealed class Transaction() : Operation(
     63, "transactions", "TRANSACTION numcommands commands [key version database ...]", "Executes commands atomically.",
     CommandFlags.Write | CommandFlags.Nondeterministic | CommandFlags.Composed, new KeySpec(3, -3, 3))
 {

@@ -12,7 +12,7 @@ namespace AkkaKv.Core.Operations.Transactions;
 /// <param name="Version">The version that WATCH saw, or <see cref="Transaction.Absent"/>.</param>
 /// <param name="UnchangedUpTo">The key is known not to have changed up to this entry; null to compare the version only.</param>
 /// <param name="FieldExpiry">When the next hash field of the key expires, which does not change its version. Unix milliseconds.</param>
-public readonly record struct WatchCondition(long Version, LogIndex? UnchangedUpTo = null, long FieldExpiry = Item.NoExpiry)
+internal readonly record struct WatchCondition(long Version, LogIndex? UnchangedUpTo = null, long FieldExpiry = Item.NoExpiry)
 {
     /// <summary>A condition that never holds, for a key that is known to have changed.</summary>
     public static WatchCondition Violated { get; } = new(-1);

@@ -4,7 +4,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>The checksum of a state after one entry (rule R25).</summary>
-public readonly record struct ChecksumSample(LogIndex Index, StateChecksum Checksum);
+internal readonly record struct ChecksumSample(LogIndex Index, StateChecksum Checksum);
 
 /// <summary>Whether a replica's state can be trusted (rule R25). The numbers are on the wire.</summary>
 public enum Divergence : byte
@@ -25,7 +25,7 @@ public enum Divergence : byte
 /// <param name="IsDisputed">Replicas have reported different checksums, and none of them has a majority.</param>
 /// <param name="IsSameBuild">All configured servers have reported the same build.</param>
 /// <param name="Diverged">The replicas that have reported a divergence, in slot order.</param>
-public sealed record ChecksumRound(
+internal sealed record ChecksumRound(
     LogIndex Probe, ChecksumSample? Agreed, bool IsDisputed, bool IsSameBuild, ImmutableArray<ReplicaId> Diverged);
 
 /// <summary>A replica's reply to a <see cref="ChecksumRound"/>.</summary>
@@ -35,4 +35,4 @@ public sealed record ChecksumRound(
 /// <param name="Divergence">Whether its state can be trusted.</param>
 /// <param name="Build">See <see cref="ReplicationSettings.Build"/>.</param>
 /// <param name="IsCopy">Its state comes from a peer's snapshot and has not been confirmed, so it may repeat that peer's error.</param>
-public sealed record ChecksumReport(ChecksumSample? Sample, Divergence Divergence, ulong Build, bool IsCopy = false);
+internal sealed record ChecksumReport(ChecksumSample? Sample, Divergence Divergence, ulong Build, bool IsCopy = false);

@@ -81,4 +81,4 @@ internal sealed class DivergenceDetector
 }
 
 /// <summary>A replica's checksum differs from the majority's. The states have diverged at this index or before it.</summary>
-public readonly record struct ChecksumMismatch(LogIndex Index, StateChecksum Own, StateChecksum Agreed);
+internal readonly record struct ChecksumMismatch(LogIndex Index, StateChecksum Own, StateChecksum Agreed);

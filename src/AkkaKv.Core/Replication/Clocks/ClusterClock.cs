@@ -131,7 +131,7 @@ internal sealed class ClusterClock(IClock clock)
 /// <summary>A reading of a server's clocks, in Unix microseconds (rule R14).</summary>
 /// <param name="Cluster">Cluster time; 0 if the server has not learned it since it started.</param>
 /// <param name="Wall">The wall clock.</param>
-public readonly record struct ClockReading(long Cluster, long Wall)
+internal readonly record struct ClockReading(long Cluster, long Wall)
 {
     /// <summary>Returns the reading after <paramref name="time"/> has passed.</summary>
     internal ClockReading After(TimeSpan time)

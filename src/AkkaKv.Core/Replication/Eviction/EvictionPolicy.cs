@@ -31,7 +31,7 @@ public enum EvictionPolicy : byte
 }
 
 /// <summary>The Redis names of the eviction policies.</summary>
-public static class EvictionPolicies
+internal static class EvictionPolicies
 {
     /// <summary>The names, in the order of the enum values.</summary>
     public static ImmutableArray<string> Names { get; } =

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Replication;
 /// neither vote nor acknowledge, so the host ends the process. The server can return only after its files are set aside and the other
 /// servers seed a new store.
 /// </summary>
-public sealed class StoreRolledBackException : Exception
+internal sealed class StoreRolledBackException : Exception
 {
     public StoreRolledBackException()
     {

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Replication;
 /// <see cref="NextWake"/>. After each call it processes <see cref="Ready"/> (messages and notices only) and clears it. Two concurrent
 /// instances only slow each other down.
 /// </summary>
-public sealed class LeaderInstance
+internal sealed class LeaderInstance
 {
     private readonly ReplicationSettings _settings;
     private readonly ProtocolRules _rules;

@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>The phase of a <see cref="LeaderInstance"/>.</summary>
-public enum LeaderPhase : byte
+internal enum LeaderPhase : byte
 {
     /// <summary>The leader inspects its own store and, if that is uninitialized, all stores.</summary>
     Inspecting = 1,

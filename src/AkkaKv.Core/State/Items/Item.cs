@@ -100,6 +100,9 @@ public abstract class Item
     /// </summary>
     public abstract Item Pin();
 
+    [Obsolete("Use Pin.")]
+    public Item Keep() => Pin();
+
     /// <summary>
     /// Returns a copy at a new address, or this item if copying would not reduce fragmentation. Called on the replica's thread between
     /// entries.

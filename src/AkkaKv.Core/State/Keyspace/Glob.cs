@@ -4,7 +4,7 @@ namespace AkkaKv.Core.State;
 /// Matches the patterns of KEYS, SCAN and CONFIG GET. The limit on the pattern length bounds the work for one key to
 /// <see cref="StepsMax"/>, so every match completes.
 /// </summary>
-public static class Glob
+internal static class Glob
 {
     /// <summary>The maximum pattern length in bytes. A match costs at most the product of the pattern and text lengths.</summary>
     public const int PatternBytesMax = 1024;

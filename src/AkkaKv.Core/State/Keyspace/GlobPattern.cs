@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>The result of matching a key against a pattern.</summary>
-public enum GlobMatch : byte
+internal enum GlobMatch : byte
 {
     No = 0,
     Yes,
@@ -15,7 +15,7 @@ public enum GlobMatch : byte
 /// one byte of a set, and a backslash escapes the next byte. An unclosed set ends with the pattern. On a mismatch the matcher backtracks
 /// only to the last star, so the work is at most the product of the two lengths, and is further limited by <see cref="StepsMax"/>.
 /// </summary>
-public static class GlobPattern
+internal static class GlobPattern
 {
     /// <summary>The default limit on byte comparisons for one key, about ten milliseconds of work.</summary>
     public const int StepsMax = 4_000_000;

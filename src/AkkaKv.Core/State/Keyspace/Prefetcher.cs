@@ -14,7 +14,7 @@ namespace AkkaKv.Core.State;
 /// prefetching).
 /// </para>
 /// </summary>
-public sealed class Prefetcher
+internal sealed class Prefetcher
 {
     /// <summary>
     /// The number of keys in a batch. A CPU cannot have more loads in flight, and the pages of this many keys still fit in its cache.

@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>Receives the outcome of each request of an entry, in order, while the entry is applied.</summary>
-public interface IResultSink
+internal interface IResultSink
 {
     /// <summary>
     /// Reports the outcome of one request. Called on the replica's thread before the entry counts as applied. The sink must filter for its

@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>The outcome of a request when its entry is applied (rule R9).</summary>
-public enum RequestOutcome : byte
+internal enum RequestOutcome : byte
 {
     /// <summary>The request was executed now.</summary>
     Executed = 1,

@@ -13,7 +13,7 @@ namespace AkkaKv.Core.State;
 /// items.
 /// </para>
 /// </summary>
-public sealed class PointInTimeView : IDisposable
+internal sealed class PointInTimeView : IDisposable
 {
     private readonly object _gate = new();
     private List<DatabaseView>? _databases = [];

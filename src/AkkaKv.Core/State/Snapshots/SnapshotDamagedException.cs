@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>The bytes are not a snapshot, or the snapshot is truncated or corrupt. Nothing of it has been installed.</summary>
-public sealed class SnapshotDamagedException : Exception
+internal sealed class SnapshotDamagedException : Exception
 {
     public SnapshotDamagedException()
     {

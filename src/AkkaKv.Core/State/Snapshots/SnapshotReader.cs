@@ -10,7 +10,7 @@ namespace AkkaKv.Core.State;
 /// </summary>
 /// <param name="loadsItems">False to only validate the items, which yields a metadata-only state.</param>
 /// <param name="onItem">Receives each item as soon as it is complete, so that a caller can stream a snapshot of any size.</param>
-public sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = null)
+internal sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = null)
 {
     /// <summary>The received bytes from <see cref="_offset"/> on, which do not form a complete block yet.</summary>
     private byte[] _buffer = new byte[2 * SnapshotFormat.BlockBytesTarget];
@@ -108,4 +108,4 @@ public sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = nu
 }
 
 /// <summary>Receives the items of a snapshot in the order of their databases. Database 16 holds scripts and functions.</summary>
-public delegate void ItemSink(int database, Item item);
+internal delegate void ItemSink(int database, Item item);

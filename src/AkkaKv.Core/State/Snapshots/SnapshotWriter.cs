@@ -10,7 +10,7 @@ namespace AkkaKv.Core.State;
 /// on any thread, and stores or sends the output. The writer buffers at most two blocks.
 /// </summary>
 /// <param name="view">The view to encode. The writer reads it to the end.</param>
-public sealed class SnapshotWriter(PointInTimeView view)
+internal sealed class SnapshotWriter(PointInTimeView view)
 {
     private readonly ArrayBufferWriter<byte> _block = new();
     private ReadOnlyMemory<Item> _items;
