@@ -257,12 +257,13 @@ internal sealed class KeyValueActor : ReplicationShell
                 _stopRequester.Tell(new Stop.Done());
             }
         }
-        else if (!replica.State.IsMetadataOnly && _schedule.IsDue)
+        else if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry && _schedule.IsDue)
         {
             TakeSnapshot(replica);
         }
 
-        _heap.Step(replica.State);
+        if (!replica.IsExecutingLargeEntry)
+            _heap.Step(replica.State);
         if (replica.MustFlushAgain)
             RequestFlush();
         TickAt(replica.NextWake);
@@ -318,6 +319,13 @@ internal sealed class KeyValueActor : ReplicationShell
                     Self,
                     success: state => new ReplicaCallback(replica => replica.OnSnapshotLoaded(state)),
                     failure: failure => new Failed(failure)));
+                break;
+            case Effect.ExecuteLargeEntry e:
+                Task.Factory.StartNew(
+                    e.Entry.Execute, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(
+                    Self,
+                    success: () => new ReplicaCallback(static replica => replica.OnLargeEntryExecuted()),
+                    failure: failure => new Failed(failure));
                 break;
             default:
                 throw new InvalidOperationException($"Unknown effect {effect}.");

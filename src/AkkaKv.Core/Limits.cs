@@ -64,6 +64,9 @@ internal static class Limits
     /// </summary>
     public const int TransactionWorkBytesMax = 32 * 1024 * 1024;
 
+    /// <summary>The highest memory limit of a large command (rule R27). Its reply must fit into one array.</summary>
+    public const int CommandMemoryBytesMax = 1024 * 1024 * 1024;
+
     /// <summary>
     /// The budget charge for writing one collection element, which copies a page and the nodes above it. The actual cost differs between
     /// replicas, but the charge must not.

@@ -95,7 +95,7 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         replica.Tell(message(call), ActorRefs.NoSender);
         try
         {
-            var reply = await call.Reply.WaitAsync(_replyTimeout, cancellation).ConfigureAwait(false);
+            var reply = await WaitAsync(call.Reply, cancellation).ConfigureAwait(false);
             if (call.Trace is { } trace)
                 CommandActivities.AddStages(Activities, trace.Times, trace.RepliedAt);
             return reply;
@@ -103,6 +103,22 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         catch (TimeoutException)
         {
             throw new KeyValueStoreException(request.Operation.Is(CommandFlags.ReadOnly) ? ReplyStatus.TryAgain : ReplyStatus.Uncertain);
+        }
+    }
+
+    /// <summary>Waits for a reply. The timeout starts again while large commands delay it (rule R27).</summary>
+    private async Task<ReadOnlyMemory<byte>> WaitAsync(Task<ReadOnlyMemory<byte>> reply, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await reply.WaitAsync(_replyTimeout, cancellation).ConfigureAwait(false);
+            }
+            catch (TimeoutException) when (view.Status is { HasLargeCommands: true, Ready: true })
+            {
+                // The replica is working, and will reply.
+            }
         }
     }
 

@@ -4,6 +4,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Gateway.Tests;
@@ -236,7 +237,18 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
             _origin = request.Sink;
             Apply(_session, ++_sequence, request.Count, request.Commands);
-            request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, _results));
+            if (_results.Span is [LargeCommand.Mark])
+                ApplyAsLarge(request);
+            var results = _results.Span is [.., LargeCommand.Mark] ? _results[..^1] : _results;
+            request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, results));
+        }
+
+        /// <summary>Resubmits a request as the origin does, with four times the ordinary budget and 64 MiB of memory.</summary>
+        private void ApplyAsLarge(ClientRequest request)
+        {
+            var writer = new OperationWriter();
+            LargeCommand.Write(writer, new LargeCommandLimits(4L * Limits.TransactionWorkBytesMax, 64 * 1024 * 1024));
+            Apply(_session, ++_sequence, request.Count + 1, (byte[])[.. writer.Written, .. request.Commands.Span]);
         }
 
         private void OnRead(ClientRead read)

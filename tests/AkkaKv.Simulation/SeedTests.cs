@@ -13,7 +13,7 @@ public sealed class SeedTests
     private const int ScheduleCountOfFive = 200;
     private const int ScheduleCountOfTransfers = 200;
     private const int TransfersOfSchedule = 4;
-    private const int ScheduleCountOfScripts = 100;
+    private const int ScheduleCountOfScripts = 140;
     private const int ScriptersOfSchedule = 3;
 
     /// <summary>
@@ -103,7 +103,7 @@ public sealed class SeedTests
     public void Scripts_have_the_same_effect_and_cost_on_every_server_in_every_schedule()
     {
         var failures = new ConcurrentQueue<string>();
-        var (values, errors, messages) = (0, 0, 0);
+        var (values, errors, messages, large) = (0, 0, 0, 0);
         Schedules.RunMany(
             800_001, ScheduleCountOfScripts, threads: 2, steps: null, () => failures.IsEmpty, (seed, cluster, failure) =>
             {
@@ -111,12 +111,14 @@ public sealed class SeedTests
                 Interlocked.Add(ref values, cluster.Scripters.Sum(static client => client.Replies.Values));
                 Interlocked.Add(ref errors, cluster.Scripters.Sum(static client => client.Replies.Errors));
                 Interlocked.Add(ref messages, cluster.Checks.Reference.Published.Count);
+                Interlocked.Add(ref large, cluster.LargeEntries);
             },
             scripters: ScriptersOfSchedule);
 
         Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
         Assert.True(Math.Min(values, errors) > 1_000, $"Too little coverage: scripts returned {values} values and {errors} errors");
         Assert.True(messages > 100, $"Too little coverage: only {messages} entries published a message");
+        Assert.True(large > 100, $"Too little coverage: only {large} large commands were executed");
     }
 
     [Theory]

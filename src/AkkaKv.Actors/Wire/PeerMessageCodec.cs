@@ -202,7 +202,7 @@ internal static class PeerMessageCodec
         Message.HeartbeatAcknowledged m => ChecksumCodec.Write(
             writer.UInt64(m.Sequence).Index(m.Match).Index(m.Received).Int64(m.Incarnation).Bool(m.DiskFull).Int64(m.Clock)
                 .Int32(m.Levels.Known).Int32(m.Levels.Agreed),
-            m.Checksum),
+            m.Checksum).Int64(m.CommandMemoryBytesMax),
         Message.Revoked m => writer.Int64(m.Revocation),
         Message.Leave m => writer.Int64(m.Incarnation),
         Message.Fetched m => WriteEntries(writer.Byte(m.For.Slot).Position(m.Previous), m.Entries),
@@ -230,6 +230,7 @@ internal static class PeerMessageCodec
             epoch, reader.UInt64(), reader.Index(), reader.Index(), reader.Int64(), reader.Bool(), reader.Int64(), ReadLevels(ref reader))
         {
             Checksum = ChecksumCodec.ReadReport(ref reader),
+            CommandMemoryBytesMax = reader.IsAtEnd ? 0 : reader.Int64(),
         },
         MessageKind.Revoked => new Message.Revoked(epoch, reader.Int64()),
         MessageKind.Leave => new Message.Leave(epoch, reader.Int64()),
@@ -283,7 +284,7 @@ internal static class PeerMessageCodec
             .Guid(m.Cluster.Value).UInt64(m.Configuration).Bool(m.DiskFull).Int64(m.Time).Int32(m.Peers.Length);
         foreach (var peer in m.Peers)
             writer.Byte(peer.Id.Slot).Index(peer.Match).Bool(peer.LeaseGranted).Bool(peer.Reachable);
-        return ChecksumCodec.Write(writer, m.Checksums);
+        return ChecksumCodec.Write(writer, m.Checksums).Int64(m.CommandMemoryBytesMax);
     }
 
     private static Message.Heartbeat ReadHeartbeat(ref WireReader reader, Epoch epoch)
@@ -299,6 +300,7 @@ internal static class PeerMessageCodec
         return new Message.Heartbeat(epoch, sequence, index, grant, cluster, configuration, diskFull, time, peers.MoveToImmutable())
         {
             Checksums = ChecksumCodec.ReadRound(ref reader),
+            CommandMemoryBytesMax = reader.IsAtEnd ? 0 : reader.Int64(),
         };
     }
 

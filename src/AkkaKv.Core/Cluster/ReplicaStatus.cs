@@ -82,6 +82,11 @@ public sealed record ReplicaStatus
     /// <summary>True if too few servers have disk space for more data, so that all servers reject commands that add data.</summary>
     public required bool RefusesGrowth { get; init; }
 
+    /// <summary>
+    /// True while a large command runs or waits, and shortly afterwards. Requests may then take longer than the request timeout (rule R27).
+    /// </summary>
+    public bool HasLargeCommands { get; init; }
+
     public required int PendingRequests { get; init; }
 
     public required int ParkedReads { get; init; }

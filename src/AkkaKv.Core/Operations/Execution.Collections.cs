@@ -46,7 +46,7 @@ internal ref partial struct Execution
         var item = target.Item as CollectionItem;
         var expireAt = item?.ExpireAt ?? Item.NoExpiry;
         if (!value.IsEmpty) _store!.Write(target, T.Type, value.Elements, value.Index, Index, expireAt, isChange: true);
-        else _databases!.Writer.SetItem(null);
+        else _apply!.Databases.Writer.SetItem(null);
         if (_events is not null && (item is not null || !value.IsEmpty)) Notify(target, value.IsEmpty ? null : T.Type);
         if (value.IsEmpty) Remove(item);
     }

@@ -7,13 +7,13 @@ namespace AkkaKv.Core.Operations;
 internal ref partial struct Execution
 {
     /// <summary>The recent removals. Available in the log and in reads of the whole store.</summary>
-    public readonly RemovalHistory Removals => _databases?.Removals ?? _state!.Removals;
+    public readonly RemovalHistory Removals => _apply?.Databases.Removals ?? _read.State!.Removals;
 
     /// <summary>Returns the hash by which <see cref="Removals"/> knows a key.</summary>
-    public readonly ulong HashOf(ReadOnlySpan<byte> key) => _store?.Table.Hash(key) ?? _state!.HashOf(key);
+    public readonly ulong HashOf(ReadOnlySpan<byte> key) => _store?.Table.Hash(key) ?? _read.State!.HashOf(key);
 
     /// <summary>Returns true if an expiry has taken effect, in the log or in a read of the whole map.</summary>
-    public readonly bool HasExpired(long expireAt) => expireAt <= (_state?.ExpiryTime ?? ExpiryTime);
+    public readonly bool HasExpired(long expireAt) => expireAt <= (_read.State?.ExpiryTime ?? ExpiryTime);
 
     /// <summary>Removes a key if it exists.</summary>
     /// <param name="item">The key's item.</param>
@@ -64,13 +64,13 @@ internal ref partial struct Execution
     /// <summary>Removes all keys of all databases.</summary>
     public void ClearAll()
     {
-        _charged += _databases!.Clear();
+        _charged += _apply!.Databases.Clear();
         for (var database = 0; _events is not null && database < Limits.DatabasesMax; database++) _events.AddAll(database);
     }
 
     public readonly void Swap(int one, int other)
     {
-        _databases!.Swap(one, other);
+        _apply!.Databases.Swap(one, other);
         _events?.AddAll(one);
         _events?.AddAll(other);
     }

@@ -17,16 +17,12 @@ internal ref partial struct Execution
     /// </summary>
     public Execution(ScriptContext context, Operation operation, RequestArguments arguments, ReplyWriter reply)
     {
-        _databases = context.Databases;
-        _store = _databases?.First;
-        _state = context.State;
-        _events = context.Events;
-        _replyEnd = _inlineWorkEnd = long.MaxValue;
+        _apply = context.Apply;
+        _read = context.Read;
+        _store = _apply?.Databases.First;
+        _events = _apply?.Databases.Notifier is { HasListeners: true } notifier ? notifier : null;
         _workEnd = context.WorkLeft;
-        _randomSeed = context.Random.NextBelow(long.MaxValue);
-        Index = context.Index;
-        Now = context.Now;
-        Level = context.Level;
+        _scriptSeed = context.Random.NextBelow(long.MaxValue);
         Reply = reply;
         Enter(new OperationFrame(operation, arguments, context.ValueBytesMax, context.Database));
     }
@@ -38,7 +34,7 @@ internal ref partial struct Execution
     public AtomicScope BeginAtomic()
     {
         var scope = new AtomicScope(
-            Reply.Length, _workEnd, _databases?.Notifier.Position ?? default, _store?.UndoLog.Begin() ?? default, Users);
+            Reply.Length, _workEnd, _apply?.Databases.Notifier.Position ?? default, _store?.UndoLog.Begin() ?? default, _apply?.Users);
         _workEnd = Math.Min(_workEnd, Work + AtomicWorkMax);
         return scope;
     }
@@ -51,41 +47,40 @@ internal ref partial struct Execution
     public bool EndAtomic(in AtomicScope scope, bool rollsBack = false)
     {
         rollsBack |= IsOverBudget;
+        if (_apply?.LargeBudget is { } large) large.IsOutOfMemory = large.WouldExceedMemory(Reply.Length);
         _workEnd = scope.OuterWorkEnd;
         _store?.UndoLog.End(scope.Undo, rollsBack: rollsBack);
         if (!rollsBack) return true;
-        Users = scope.Users;
-        _databases?.Notifier.RollBack(scope.Events);
+        _apply?.Users = scope.Users;
+        _apply?.Databases.Notifier.RollBack(scope.Events);
         Reply.Truncate(scope.Begin);
         return false;
     }
 
     /// <summary>The work budget of an atomic scope. It is small on an event loop, where other clients wait.</summary>
     public readonly long AtomicWorkMax =>
-        _databases?.Budget.AtomicWorkBytes ?? (BlocksOthers ? ReadSet.InlineBytesMax : Limits.TransactionWorkBytesMax);
+        _apply?.AtomicWorkMax ?? (BlocksOthers ? ReadSet.InlineBytesMax : Limits.TransactionWorkBytesMax);
 
     /// <summary>The work that is left in the budget of the current atomic scope.</summary>
     public readonly long WorkLeft => Math.Max(0, Math.Min(_workEnd - Work, _replyEnd - Reply.Length));
 
     /// <summary>The engine for scripts in the log.</summary>
-    public readonly ScriptEngine Scripts => _databases!.Scripts;
+    public readonly ScriptEngine Scripts => _apply!.Databases.Scripts;
 
     /// <summary>The engines for read-only scripts outside the log.</summary>
-    public readonly ScriptEnginePool ReadOnlyEngines => _state!.ReadingEngines;
+    public readonly ScriptEnginePool ReadOnlyEngines => _read.State!.ReadingEngines;
 
     /// <summary>Charges work that is not a read or write of data, in the units of <see cref="Work"/>.</summary>
     public void ChargeBytes(long bytes) => _charged += bytes;
 
     /// <summary>Is notified of the keys that a script or transaction reads; may be null.</summary>
-    public readonly IReadObserver? Observer => _observer ?? _events?.Origin?.Observer;
+    public readonly IReadObserver? Observer => _read.Environment.Observer ?? _events?.Origin?.Observer;
 
     /// <summary>Copies what the commands of a script need from this execution.</summary>
     public readonly void CopyTo(ScriptContext context)
     {
-        context.Databases = _databases;
-        context.State = _state;
-        context.Events = _events;
-        context.Index = Index;
+        context.Apply = _apply;
+        context.Read = _read.ForScriptCalls();
         context.Now = Now;
         context.Level = Level;
         context.Random = new DeterministicRandom(RandomSeed);
@@ -99,8 +94,8 @@ internal ref partial struct Execution
     /// <summary>Returns one of the hashes of <see cref="ScriptStore"/>.</summary>
     public readonly HashValue GetScriptTable(ReadOnlySpan<byte> name)
     {
-        var item = _databases?.Open(Databases.ScriptDatabase).LookupForWrite(name, Now).Item
-            ?? _state?.Find(name, Databases.ScriptDatabase);
+        var item = _apply?.Databases.Open(Databases.ScriptDatabase).LookupForWrite(name, Now).Item
+            ?? _read.State?.Find(name, Databases.ScriptDatabase);
         return HashValue.Of((item as CollectionItem)?.Elements ?? default, null, Now);
     }
 
@@ -108,7 +103,7 @@ internal ref partial struct Execution
     public void SetScriptTable(ReadOnlySpan<byte> name, HashValue content)
     {
         _charged += Limits.ElementWriteBytes;
-        var store = _databases!.Open(Databases.ScriptDatabase);
+        var store = _apply!.Databases.Open(Databases.ScriptDatabase);
         var target = store.LookupForWrite(name, Now);
         if (!content.IsEmpty) store.Write(target, ItemType.Hash, content.Elements, null, Index, Item.NoExpiry, isChange: false);
         else if (target.Item is not null) store.Remove(target.Item);

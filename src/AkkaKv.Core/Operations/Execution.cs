@@ -1,6 +1,4 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Core.Replication;
-using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -19,53 +17,47 @@ internal ref partial struct Execution
     /// <summary>The number of empty partitions that a scan passes for the cost of one element.</summary>
     private const int PartitionsPerElement = 16;
 
-    private readonly Databases? _databases;
-    private readonly KeyValueState? _state;
-    private readonly Item? _item;
-    private readonly ReadSet? _readSet;
+    /// <summary>The context of a command in the log; null for a read outside it, which has <see cref="_read"/> instead.</summary>
+    private readonly ApplyContext? _apply;
+    private readonly ReadContext _read;
 
     /// <summary>Buffers keyspace events; null if nothing listens, which is the usual case.</summary>
     private readonly ChangeNotifier? _events;
-    private readonly IReadObserver? _observer;
-    private readonly long _replyEnd;
-    private readonly long _inlineWorkEnd;
-    private readonly long? _randomSeed;
+    private readonly long _replyEnd = long.MaxValue;
+    private readonly long _inlineWorkEnd = long.MaxValue;
+
+    /// <summary>The seed of a command that a script calls.</summary>
+    private readonly long? _scriptSeed;
     private long _charged;
     private long _workEnd = long.MaxValue;
     private Operation? _operation;
     private ItemStore? _store;
 
     /// <summary>Creates the execution for the commands of one request in the log.</summary>
-    public Execution(Databases databases, SessionTable sessions, LogIndex index, long timestamp, ReplyWriter reply)
+    public Execution(ApplyContext context, ReplyWriter reply)
     {
-        _databases = databases;
-        _store = databases.First;
-        _events = databases.Notifier.HasListeners ? databases.Notifier : null;
-        _replyEnd = _inlineWorkEnd = long.MaxValue;
-        Sessions = sessions;
-        Index = index;
-        Now = timestamp;
+        _apply = context;
+        _store = context.Databases.First;
+        _events = context.Databases.Notifier.HasListeners ? context.Databases.Notifier : null;
         Reply = reply;
     }
 
-    /// <summary>Creates the execution of a read outside the log, of one item or of a read set.</summary>
-    public Execution(RequestArguments arguments, ReplyWriter reply, in ReadEnvironment environment, Item? item, ReadSet? readSet)
+    /// <summary>Creates the execution of a read outside the log.</summary>
+    public Execution(in ReadContext context, RequestArguments arguments, ReplyWriter reply)
     {
-        _item = item;
-        _readSet = readSet;
-        _state = readSet?.State;
-        Level = _state?.Level ?? 0;
-        Database = readSet?.Database ?? 0;
-        _replyEnd = reply.Length + (long)environment.ReplyBytesMax;
-        _inlineWorkEnd = environment.WorkBytesMax;
-        UsageClock = environment.UsageClock;
-        Policy = environment.Policy;
-        _observer = environment.Observer;
+        _read = context;
+        _replyEnd = reply.Length + (long)context.Environment.ReplyBytesMax;
+        _inlineWorkEnd = context.Environment.WorkBytesMax;
+        Database = context.Database;
         Arguments = arguments;
-        _randomSeed = environment.RandomSeed;
-        Now = environment.Now;
         Reply = reply;
     }
+
+    /// <summary>The context of a command in the log. Only commands that write may use it.</summary>
+    public readonly ApplyContext Log => _apply!;
+
+    /// <summary>The inputs of a read outside the log. In the log they are all zero, because they differ between servers.</summary>
+    public readonly ReadEnvironment Environment => _read.Environment;
 
     /// <summary>The client's arguments. Index 0 is the command's name, which may be empty.</summary>
     public RequestArguments Arguments { get; private set; }
@@ -77,8 +69,8 @@ internal ref partial struct Execution
 
     public readonly ReplyWriter Reply { get; }
 
-    /// <summary>The cluster's feature level (rule R22), which a request in the log may raise. It is 0 in a read of named keys.</summary>
-    public int Level { get; set; }
+    /// <summary>The cluster's feature level (rule R22). It is 0 in a read of named keys.</summary>
+    public readonly int Level => _apply?.Level ?? _read.State?.Level ?? 0;
 
     /// <summary>The level whose command behaviour applies. A read outside the log is not replicated, so it uses the newest.</summary>
     public readonly int RulesLevel => IsInLog ? Level : FeatureLevel.Current;
@@ -86,53 +78,39 @@ internal ref partial struct Execution
     /// <summary>True if the command must behave as it was released, see <c>Operations/Legacy</c>.</summary>
     public readonly bool IsLegacy => RulesLevel < FeatureLevel.V3;
 
-    /// <summary>The users and their permissions. Set only in the log.</summary>
-    public UserList? Users { get; set; }
-
     /// <summary>The user whose permissions limit the commands of a script; null for no limit.</summary>
     public User? Caller { get; set; }
 
     /// <summary>The index of the entry, which becomes the version of every item that it writes.</summary>
-    public readonly LogIndex Index { get; }
+    public readonly LogIndex Index => _apply?.Index ?? default;
 
     /// <summary>The current time in Unix milliseconds. In the log it is the entry's timestamp.</summary>
-    public readonly long Now { get; }
+    public readonly long Now => _apply?.Timestamp ?? _read.Environment.Now;
 
     /// <summary>
     /// Keys and fields whose expiry is at or before this time are gone. It is <see cref="Now"/>, or 0 while expiry is held (rule R26).
     /// Outside the log it is 0 too, because a read is given items from which everything expired has been removed.
     /// </summary>
-    public readonly long ExpiryTime => _databases is { IsExpiryHeld: false } ? Now : 0;
+    public readonly long ExpiryTime => _apply is { Databases.IsExpiryHeld: false } ? _apply.Timestamp : 0;
 
-    /// <summary>The staging state; null outside the log and in scripts.</summary>
-    public readonly StagingState? Staging { get; init; }
-
-    /// <summary>
-    /// A non-negative random seed for commands with <see cref="CommandFlags.Nondeterministic"/>. Outside the log it is unpredictable. In
-    /// the log it is derived from the command's position in its entry, or below level 3 from the length of the request's earlier replies.
-    /// </summary>
-    public readonly long RandomSeed => _randomSeed ?? Mix(Index, Level >= FeatureLevel.V3 ? _databases!.Outcomes.Next : Reply.Length);
-
-    /// <summary>The clock that records key accesses. Set only outside the log.</summary>
-    public readonly uint UsageClock { get; }
-
-    /// <summary>The server's eviction policy. Set only outside the log, because servers may differ.</summary>
-    public readonly EvictionPolicy Policy { get; }
-
-    /// <summary>True if a read outside the log counts as an access to the keys that it finds.</summary>
-    public readonly bool CountsAsAccess { get; init; }
+    /// <summary>A non-negative seed for <see cref="CommandFlags.Nondeterministic"/> commands; the same on all replicas.</summary>
+    public readonly long RandomSeed => _scriptSeed ?? _apply?.RandomSeed(Reply.Length) ?? _read.Environment.RandomSeed;
 
     /// <summary>
     /// The point-in-time view of a command with <see cref="CommandFlags.IteratesKeys"/>; null inside transactions and scripts.
     /// </summary>
-    public readonly PointInTimeView? View => _readSet?.View;
+    public readonly PointInTimeView? View => _read.View;
 
     /// <summary>True if the reply or the work has exceeded its limit. The result will be discarded, so the command should stop.</summary>
     public readonly bool IsOverBudget => WouldExceedBudget(0);
 
     /// <summary>Returns true if this many more bytes of reply would exceed a limit.</summary>
     public readonly bool WouldExceedBudget(long bytes) =>
-        Reply.Length + bytes > _replyEnd || Work + bytes > _workEnd || _charged > _inlineWorkEnd;
+        Reply.Length + bytes > _replyEnd || Work + bytes > _workEnd || _charged > _inlineWorkEnd || IsRefused
+        || (_apply?.LargeBudget is { } large && large.WouldExceedMemory(Reply.Length + bytes));
+
+    /// <summary>True if the command was too large for its budget, see <see cref="RefuseAsTooLarge"/>. It has no reply.</summary>
+    public bool IsRefused { get; set; }
 
     /// <summary>
     /// The keyspace event of the command's next writes; null for the command's default. Events for creation, deletion and expiry changes
@@ -150,19 +128,16 @@ internal ref partial struct Execution
     public bool IsDeferred { get; set; }
 
     /// <summary>True if the command is being applied from the log, as it is on every replica.</summary>
-    public readonly bool IsInLog => _store is not null;
+    public readonly bool IsInLog => _apply is not null;
 
     /// <summary>True in the log and on an event loop, where a long command would delay other clients.</summary>
     public readonly bool BlocksOthers => IsInLog || _inlineWorkEnd < long.MaxValue;
 
     /// <summary>The number of keys in the current database.</summary>
-    public readonly long KeyCount => _store?.Table.Count ?? _state!.CountOf(Database).Keys;
+    public readonly long KeyCount => _store?.Table.Count ?? _read.State!.CountOf(Database).Keys;
 
     /// <summary>The current database.</summary>
     public int Database { get; private set; }
-
-    /// <summary>The session table, for internal commands. Set only in the log.</summary>
-    public readonly SessionTable? Sessions { get; }
 
     /// <summary>
     /// The work of the request so far, measured in bytes of values and replies produced. Rule R18 bounds it, and all replicas agree on it.
@@ -196,7 +171,7 @@ internal ref partial struct Execution
     {
         if (database == Database) return;
         Database = database;
-        _store = _databases?.Open(database);
+        _store = _apply?.Databases.Open(database);
     }
 
     /// <summary>Returns the item of a key, or null if the key is absent.</summary>
@@ -209,9 +184,7 @@ internal ref partial struct Execution
             return found is CollectionItem && _operation?.Is(CommandFlags.ReadOnly) != true ? found.Pin() : found;
         }
 
-        var item = _state is not null ? _state.Find(key, Database) : _readSet is null ? _item : _readSet.Find(Arguments, key);
-        if (CountsAsAccess && item is not null) item.Usage = item.Usage.AfterAccess(UsageClock, (ulong)RandomSeed);
-        return item;
+        return _read.Find(Arguments, key, Database);
     }
 
     /// <summary>Finds a key that must be a string or absent. For another type, it replies WRONGTYPE and returns false.</summary>
@@ -232,7 +205,7 @@ internal ref partial struct Execution
     /// <summary>Returns the next batch of keys, see <see cref="KeyValueState.Scan"/>.</summary>
     public long Scan(long cursor, int count, List<Item> into)
     {
-        var next = _store is null ? _state!.Scan(cursor, count, into, Database) : _store.Table.Scan(cursor, count, ExpiryTime, into);
+        var next = _store is null ? _read.State!.Scan(cursor, count, into, Database) : _store.Table.Scan(cursor, count, ExpiryTime, into);
         var passed = (next == 0 ? KeyValueState.ScanCursors : next) - cursor;
         ChargeElements(into.Count + (Math.Max(0, passed) / PartitionsPerElement));
         if (_store is null) return next;
@@ -323,14 +296,29 @@ internal ref partial struct Execution
     public bool TryChargeElements(long elements)
     {
         // An inline read needs no error, because it is repeated on the thread pool.
-        if (elements > Limits.CommandElementsMax && _inlineWorkEnd == long.MaxValue)
+        if (elements > Scaled(Limits.CommandElementsMax) && _inlineWorkEnd == long.MaxValue)
         {
-            Reply.Error(Errors.TooMuchWork);
+            RefuseAsTooLarge();
             return false;
         }
 
         ChargeElements(elements);
         return !IsOverBudget;
+    }
+
+    /// <summary>Raises a limit of ordinary commands in proportion to the budget of this one.</summary>
+    public readonly long Scaled(long ordinaryLimit) =>
+        _apply?.LargeBudget is { } large ? ordinaryLimit * LargeCommandLimits.ScaleOf(large.Limits.WorkBytes) : ordinaryLimit;
+
+    /// <summary>
+    /// Ends a command that is too large for its budget. It must have had no effect, and must return without a reply. In the log it is then
+    /// retried as a large command, with the script or transaction that contains it (rule R27).
+    /// </summary>
+    /// <param name="error">The reply outside the log, and below level 3.</param>
+    public void RefuseAsTooLarge(string error = Errors.TooMuchWork)
+    {
+        if (IsInLog && !IsLegacy) IsRefused = true;
+        else Reply.Error(error);
     }
 
     /// <summary>Replies with the value of a string, or nil.</summary>
@@ -339,15 +327,6 @@ internal ref partial struct Execution
         if (item is null) Reply.Null();
         else if (Reply.IsChunked && item.IsLong) Reply.Bulk(item.Pin().ValueMemory);
         else Reply.Bulk(item.Value);
-    }
-
-    /// <summary>Mixes an index and a position with the finalizer of SplitMix64.</summary>
-    private static long Mix(LogIndex index, int position)
-    {
-        var bits = unchecked(((ulong)index.Value << 32) + (ulong)position + 0x9E3779B97F4A7C15);
-        bits = unchecked((bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9);
-        bits = unchecked((bits ^ (bits >> 27)) * 0x94D049BB133111EB);
-        return (long)((bits ^ (bits >> 31)) >> 1);
     }
 
     private void Write(scoped in WriteTarget target, scoped ReadOnlySpan<byte> value, byte[]? array, long expireAt)

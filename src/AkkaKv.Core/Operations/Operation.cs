@@ -133,7 +133,7 @@ internal abstract class Operation : CommandSpec
     /// <returns>The work done, see <see cref="Limits.ElementWorkBytes"/>.</returns>
     public long Read(RequestArguments arguments, Item? item, ReplyWriter reply, in ReadEnvironment environment)
     {
-        var x = new Execution(arguments, reply, environment, item, null) { CountsAsAccess = CountsAsAccessIn(environment) };
+        var x = new Execution(new ReadContext(environment, item) { CountsAsAccess = CountsAsAccessIn(environment) }, arguments, reply);
         Run(ref x);
         return x.Work - reply.Length;
     }
@@ -155,7 +155,7 @@ internal abstract class Operation : CommandSpec
     /// </summary>
     public long Read(RequestArguments arguments, ReadSet readSet, ReplyWriter reply, in ReadEnvironment environment)
     {
-        var x = new Execution(arguments, reply, environment, null, readSet) { CountsAsAccess = CountsAsAccessIn(environment) };
+        var x = new Execution(new ReadContext(environment, readSet) { CountsAsAccess = CountsAsAccessIn(environment) }, arguments, reply);
         Run(ref x);
         return x.IsDeferred ? ReadSet.InlineWorkMax + 1 : x.Work - reply.Length;
     }

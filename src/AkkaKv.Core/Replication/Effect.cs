@@ -45,6 +45,11 @@ internal abstract record Effect
     /// replica's own state (rule R25). Result: <see cref="Replica.OnSnapshotTaken"/>.
     /// </summary>
     public sealed record CheckpointSnapshot(LogPosition Position) : Effect;
+
+    /// <summary>
+    /// Calls <see cref="LargeEntry.Execute"/> on another thread (rule R27). Result: <see cref="Replica.OnLargeEntryExecuted"/>.
+    /// </summary>
+    public sealed record ExecuteLargeEntry(LargeEntry Entry) : Effect;
 }
 
 /// <summary>Identifies a snapshot transfer by its epoch, its number in that epoch, and the other replica.</summary>

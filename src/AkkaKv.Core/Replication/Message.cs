@@ -64,6 +64,9 @@ internal abstract record Message(Epoch Epoch)
     {
         /// <summary>The comparison of checksums (rule R25); null from a build that has none.</summary>
         public ChecksumRound? Checksums { get; init; }
+
+        /// <summary>The smallest memory limit for one command that any server has reported (rule R27); 0 if there is none.</summary>
+        public long CommandMemoryBytesMax { get; init; }
     }
 
     /// <summary>Announces the memory limit (rule R23). It follows every heartbeat while there is a limit.</summary>
@@ -163,6 +166,9 @@ internal abstract record Message(Epoch Epoch)
     {
         /// <summary>The reply to <see cref="Heartbeat.Checksums"/>; null if either side's build has no checksums.</summary>
         public ChecksumReport? Checksum { get; init; }
+
+        /// <summary>This server's memory limit for one command (rule R27); 0 from a build that has none.</summary>
+        public long CommandMemoryBytesMax { get; init; }
     }
 
     /// <summary>

@@ -50,6 +50,9 @@ internal class ProtocolRules
     /// <summary>R7: a read waits for every entry in the log that touches its key.</summary>
     public virtual LogIndex ReadIndexOf(LogIndex pending) => pending;
 
+    /// <summary>R27: a request is resubmitted as a large command only if none of its commands was executed.</summary>
+    public virtual bool MayResubmit(int replyBytes) => replyBytes == 0;
+
     // Leader rules.
 
     /// <summary>R3: the better log is the one whose last entry has the later epoch; with equal epochs, the longer one.</summary>

@@ -79,13 +79,13 @@ internal sealed class Replica : IReplicaView
         _localReads = new LocalReads(_leases, clock, recovered.State);
         _reads = new ReadQueue(settings, rules, nonce);
         _tracer = new EntryTracer(settings.Times, clock);
-        _forwarder = new RequestForwarder(settings, nonce, _tracer);
+        _forwarder = new RequestForwarder(settings, rules, nonce, _tracer);
         _memory = new MemoryGuard(settings, nonce);
         _divergence = new DivergenceMonitor(settings, Ready);
         _disk = new PersistQueue(rules, Ready);
         _acceptor = new Acceptor(settings, rules, clock, Ready, _disk);
         _leader = new LeaderView(settings, clock, _acceptor);
-        _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, recovered.State);
+        _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, Ready, recovered.State);
         _follower = new FollowerLog(_log, _applier, _disk, _tracer, Ready);
         _fetches = new FetchResponder(settings, Ready, _acceptor, _log);
         _snapshots = new SnapshotExchange(settings, clock, Ready, _acceptor, _follower, _applier, _divergence.Repair);
@@ -146,7 +146,10 @@ internal sealed class Replica : IReplicaView
     /// <summary>
     /// Whether committed entries remain to be applied. The host calls <see cref="Flush"/> again after the input that is queued by then.
     /// </summary>
-    public bool MustFlushAgain => !_stopped && Applied < Committed && !_applier.IsPaused;
+    public bool MustFlushAgain => !_stopped && Applied < Committed && !_applier.IsPaused && !IsExecutingLargeEntry;
+
+    /// <summary>Whether <see cref="Effect.ExecuteLargeEntry"/> is in progress. The host then opens no view and moves no items.</summary>
+    public bool IsExecutingLargeEntry => _applier.IsBusy;
 
     /// <summary>
     /// Whether <see cref="Stop"/> has completed. The host processes <see cref="Ready"/> once more and makes no further call.
@@ -179,7 +182,7 @@ internal sealed class Replica : IReplicaView
     private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
 
     /// <summary>Whether this replica proposes expiry and eviction: it is on the leader's server, and its state can be trusted.</summary>
-    private bool ProposesRemovals => _acceptor.Promised.Leader == _settings.Self && !IsDiverged;
+    private bool ProposesRemovals => _acceptor.Promised.Leader == _settings.Self && !IsDiverged && !IsExecutingLargeEntry;
 
     /// <summary>Processes a message. Messages from unknown slots are ignored.</summary>
     public void Step(ReplicaId from, Message message)
@@ -216,7 +219,7 @@ internal sealed class Replica : IReplicaView
             request.Sink.OnReply(new ClientReply(ReplyStatus.DiskFull, default));
         else if ((IsOutOfMemory() || IsStagingOutOfMemory(request)) && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
             request.Sink.OnReply(new ClientReply(ReplyStatus.OutOfMemory, default));
-        else _forwarder.Add(request, _clock.Now);
+        else _forwarder.Add(request, ServiceTime(_clock.Now));
     }
 
     /// <summary>Cancels the scripts that have not been sent to a leader.</summary>
@@ -231,7 +234,7 @@ internal sealed class Replica : IReplicaView
     {
         var now = _clock.Now;
         if (CurrentRefusal() is { } refusal) read.Sink.OnRefused(refusal);
-        else _reads.Add(read, State, _leases.IsValid(now), now);
+        else _reads.Add(read, State, _leases.IsValid(now), ServiceTime(now));
     }
 
     /// <summary>Applies entries and sends the accumulated work. The host calls it when no more input is queued.</summary>
@@ -239,19 +242,21 @@ internal sealed class Replica : IReplicaView
     {
         if (_stopped) return;
         var now = _clock.Now;
-        State.SetTime(now);
+        if (!IsExecutingLargeEntry) State.SetTime(now);
         AdvanceCommit();
-        if (_leases.IsValid(now)) _reads.OnLease(State, now);
+        var serviceTime = ServiceTime(now);
+        if (_leases.IsValid(now)) _reads.OnLease(State, serviceTime);
+        _forwarder.StartLargeCommand(serviceTime);
         if (_leader.IsActive)
         {
             if (ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log.BytesAfter(Applied), now);
-            if (_leader.HasQuorum) _forwarder.Send(_acceptor.Promised, Ready, now);
-            _reads.SendRequests(_acceptor.Promised, Ready, now);
+            if (_leader.HasQuorum) _forwarder.Send(_acceptor.Promised, Ready, serviceTime);
+            _reads.SendRequests(_acceptor.Promised, Ready, serviceTime);
         }
 
         var reachable = _reachable >= _settings.Majority;
-        _forwarder.Expire(reachable, now);
-        _reads.Expire(RefusalOfRead(reachable), now);
+        _forwarder.Expire(reachable, serviceTime);
+        _reads.Expire(RefusalOfRead(reachable), serviceTime);
         if (_statusDue <= now || IsOutOfMemory() != _status.IsOutOfMemory) Publish(now);
         NextWake = Wake(now);
         TryLeave(now);
@@ -334,6 +339,12 @@ internal sealed class Replica : IReplicaView
     public void OnSnapshotInstalled(SnapshotTransfer transfer, LogPosition position, KeyValueState state)
     {
         Invariant.Holds(state.Applied == position && state.IsMetadataOnly);
+        if (IsExecutingLargeEntry)
+        {
+            OnSnapshotFailed(transfer);
+            return;
+        }
+
         if (_stopped || !_snapshots.TryInstall(transfer, position, out var seeded)) return;
         ReplaceState(state);
         _divergence.OnSnapshotInstalled(position.Index, _disk.LastTicket);
@@ -362,6 +373,15 @@ internal sealed class Replica : IReplicaView
 
     /// <summary>Records that an incoming snapshot is damaged or does not fit on the disk. The leader will order another.</summary>
     public void OnSnapshotFailed(SnapshotTransfer transfer) => _snapshots.Receiver.Finish(transfer, done: false);
+
+    /// <summary>Receives the result of <see cref="Effect.ExecuteLargeEntry"/>.</summary>
+    public void OnLargeEntryExecuted()
+    {
+        if (_stopped) return;
+        _applier.CompleteLarge();
+        OnEntryApplied();
+        _reads.OnApplied(State);
+    }
 
     // Starting an epoch (R1, R15).
 
@@ -476,7 +496,8 @@ internal sealed class Replica : IReplicaView
         _clockSkew.Check(_time, now, Ready.Notices);
         if (heartbeat.DiskFull && _leader.AreDisksFull != true) _forwarder.RefuseUnsent(CommandFlags.DenyOutOfMemory, ReplyStatus.DiskFull);
         _leader.OnHeartbeat(heartbeat, now);
-        if (heartbeat.Checksums is { } round) CompareChecksums(round, now);
+        _forwarder.LargeCommands.OnClusterLimit(heartbeat.CommandMemoryBytesMax);
+        if (heartbeat.Checksums is { } round && !IsExecutingLargeEntry) CompareChecksums(round, now);
         AdvanceCommit();
         if (_settings.Reads == ReadMode.Lease && !State.IsMetadataOnly && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
         var isDiskFull = DiskRoom <= DiskRoom.Short;
@@ -484,6 +505,7 @@ internal sealed class Replica : IReplicaView
             heartbeat.Epoch, heartbeat.Sequence, _follower.Verified, _follower.Received, _incarnation, isDiskFull, _time.Wall, Levels)
         {
             Checksum = _divergence.Report(heartbeat.Checksums),
+            CommandMemoryBytesMax = _settings.CommandMemoryBytesMax,
         });
         if ((_applier.IsFarBehind || IsDiverged) && !_leases.IsValid(now)) ToLeader(new Message.DeclineLease(_acceptor.Promised));
         if (_memory.MaxAt(now) > 0) ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State)));
@@ -523,7 +545,7 @@ internal sealed class Replica : IReplicaView
 
     private void OnReadIndexed(Message.ReadIndexed indexed)
     {
-        if (_acceptor.Accepts(indexed)) _reads.OnReadIndexed(indexed.Id, indexed.Index, State, _clock.Now);
+        if (_acceptor.Accepts(indexed)) _reads.OnReadIndexed(indexed.Id, indexed.Index, State, ServiceTime(_clock.Now));
     }
 
     private void OnSnapshotChunk(ReplicaId from, Message.SnapshotChunk chunk)
@@ -600,8 +622,12 @@ internal sealed class Replica : IReplicaView
     /// <summary>Applies the next batch of committed entries, and serves the reads that waited for them.</summary>
     private void AdvanceCommit()
     {
-        if (_applier.TryApply(Committed, _leader.Commit, _onEntryApplied)) _reads.OnApplied(State);
+        if (!_applier.TryApply(Committed, _leader.Commit, _onEntryApplied)) return;
+        _reads.OnApplied(State);
+        if (IsExecutingLargeEntry) _reads.Executing = Applied.Next;
     }
+
+    private Instant ServiceTime(Instant now) => _applier.ServiceClock.At(now);
 
     private void OnEntryApplied()
     {
@@ -662,7 +688,7 @@ internal sealed class Replica : IReplicaView
     {
         if (MustFlushAgain) return now;
         var wake = Instant.Min(_forwarder.NextWake(_leader.IsServing), _reads.NextWake(_leader.IsActive));
-        wake = Instant.Min(wake, _snapshots.Sender.NextWake);
+        wake = Instant.Min(_applier.ServiceClock.RealTimeOf(wake), _snapshots.Sender.NextWake);
         if (_leavesBy is { } by) wake = Instant.Min(wake, by);
         if (Applied < Committed && _applier.PausedUntil is { } resumeAt) wake = Instant.Min(wake, resumeAt);
         if (ProposesRemovals) wake = Instant.Min(wake, _removals.NextWake(State, now));
@@ -680,6 +706,10 @@ internal sealed class Replica : IReplicaView
     private ReplicaStatus Describe(Instant now)
     {
         var isLeaderActive = _leader.IsActive;
+        var hasLargeCommands = IsExecutingLargeEntry || now < _applier.BusyUntil + _settings.RequestTimeout;
+
+        // The backlog behind a large command does not make a ready server unready.
+        var isCaughtUp = _leader.Commit - Applied <= _settings.EntriesInFlightMax || (hasLargeCommands && _status.Ready);
         var role = isLeaderActive && _acceptor.Promised.Leader == _settings.Self ? ReplicaRole.Leader : ReplicaRole.Follower;
         return new ReplicaStatus
         {
@@ -696,7 +726,8 @@ internal sealed class Replica : IReplicaView
             Snapshot = _snapshots.Latest,
             LeaseValid = _leases.IsValid(now),
             Ready = _leader.IsServing && _leader.IsBarrierCommitted && !State.IsMetadataOnly && !IsDiverged
-                && _acceptor.Mode == StoreMode.Voter && _leader.Commit - Applied <= _settings.EntriesInFlightMax,
+                && _acceptor.Mode == StoreMode.Voter && isCaughtUp,
+            HasLargeCommands = hasLargeCommands || _forwarder.LargeCommands.Count > 0,
             Divergence = _divergence.Repair.Divergence,
             DivergedPeers = _divergence.DivergedPeers,
             IsChecksumDisputed = _divergence.IsDisputed,

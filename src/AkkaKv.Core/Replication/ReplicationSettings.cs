@@ -63,6 +63,12 @@ internal sealed record ReplicationSettings
     /// <summary>The eviction policy. The setting of the leader's server applies to the cluster.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }
 
+    /// <summary>The approximate time that one command of this server's clients may take (rule R27).</summary>
+    public TimeSpan CommandTimeMax { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The memory that one command may use, in bytes. The smallest value of all servers applies (rule R27).</summary>
+    public long CommandMemoryBytesMax { get; init; } = 256 * 1024 * 1024;
+
     /// <summary>How long a client request may wait for the cluster before it fails.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

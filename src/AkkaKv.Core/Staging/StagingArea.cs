@@ -95,10 +95,11 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
         if (error is null)
         {
             using var reply = RecordedReplies.NewSingleReplyWriter();
-            scoped var hidden = new Execution(databases, x.Sessions!, x.Index, x.Now, reply) { Level = x.Level, MayWriteAnyKey = true };
+            scoped var hidden = new Execution(x.Log.ForStaged(databases), reply) { MayWriteAnyKey = true };
             hidden.Enter(command);
             command.Operation.RunAt(x.Level, ref hidden);
             x.ChargeBytes(hidden.Work);
+            if (hidden.IsRefused) reply.Error("ERR it is too large for one log entry");
             if (reply.Written.Span is not [(byte)'-', .. var message]) return null;
             error = Errors.Quote(message.TrimEnd("\r\n"u8));
         }

@@ -1,7 +1,6 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Staging;
@@ -16,25 +15,15 @@ public sealed partial class KeyValueState
     private readonly StagingState _staging;
     private OperationReader _reader = new();
     private OperationReader _queuedReader = new();
-    private readonly ReplyWriter _replies = RecordedReplies.NewWriter();
     private readonly SessionTable _sessions = new();
-
-    private readonly Prefetcher _prefetcher = new();
-
-    /// <summary>The number of commands of the current entry that have been prefetched but not yet executed.</summary>
-    private int _lookedAhead;
-
-    /// <summary>True until the first command of the current entry has been executed.</summary>
-    private bool _isFirst;
-
-    /// <summary>The work charged by the completed requests of the current entry.</summary>
-    private long _work;
-    private StateChecksum _checksum;
+    private readonly EntryExecutor _executor;
     private Instant? _startedAt;
-    private EntryBudget _budget = EntryBudget.Default;
+
+    /// <summary>The last entry in the log that may contain a large command.</summary>
+    private LogIndex _lastLarge;
 
     /// <summary>The total work of all entries applied to this instance, in the units of <see cref="EntryBudget"/>.</summary>
-    public long WorkDone { get; private set; }
+    public long WorkDone => _executor.WorkDone;
 
     /// <summary>The limits on the work of one entry. Only simulations change them, and then on all replicas.</summary>
     internal EntryBudget Budget
@@ -67,6 +56,7 @@ public sealed partial class KeyValueState
         {
             field = value;
             (_reader, _queuedReader) = (new OperationReader(value), new OperationReader(value));
+            _executor.Reader = new OperationReader(value);
         }
     } = OperationSet.Supported;
 
@@ -76,10 +66,10 @@ public sealed partial class KeyValueState
     /// <summary>
     /// The feature level that the applied log has reached. Neither the log nor the state holds anything of a higher level (rule R22).
     /// </summary>
-    public int Level { get; private set; } = 1;
+    public int Level => _executor.Context.Level;
 
     /// <summary>The checksum of all results up to <see cref="Applied"/> (rule R25); null below feature level 3.</summary>
-    internal StateChecksum? Checksum => Level >= FeatureLevel.V3 ? _checksum : null;
+    internal StateChecksum? Checksum => Level >= FeatureLevel.V3 ? _executor.Checksum : null;
 
     /// <summary>The position of the last applied entry.</summary>
     public LogPosition Applied { get; private set; }
@@ -134,6 +124,29 @@ public sealed partial class KeyValueState
     /// <exception cref="InvariantException">The entry is out of order, its timestamp decreases, or its payload is malformed.</exception>
     internal void Apply(Entry entry, IResultSink sink)
     {
+        Execute(entry, sink);
+        Publish(entry);
+    }
+
+    /// <summary>Returns true if a marked entry contains a large command, and should be executed off the replication thread.</summary>
+    internal bool IsLarge(Entry entry)
+    {
+        if (entry.Index > _lastLarge || entry.Kind != EntryKind.Requests) return false;
+        for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
+        {
+            var commands = request.Commands;
+            if (_reader.TryRead(ref commands, out var first) && first.Operation is LargeCommand) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// The first half of <see cref="Apply"/>, which may run on another thread. Until <see cref="Publish"/>, the replica's thread may only
+    /// mark and truncate entries, and use the members for readers.
+    /// </summary>
+    internal void Execute(Entry entry, IResultSink sink)
+    {
         Invariant.Holds(!IsMetadataOnly);
         Invariant.Holds(entry.Index.Value == _applied + 1);
         Invariant.Holds(entry.Timestamp >= Timestamp);
@@ -142,11 +155,15 @@ public sealed partial class KeyValueState
         Volatile.WriteBarrier(); // In-place writes must not be reordered before the increment.
         _staging.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
-        else ApplyRequests(entry, sink);
+        else _executor.Execute(entry, sink);
         _databases.Outcomes.End(entry.Position);
         _databases.Writer.SetItem(null);
-        if (Level >= FeatureLevel.V3) _checksum = _checksum.WithEntry(entry.Index, Count);
+        if (Level >= FeatureLevel.V3) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);
+    }
 
+    /// <summary>The second half of <see cref="Apply"/>: makes an executed entry visible to readers and notifies listeners.</summary>
+    internal void Publish(Entry entry)
+    {
         Applied = entry.Position;
         Volatile.Write(ref _timestamp, entry.Timestamp);
         Volatile.Write(ref _expiryTime, _databases.IsExpiryHeld ? 0 : entry.Timestamp);
@@ -222,7 +239,7 @@ public sealed partial class KeyValueState
         var outcomes = only is null ? _databases.Outcomes.ToImage() : null;
         var view = new PointInTimeView(Cluster, Applied, Timestamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes)
         {
-            Checksum = _checksum,
+            Checksum = _executor.Checksum,
             Removals = only is null ? Removals.Encode() : default,
             ExpiryTime = ExpiryTime,
             Staging = only is null ? _staging.ToImage() : null,
@@ -256,12 +273,15 @@ public sealed partial class KeyValueState
     internal void RestoreLevel(int level)
     {
         RequireLevel(level);
-        Level = level;
+        _executor.Context.Level = level;
     }
 
-    internal void Restore(UserList users) => _users = users;
+    internal void Restore(UserList users) => _users = _executor.Context.Users = users;
 
-    internal void Restore(StateChecksum checksum) => _checksum = checksum;
+    /// <summary>Makes a change of users visible to other threads, before the request that made it is answered.</summary>
+    internal void PublishUsers(UserList? users) => Volatile.Write(ref _users, users);
+
+    internal void Restore(StateChecksum checksum) => _executor.Checksum = checksum;
 
     /// <summary>Returns the store for a database number of a snapshot.</summary>
     internal ItemStore OpenForRestore(int database) =>
@@ -284,6 +304,7 @@ public sealed partial class KeyValueState
     {
         if (command.Operation.Is(CommandFlags.ReadOnly)) return;
         if (command.Operation.Is(CommandFlags.ChangesUsers)) Volatile.Write(ref _usersPending, index.Value);
+        if (command.Operation is LargeCommand) _lastLarge = index;
         if (command.Operation is RaiseLevel && RespNumber.TryParse(command.Arguments[1], out var level)) RequireLevel((int)level);
         if (command.Operation is Transaction)
         {
@@ -311,112 +332,5 @@ public sealed partial class KeyValueState
     {
         Invariant.Holds(StoreRegistry.TryDecode(entry.Payload.Span, out var stores));
         Stores = stores;
-    }
-
-    private void ApplyRequests(Entry entry, IResultSink sink)
-    {
-        _isFirst = true;
-        Removals.Begin(entry.Index, Level);
-        _work = _lookedAhead = 0;
-        _budget = entry.Kind == EntryKind.UnboundedRequests ? EntryBudget.Legacy : Budget;
-        var payload = RequestsOf(entry).Span;
-        while (!payload.IsEmpty)
-        {
-            Invariant.Holds(RequestCodec.TryRead(ref payload, out var request));
-            if (_databases.Notifier.HasListeners) _databases.Notifier.Origin = sink.OriginOf(request.SessionId, request.Sequence);
-            var before = WorkDone;
-            var outcome = ApplyRequest(entry, request, payload, out var results);
-            if (outcome != RequestOutcome.Executed) Skip(request.Commands);
-            if (Level >= FeatureLevel.V3) _checksum = _checksum.WithResult(outcome, results.Span, WorkDone - before);
-            sink.OnResult(request.SessionId, request.Sequence, outcome, results, WorkDone - before);
-        }
-    }
-
-    /// <summary>Executes a request at most once per session and sequence number (rule R9).</summary>
-    /// <param name="later">The remaining requests of the entry.</param>
-    private RequestOutcome ApplyRequest(Entry entry, in RequestFrame request, ReadOnlySpan<byte> later, out ReadOnlyMemory<byte> results)
-    {
-        results = default;
-        if (request.SessionId == 0)
-        {
-            results = Execute(entry, request, later, null);
-            return RequestOutcome.Executed;
-        }
-
-        if (_sessions.Find(request.SessionId) is not { } session) return RequestOutcome.UnknownSession;
-        if (request.Sequence < session.Low) return RequestOutcome.Stale;
-        if (session.TryGetResults(request.Sequence, out results)) return RequestOutcome.Repeated;
-
-        // Discard the results that the originating server has received, which frees session budget for this request.
-        session.DiscardBelow(Math.Min(request.Low, request.Sequence));
-        results = Execute(entry, request, later, session);
-        session.Record(request.Sequence, results);
-        return RequestOutcome.Executed;
-    }
-
-    /// <summary>Executes as many commands of a request as the budget allows. Skipped commands get no replies.</summary>
-    private ReadOnlyMemory<byte> Execute(Entry entry, in RequestFrame request, ReadOnlySpan<byte> later, Session? session)
-    {
-        var commands = request.Commands;
-        var x = new Execution(_databases, _sessions, entry.Index, entry.Timestamp, _replies)
-        {
-            Users = _users,
-            Level = Level,
-            Staging = _staging,
-        };
-        for (var i = 0; i < request.Count && MayExecute(session, x.Work); i++)
-        {
-            if (--_lookedAhead < 0) _lookedAhead = LookAhead(commands, later) - 1;
-            var number = _databases.Outcomes.Next;
-            Invariant.Holds(_reader.TryRead(ref commands, out var command));
-            Invariant.Holds(command.Operation.IsInternal == (request.SessionId == 0));
-            x.EnterNext(command);
-            command.Operation.Apply(ref x);
-            if (command.Operation is Transaction) _databases.Outcomes.SkipTo(number + 1 + Transaction.CountIn(command));
-            _isFirst = false;
-            if (!x.IsDeferred) continue;
-            _replies.Raw(ScriptOnAnyKeys.Mark);
-            break;
-        }
-
-        if (!commands.IsEmpty) Skip(commands);
-        Level = x.Level;
-        if (x.Users != _users) Volatile.Write(ref _users, x.Users);
-        _work += x.Work;
-        WorkDone += x.Work;
-        return RecordedReplies.Take(_replies);
-    }
-
-    /// <summary>Prefetches the data of the next commands, including those of later requests.</summary>
-    /// <returns>The number of commands covered.</returns>
-    private int LookAhead(ReadOnlySpan<byte> commands, ReadOnlySpan<byte> later)
-    {
-        var seen = 0;
-        while (seen < Prefetcher.KeysMax && !_prefetcher.IsFull)
-        {
-            if (commands.IsEmpty && RequestCodec.TryRead(ref later, out var request)) commands = request.Commands;
-            if (!_reader.TryRead(ref commands, out var command)) break;
-            _prefetcher.Add(this, command.Operation, command.Arguments, command.Database);
-            seen++;
-        }
-
-        _prefetcher.Fetch(this);
-        return seen;
-    }
-
-    /// <summary>Records commands as not executed. They still get numbers in <see cref="Outcomes"/>.</summary>
-    private void Skip(ReadOnlySpan<byte> commands)
-    {
-        var next = _databases.Outcomes.Next;
-        while (_reader.TryRead(ref commands, out var command)) next += 1 + Transaction.CountIn(command);
-        _databases.Outcomes.SkipTo(next);
-    }
-
-    private bool MayExecute(Session? session, long work)
-    {
-        if (!_isFirst && _work + work >= _budget.WorkBytes) return false;
-        if (session is null) return true;
-        var recorded = session.ResultBytes + _replies.Length;
-        return recorded == 0 || recorded < _budget.SessionResultBytes;
     }
 }

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Staging;
 
@@ -76,6 +77,7 @@ public sealed partial class KeyValueState
         Cluster = cluster;
         _databases = new Databases(cluster);
         _staging = new StagingState(_databases);
+        _executor = new EntryExecutor(this, new ApplyContext(_databases, _sessions, _staging));
         _table = _databases.First.Table;
     }
 

@@ -80,6 +80,8 @@ public static class SettingsReader
         MaxValueSize = (int)ReadSize(section, "max-value-size", int.MaxValue),
         MaxMemory = ReadSize(section, "max-memory"),
         MaxMemoryPolicy = ReadPolicy(section),
+        MaxCommandTime = ReadDuration(section, "max-command-time"),
+        MaxCommandMemory = ReadSize(section, "max-command-memory"),
         SnapshotAfter = ReadSize(section, "snapshot-after"),
         LogSegmentSize = (int)ReadSize(section, "log-segment-size", int.MaxValue),
         LogRetention = ReadSize(section, RenamedSettings.ResolveKey(user, Section, "log-retention"), OptionsValidator.LogRetentionMax),

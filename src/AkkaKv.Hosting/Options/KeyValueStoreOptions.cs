@@ -104,6 +104,12 @@ public sealed record KeyValueStoreOptions
     /// <summary>Which keys are evicted when the data reaches <see cref="MaxMemory"/>.</summary>
     public EvictionPolicy MaxMemoryPolicy { get; init; } = EvictionPolicy.NoEviction;
 
+    /// <summary>The approximate time for which one command, transaction or script may delay other writes.</summary>
+    public TimeSpan MaxCommandTime { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The memory that one command may use, in bytes; 0 for a sixth of the memory available to the process, up to 1 GiB.</summary>
+    public long MaxCommandMemory { get; init; }
+
     /// <summary>Bytes of log after which a snapshot is written.</summary>
     public long SnapshotAfter { get; init; } = 64 * 1024 * 1024;
 
@@ -174,6 +180,10 @@ public sealed record KeyValueStoreOptions
         Build = BuildIdentity.Current,
         RepairAcrossBuilds = RepairAcrossBuilds,
         RequestTimeout = RequestTimeout,
+        CommandTimeMax = MaxCommandTime,
+        CommandMemoryBytesMax = MaxCommandMemory > 0
+            ? MaxCommandMemory
+            : Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 6, Limits.CommandMemoryBytesMax),
         MemoryBytesMax = MaxMemory,
         EvictionPolicy = MaxMemoryPolicy,
     };

@@ -186,7 +186,7 @@ public sealed class LargeRequestTests
     private static RequestForwarder NewForwarder()
     {
         var settings = new ReplicationSettings { Self = new ReplicaId(0), ReplicaCount = 3, Configuration = 1 };
-        return new RequestForwarder(settings, 7, new EntryTracer(settings.Times, new TestClock()));
+        return new RequestForwarder(settings, ProtocolRules.Default, 7, new EntryTracer(settings.Times, new TestClock()));
     }
 
     private static ClientRequest RequestOf(TestReply reply, bool givesWay)

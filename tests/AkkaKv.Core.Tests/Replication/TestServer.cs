@@ -29,6 +29,9 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
     /// <summary>Called just before an installed snapshot is loaded.</summary>
     public Action? OnLoading { get; set; }
 
+    /// <summary>Whether the test, and not the server, reports that a large entry has been executed.</summary>
+    public bool HoldsLargeEntries { get; set; }
+
     public List<Notice> Notices { get; } = [];
 
     public bool IsRunning => Replica is not null;
@@ -156,6 +159,10 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
                 var bytes = _arriving[install.Transfer].ToArray();
                 Store.Install(bytes, install.Position);
                 replica.OnSnapshotInstalled(install.Transfer, install.Position, TestStore.Decode(bytes, loadsItems: false));
+                break;
+            case Effect.ExecuteLargeEntry large:
+                large.Entry.Execute();
+                if (!HoldsLargeEntries) replica.OnLargeEntryExecuted();
                 break;
             case Effect.LoadSnapshot:
                 OnLoading?.Invoke();

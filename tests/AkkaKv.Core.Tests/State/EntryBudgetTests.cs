@@ -78,7 +78,8 @@ public sealed class EntryBudgetTests
     [Fact]
     public void Visited_elements_are_charged_in_addition_to_written_bytes()
     {
-        var x = new Execution(new Databases(TestLog.Cluster), new SessionTable(), new LogIndex(1), 1, RecordedReplies.NewWriter());
+        var context = new ApplyContext(new Databases(TestLog.Cluster), new SessionTable(), null) { Index = new LogIndex(1) };
+        var x = new Execution(context, RecordedReplies.NewWriter());
         x.ChargeElements(1000);
         x.Write(x.LookupForWrite("k"u8), new byte[500], Item.NoExpiry);
         x.Reply.Ok();

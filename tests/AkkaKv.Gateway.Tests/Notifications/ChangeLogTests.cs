@@ -46,13 +46,24 @@ public sealed class ChangeLogTests : IDisposable
     }
 
     [Fact]
+    public void Large_transaction_is_shown_once()
+    {
+        _client.Do("SET", "long", new string('a', 700 * 1024));
+        _client.Run("MULTI => OK", "INCR a => QUEUED");
+        for (var i = 0; i < 60; i++)
+            _client.Run("GET long => QUEUED");
+        Assert.Equal(61, _client.Request("EXEC").Items.Count);
+        Assert.Equal(["set 0 long", "incr 0 a"], Read("0").Select(change => change.Summary));
+    }
+
+    [Fact]
     public void Rolled_back_transaction_is_omitted()
     {
         _client.Do("SET", "long", new string('a', 700 * 1024));
         _client.Run("MULTI => OK");
-        for (var i = 0; i < 60; i++)
+        for (var i = 0; i < 120; i++)
             _client.Run("GETEX long PERSIST => QUEUED", $"SET k{i} a => QUEUED");
-        Assert.StartsWith("ERR the transaction asks for more", _client.Request("EXEC").Text, StringComparison.Ordinal);
+        Assert.Contains("max-command-memory", _client.Request("EXEC").Text, StringComparison.Ordinal);
         _client.Run("SET a 1 => OK");
         Assert.Equal(["set 0 long", "set 0 a"], Read("0").Select(change => change.Summary));
     }

@@ -217,7 +217,7 @@ public sealed class PubSubTests : IDisposable
         Assert.Equal("[subscribe, calm, 1]", other.Do("SUBSCRIBE", "calm"));
         const string Flood = "local text = ('x'):rep(1048576) for i = 1, ARGV[1] + 0 do redis.call('publish', 'n', text) end return 0";
         for (var i = 0; i < 3; i++)
-            Assert.StartsWith("-ERR the script asks for more", publisher.Do("EVAL", Flood, "0", "100000"), StringComparison.Ordinal);
+            Assert.Contains("max-command-time", publisher.Do("EVAL", Flood, "0", "100000"), StringComparison.Ordinal);
         for (var i = 0; i < 50; i++)
             Assert.Equal("0", publisher.Do("EVAL", Flood, "0", "5"));
         publisher.Do("EVAL", "redis.call('publish', 'calm', 'x')", "0");

@@ -78,6 +78,7 @@ internal sealed record Mutant(string Name)
         ["a replica always declines leases"] = 3,
         ["a restarted server republishes script messages"] = 6,
         ["a server claims the next feature level"] = 1,
+        ["commands before a large one are resubmitted with it"] = 2,
         ["a staging commit marks no keys"] = 1,
         ["clock drift exceeds the bound"] = 14,
         ["disk acknowledges syncs without syncing"] = 8,

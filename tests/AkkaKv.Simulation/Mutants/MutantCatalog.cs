@@ -155,6 +155,11 @@ internal static class MutantCatalog
             AfterReplicaStep = static server => server.Replica?.State.ReplayedUpTo = LogIndex.Zero,
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
         },
+        new("commands before a large one are resubmitted with it")
+        {
+            Rules = static (_, _) => new MutantRules { ResubmitsExecutedCommands = true },
+            AdjustPlan = static plan => Intensify(plan, Faults.None) with { Scripters = 3 },
+        },
         new("a staging commit marks no keys")
         {
             AfterReplicaStep = StagingMutants.MarkNoKeys,

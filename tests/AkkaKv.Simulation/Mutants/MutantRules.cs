@@ -28,6 +28,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool ReadsIgnorePending { get; init; }
 
+    public bool ResubmitsExecutedCommands { get; init; }
+
     public Func<Message.Promised, Message.Promised, bool>? Better { get; init; }
 
     public bool UsesOwnWallClock { get; init; }
@@ -75,6 +77,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool RevokeForgetsAnchors => !RevokeKeepsAnchors;
 
     public override long FirstReadId(long nonce) => ReusesReadIds ? 0 : base.FirstReadId(nonce);
+
+    public override bool MayResubmit(int replyBytes) => ResubmitsExecutedCommands || base.MayResubmit(replyBytes);
 
     public override LogIndex ReadIndexOf(LogIndex pending) => ReadsIgnorePending ? LogIndex.Zero : base.ReadIndexOf(pending);
 

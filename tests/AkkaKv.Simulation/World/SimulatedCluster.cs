@@ -121,6 +121,9 @@ internal sealed class SimulatedCluster
     /// <summary>The number of snapshots that replicas took of their own state.</summary>
     public int Snapshots { get; set; }
 
+    /// <summary>The number of entries with large commands that were executed, on all servers together.</summary>
+    public int LargeEntries { get; set; }
+
     /// <summary>Runs the plan: a phase with faults, a phase without, and the final checks.</summary>
     /// <exception cref="SafetyViolationException">A checker found a violation.</exception>
     /// <exception cref="InvariantException">An assertion in the product failed.</exception>
@@ -277,6 +280,8 @@ internal sealed class SimulatedCluster
         RepairAcrossBuilds = Servers[id.Slot].RepairsAcrossBuilds,
         MemoryBytesMax = Plan.MemoryBytesMax,
         EvictionPolicy = Plan.EvictionPolicy,
+        CommandTimeMax = TimeSpan.FromMilliseconds(51),
+        CommandMemoryBytesMax = (16 + id.Slot) * 1024 * 1024,
         RequestTimeout = TimeSpan.FromSeconds(2),
         ReadmitAfter = TimeSpan.FromMilliseconds(500),
     };

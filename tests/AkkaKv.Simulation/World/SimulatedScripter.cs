@@ -3,6 +3,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Resp;
+using AkkaKv.Simulation.Checks;
 
 namespace AkkaKv.Simulation.World;
 
@@ -12,7 +13,7 @@ namespace AkkaKv.Simulation.World;
 /// </summary>
 internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng random) : IClientReplySink
 {
-    /// <summary>The work budget of one script, small enough that many scripts exceed it.</summary>
+    /// <summary>The work budget of one script, small enough that many scripts become large commands.</summary>
     private const int WorkBytesMax = 512 * 1024;
 
     /// <summary>A statement that exceeds a script's memory limit.</summary>
@@ -38,6 +39,10 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
     private SimulatedServer? _server;
     private ReadOnlyMemory<byte> _commands;
     private int _count;
+    private int _requests;
+
+    /// <summary>The reply that the first command of the request gets if it is executed twice; null once that command has a reply.</summary>
+    private byte[]? _replyIfRepeated;
 
     public bool IsIdle { get; private set; } = true;
 
@@ -64,6 +69,10 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
     public void OnReply(ClientReply reply)
     {
         var results = reply.Results.Span;
+        if (_replyIfRepeated is not null && results.StartsWith(_replyIfRepeated))
+            throw new SafetyViolationException("R27: a command before a large one was executed twice");
+        if (_replyIfRepeated is not null && !results.IsEmpty)
+            (_replyIfRepeated, Replies) = (null, (Replies.Values - 1, Replies.Errors)); // Only the replies of scripts count.
         var executed = reply.Status == ReplyStatus.Committed ? Count(ref results) : _count;
         if (executed == _count)
         {
@@ -109,8 +118,11 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         }
 
         IsIdle = false;
-        _count = 1 + random.Next(2);
-        for (var i = 0; i < _count; i++) Write();
+        var number = $"{++_requests}";
+        _replyIfRepeated = System.Text.Encoding.ASCII.GetBytes($"${number.Length}\r\n{number}\r\n");
+        _writer.Add("SET", $"p last {_firstProgram}", number, "GET");
+        _count = 2 + random.Next(2);
+        for (var i = 1; i < _count; i++) Write();
         _commands = _writer.Take();
         Submit();
     }

@@ -63,9 +63,24 @@ internal sealed partial class SimulatedServer
                 }
 
                 break;
+            case Effect.ExecuteLargeEntry large:
+                ExecuteLargeEntry(large.Entry, replica);
+                break;
             default:
                 break;
         }
+    }
+
+    /// <summary>Executes the entry now and completes it later, so that reads, messages and crashes fall in between.</summary>
+    private void ExecuteLargeEntry(LargeEntry entry, Replica replica)
+    {
+        entry.Execute();
+        _cluster.LargeEntries++;
+        var generation = Generation;
+        Timeline.After(Timeline.Milliseconds(_random.NextDouble() * (_random.Chance(0.1) ? 600 : 20)), () =>
+        {
+            if (generation == Generation) PostToReplica(replica.OnLargeEntryExecuted);
+        });
     }
 
     private void ReadLog(Effect.ReadLog read, Replica replica)
@@ -152,6 +167,7 @@ internal sealed partial class SimulatedServer
     private void BeginSnapshot(Replica replica)
     {
         if (replica.State.IsMetadataOnly || _view is not null || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
+        if (replica.IsExecutingLargeEntry) return;
         if (replica.State.AppliedIndex == LogIndex.Zero || replica.State.AppliedIndex <= _store!.Log.Base.Index) return;
         _view = replica.State.OpenView();
         _snapshotAt = _view.Position.Index;

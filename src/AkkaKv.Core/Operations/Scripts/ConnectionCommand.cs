@@ -86,7 +86,7 @@ internal sealed class ConnectionCommand : CommandSpec
     private static void Publish(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
         var isSharded = arguments.Is(0, "SPUBLISH"u8);
-        context.Databases!.Notifier.Publish(isSharded, arguments[1], arguments[2]);
+        context.Apply!.Databases.Notifier.Publish(isSharded, arguments[1], arguments[2]);
         reply.Integer(context.Subscribers?.Of(arguments[1], isSharded) ?? 0);
     }
 }

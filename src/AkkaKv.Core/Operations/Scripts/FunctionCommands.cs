@@ -193,7 +193,7 @@ internal sealed class FunctionRestore() : Operation(
 
         var error = isValid ? default : x.Reply.From(scope.Begin).ToArray();
         if (x.EndAtomic(scope, !isValid)) x.Reply.Ok();
-        else if (isValid) x.Reply.Error(Errors.TooMuchWork);
+        else if (isValid) x.RefuseAsTooLarge();
         else x.Reply.Raw(error);
     }
 

@@ -11,6 +11,9 @@ internal sealed class ScriptCalls
     /// <summary>The fixed cost of a call in script steps, in addition to the command's own work.</summary>
     private const int StepsPerCall = 80;
 
+    /// <summary>The memory of one buffered event, without its key.</summary>
+    private const int EventBytes = 64;
+
     private const int RetainedBytesMax = 64 * 1024;
 
     private readonly ReplyWriter _reply = RecordedReplies.NewSingleReplyWriter();
@@ -52,6 +55,7 @@ internal sealed class ScriptCalls
         _onlyReads = onlyReads;
         _nextKey = -1;
         IsResp3 = false;
+        _reply.Clear();
         if (_data.Length > RetainedBytesMax) _data = new byte[256];
         if (_ranges.Length > RetainedBytesMax) _ranges = new ArgumentRange[16];
     }
@@ -91,6 +95,15 @@ internal sealed class ScriptCalls
             var x = new Execution(Context, operation, arguments, _reply);
             operation.RunAt(Context.RulesLevel, ref x);
             work = x.Work;
+            if (x.IsRefused) Abort(ref call);
+        }
+
+        if (Context.Apply?.LargeBudget is { } large)
+        {
+            // Messages and keyspace events are buffered until the entry has been applied.
+            if (command?.Is(CommandFlags.Write | CommandFlags.PubSub) == true)
+                large.Reserve(EventBytes + (command.Is(CommandFlags.PubSub) ? length : arguments[Math.Min(1, call.Count - 1)].Length));
+            if (large.IsOutOfMemory = large.WouldExceedMemory(_reply.Length)) Abort(ref call);
         }
 
         call.Work(StepsPerCall + (work / ScriptEngine.WorkPerStep));
@@ -109,6 +122,9 @@ internal sealed class ScriptCalls
         call.Work((long)length / 16 * caller.KeyPatternCount);
         return caller.Authorize(command, arguments) is null;
     }
+
+    /// <summary>Ends the script as one that has run out of steps, which it cannot catch.</summary>
+    private static void Abort(ref LuaCall call) => call.Work(call.StepsLeft + 1);
 
     /// <summary>Finds a command. One above the cluster's feature level is unknown on every server (rule R22).</summary>
     private CommandSpec? Find(RequestArguments arguments) =>

@@ -1,5 +1,4 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Core.State;
 using AkkaKv.Lua;
 
 namespace AkkaKv.Core.Operations.Scripts;
@@ -7,14 +6,11 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// <summary>The context of the commands that a script calls, copied from the <see cref="Execution"/> of the script's own command.</summary>
 internal sealed class ScriptContext
 {
-    public Databases? Databases { get; set; }
+    /// <summary>The context of a script in the log; null outside it.</summary>
+    public ApplyContext? Apply { get; set; }
 
-    /// <summary>The state to read outside the log, where <see cref="Databases"/> is null.</summary>
-    public KeyValueState? State { get; set; }
-
-    public ChangeNotifier? Events { get; set; }
-
-    public LogIndex Index { get; set; }
+    /// <summary>The context of a script outside the log.</summary>
+    public ReadContext Read { get; set; }
 
     public long Now { get; set; }
 
@@ -22,7 +18,7 @@ internal sealed class ScriptContext
     public int Level { get; set; }
 
     /// <summary>See <see cref="Execution.RulesLevel"/>.</summary>
-    public int RulesLevel => Databases is null ? FeatureLevel.Current : Level;
+    public int RulesLevel => Apply is null ? FeatureLevel.Current : Level;
 
     /// <summary>Each command draws its seed from this generator.</summary>
     public DeterministicRandom Random;

@@ -105,8 +105,9 @@ internal sealed class ScriptEngine
 
     private void Limit(in Execution x)
     {
-        var bytes = Math.Min(x.WorkLeft, x.AtomicWorkMax);
-        _machine.Limit(new LuaLimits(bytes / WorkPerStep, bytes) { Prices = ScriptLimit.PricesIn(x) });
+        var work = Math.Min(x.WorkLeft, x.AtomicWorkMax);
+        var bytes = x.IsInLog && x.Log.LargeBudget is { } large ? large.Limits.MemoryBytes : work;
+        _machine.Limit(new LuaLimits(work / WorkPerStep, bytes) { Prices = ScriptLimit.PricesIn(x) });
     }
 
     /// <summary>Replies with the result of a script, or rolls the script back if it exceeded its budget.</summary>
@@ -134,8 +135,15 @@ internal sealed class ScriptEngine
             x.Reply.Error($"{ScriptReplies.TextOf(end)} script: {function ?? script.Id.ToString()}, on @{script.Name}:{end.Line}.");
         }
 
+        if (x.IsInLog && x.Log.LargeBudget is { } large)
+        {
+            large.IsOutOfMemory |= end.Status == LuaStatus.OutOfMemory;
+            _machine.Begin(LuaLimits.None); // Releases what the script allocated.
+            _calls.Begin(onlyReads: true);
+        }
+
         if (x.EndAtomic(scope, rollsBack: end.Status is LuaStatus.OutOfSteps or LuaStatus.OutOfMemory)) return;
-        x.Reply.Error(BudgetExceeded);
+        x.RefuseAsTooLarge(BudgetExceeded);
         x.IsDeferred = !x.IsInLog;
     }
 

@@ -54,5 +54,5 @@ internal sealed class ScriptInContext() : ScriptEnvelope(
 
     /// <summary>An ACL change that precedes the script in the log overrides the configuration. An unknown user may do nothing.</summary>
     private static User CallerOf(in Execution x, string name) =>
-        (x.Users ?? x.Scripts.ConfiguredUsers.Parse(x[3]))?.Find(name) ?? new User(name);
+        (x.Log.Users ?? x.Scripts.ConfiguredUsers.Parse(x[3]))?.Find(name) ?? new User(name);
 }

@@ -36,7 +36,7 @@ internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users usernam
             return;
         }
 
-        x.Users = changed;
+        x.Log.Users = changed;
         x.Reply.Ok();
     }
 }
@@ -62,7 +62,7 @@ internal sealed class DeleteUser() : UsersOperation(371, "ACL|DELUSER users user
             users = users.Without(name);
         }
 
-        x.Users = users;
+        x.Log.Users = users;
         x.Reply.Integer(removed);
     }
 }
@@ -71,7 +71,7 @@ internal sealed class LoadUsers() : UsersOperation(372, "ACL|LOAD users", "Repla
 {
     private protected override void Change(ref Execution x, UserList users)
     {
-        if (UserList.Read(Encoding.Latin1.GetString(x[2]), out users) is null) x.Users = users;
+        if (UserList.Read(Encoding.Latin1.GetString(x[2]), out users) is null) x.Log.Users = users;
         x.Reply.Ok();
     }
 }
@@ -89,7 +89,7 @@ internal abstract class UsersOperation(int code, string line, string summary) : 
 
     internal sealed override void Run(ref Execution x)
     {
-        var users = x.Users;
+        var users = x.Log.Users;
         x.ChargeElements(x[2].Length / Limits.ElementBytes);
         if (users is null) Invariant.Holds(UserList.Read(Encoding.Latin1.GetString(x[2]), out users) is null);
         Change(ref x, users!);

@@ -17,7 +17,7 @@ internal sealed class RaiseLevel() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        x.Level = Math.Max(x.Level, (int)x.Integer(1));
+        x.Log.Level = Math.Max(x.Level, (int)x.Integer(1));
         x.Reply.Integer(x.Level);
     }
 }

@@ -21,7 +21,7 @@ internal sealed class OpenSession() : Operation(
             : Errors.NotAnInteger;
 
     internal override void Run(ref Execution x) =>
-        x.Reply.Integer(x.Sessions!.Open(new ReplicaId((byte)x.Integer(1)), x.Integer(2)));
+        x.Reply.Integer(x.Log.Sessions.Open(new ReplicaId((byte)x.Integer(1)), x.Integer(2)));
 }
 
 /// <summary>Ends a session that its server will not use again. It replies 1 if the session existed, otherwise 0.</summary>
@@ -30,5 +30,5 @@ internal sealed class CloseSession() : Operation(
 {
     public override string? Check(RequestArguments arguments) => RespNumber.TryParse(arguments[1], out _) ? null : Errors.NotAnInteger;
 
-    internal override void Run(ref Execution x) => x.Reply.Integer(x.Sessions!.Close(x.Integer(1)) ? 1 : 0);
+    internal override void Run(ref Execution x) => x.Reply.Integer(x.Log.Sessions.Close(x.Integer(1)) ? 1 : 0);
 }

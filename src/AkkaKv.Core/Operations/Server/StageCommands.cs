@@ -79,7 +79,7 @@ internal sealed class StageCommit() : StageOperation(
             }
 
             staging.Commit(HoldsExpiry(x.Arguments), x.Now);
-            if (ReplacesUsers(x.Arguments) && UserList.Read(Encoding.Latin1.GetString(x[6]), out var users) is null) x.Users = users;
+            if (ReplacesUsers(x.Arguments) && UserList.Read(Encoding.Latin1.GetString(x[6]), out var users) is null) x.Log.Users = users;
         }
 
         x.Reply.Integer(staging.LastCommit.Keys);
@@ -138,7 +138,7 @@ internal abstract class StageOperation : Operation
     public override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out var id) && id > 0 ? null : "ERR the id of a staging area must be a positive integer";
 
-    internal sealed override void Run(ref Execution x) => Run(ref x, x.Staging!, x.Integer(2));
+    internal sealed override void Run(ref Execution x) => Run(ref x, x.Log.Staging, x.Integer(2));
 
     private protected abstract void Run(ref Execution x, StagingState staging, long id);
 
@@ -155,7 +155,7 @@ internal abstract class StageOperation : Operation
 
     private protected static bool RefuseIfNotEmpty(ref Execution x)
     {
-        var keys = x.Staging!.LiveKeys;
+        var keys = x.Log.Staging.LiveKeys;
         if (keys > 0) x.Reply.Error($"NOTEMPTY the store holds {keys} keys; nothing was changed");
         return keys > 0;
     }

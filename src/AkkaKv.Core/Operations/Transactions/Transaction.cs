@@ -103,7 +103,7 @@ internal sealed class Transaction() : Operation(
 
         x.MayWriteAnyKey = false;
         if (x.EndAtomic(scope)) return;
-        x.Reply.Error(BudgetExceeded);
+        x.RefuseAsTooLarge(BudgetExceeded);
         x.IsDeferred = !x.IsInLog; // A quick attempt outside the log is repeated with the full budget.
     }
 

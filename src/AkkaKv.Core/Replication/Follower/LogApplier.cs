@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Replication;
 /// <summary>Owns a replica's state, and applies committed entries to it in bounded batches.</summary>
 internal sealed class LogApplier(
     ReplicationSettings settings, IClock clock, ReplicaLog log, LeaseHolder leases, EntryTracer tracer, RequestForwarder forwarder,
-    KeyValueState state)
+    Ready ready, KeyValueState state)
 {
     /// <summary>
     /// A replica retains this fraction of the leader's log tail. It is asked for entries only when the leader's tail is too short, mainly
@@ -14,11 +14,23 @@ internal sealed class LogApplier(
     private const int TailDivisor = 8;
 
     private readonly CatchUpThrottle _throttle = new();
+    private LargeEntry? _large;
 
     public KeyValueState State { get; private set; } = Configure(state, settings);
 
     /// <summary>The last applied entry.</summary>
     public LogIndex Applied => State.AppliedIndex;
+
+    /// <summary>
+    /// Whether a large entry is being executed on another thread (rule R27). Until it completes, the replica's thread applies nothing and
+    /// uses the state only as other threads may.
+    /// </summary>
+    public bool IsBusy => _large is not null;
+
+    public ServiceClock ServiceClock { get; } = new();
+
+    /// <summary>The time at which the last large entry was completed.</summary>
+    public Instant BusyUntil { get; private set; } = new(long.MinValue / 2);
 
     /// <summary>The end of the catch-up throttle's pause; null if there is none.</summary>
     public Instant? PausedUntil => _throttle.PausedUntil;
@@ -46,7 +58,7 @@ internal sealed class LogApplier(
     public bool TryApply(LogIndex commit, LogIndex announced, Action onApplied)
     {
         var before = Applied;
-        if (commit <= before) return false;
+        if (commit <= before || IsBusy) return false;
         var isFarBehind = settings.IsFarBehind(log, before);
         if (!isFarBehind) _throttle.Reset();
         else if (IsPaused) return false;
@@ -58,6 +70,12 @@ internal sealed class LogApplier(
         {
             var entry = log[index];
             tracer.OnApplying(index, began);
+            if (State.IsLarge(entry))
+            {
+                BeginLarge(entry);
+                break;
+            }
+
             State.Apply(entry, forwarder);
             onApplied();
             bytes += entry.EncodedLength;
@@ -65,10 +83,27 @@ internal sealed class LogApplier(
 
         var now = clock.Now;
         settings.Times.Apply.Add(began, now);
-        if (LargeRequestQueue.SlowThreshold <= now - began) forwarder.PauseLargeRequests(now, now - began);
+        if (LargeRequestQueue.SlowThreshold <= now - began) forwarder.PauseLargeRequests(ServiceClock.At(now), now - began);
         log.Trim(Applied, settings.LogTailBytes / TailDivisor);
         if (isFarBehind) _throttle.EndBatch(clock.Now, Applied, announced);
         return true;
+    }
+
+    /// <summary>Completes the large entry, which the host has executed.</summary>
+    public void CompleteLarge()
+    {
+        var now = BusyUntil = clock.Now;
+        var took = ServiceClock.Resume(now);
+        _large!.Complete(forwarder);
+        _large = null;
+        forwarder.LargeCommands.OnApplied(ServiceClock.At(now), took);
+    }
+
+    private void BeginLarge(Entry entry)
+    {
+        _large = new LargeEntry(State, entry, forwarder);
+        ServiceClock.Pause(clock.Now);
+        ready.Effects.Add(new Effect.ExecuteLargeEntry(_large));
     }
 
     private static KeyValueState Configure(KeyValueState state, ReplicationSettings settings)

@@ -9,9 +9,10 @@ namespace AkkaKv.Core.Replication;
 /// <summary>
 /// The origin's side of rule R9. It numbers each request in this incarnation's session, forwards it to the leader, and completes it when
 /// this replica applies it. It resends a request under the same number after a leader change or a timeout; a request that is logged twice
-/// takes effect once.
+/// takes effect once. The times of client requests are <see cref="ServiceClock"/> times.
 /// </summary>
-internal sealed class RequestForwarder(ReplicationSettings settings, long sessionNonce, EntryTracer tracer) : IResultSink
+internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRules rules, long sessionNonce, EntryTracer tracer)
+    : IResultSink
 {
     /// <summary>The most requests in flight. The leader remembers as many to detect duplicates.</summary>
     public const int WindowMax = Limits.PendingRequestsMax;
@@ -41,18 +42,20 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
     private Instant _proposedAt;
     private long _proposal = 1;
 
-    public int Count => _pending.Count + _large.Count;
+    public LargeCommandQueue LargeCommands { get; } = new(settings);
+
+    public int Count => _pending.Count + _large.Count + LargeCommands.Count;
 
     /// <summary>The bytes of all unanswered requests.</summary>
-    public long Bytes => _pendingBytes;
+    public long Bytes => _pendingBytes + LargeCommands.Bytes;
 
     /// <summary>Returns the time at which <see cref="Expire"/> or, if there is a leader, <see cref="Send"/> is due.</summary>
     public Instant NextWake(bool hasLeader)
     {
         if (Count == 0) return Instant.Never;
-        var deadline = _large.NextDeadline;
+        var deadline = Instant.Min(_large.NextDeadline, LargeCommands.NextStart);
         if (_pending.Count > 0) deadline = Instant.Min(deadline, _pending[_pending.Low]!.Deadline);
-        if (!hasLeader) return deadline;
+        if (!hasLeader || Count == LargeCommands.Count) return deadline;
         deadline = Instant.Min(deadline, _large.NextStart);
         return Instant.Min(deadline, (_session == 0 ? _opened : _sweptAt) + settings.RetryInterval);
     }
@@ -67,16 +70,22 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         var bytesMax = Limits.PendingRequestBytesMax + (pending.IsLarge ? 0 : Limits.ShortRequestsReserveBytes);
 
         // A single request always fits, because the largest value with its key exceeds the limit.
-        var isTooMuch = Count > 0 && _pendingBytes + request.Commands.Length > bytesMax;
+        var isTooMuch = Count > 0 && Bytes + request.Commands.Length > bytesMax && !LargeCommands.IsInFlight(request);
         if (_pending.IsFull || isTooMuch)
         {
-            request.Sink.OnReply(new ClientReply(ReplyStatus.Busy, default));
+            Reply(request, new ClientReply(ReplyStatus.Busy, default));
             return;
         }
 
         _pendingBytes += request.Commands.Length;
         if (pending.IsLarge) _large.Add(pending);
         else _pending.Add(pending);
+    }
+
+    /// <summary>Resubmits the next large command if it may start. Without a leader it then times out like any request.</summary>
+    public void StartLargeCommand(Instant now)
+    {
+        if (LargeCommands.TryBegin(now, out var request)) Add(request, now);
     }
 
     /// <summary>Forwards new requests, or all requests if the epoch has changed, and retransmits those that have timed out.</summary>
@@ -162,9 +171,14 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         }
 
         if (sessionId != _session || _pending[sequence] is { IsLarge: false }) _large.OnOtherWrite();
+        var isTooLarge = results.Span.EndsWith(LargeCommand.Mark);
+        if (!isTooLarge) LargeCommands.OnOtherWrite();
         if (sessionId != _session) return;
         switch (outcome)
         {
+            case RequestOutcome.Executed or RequestOutcome.Repeated when isTooLarge:
+                OnTooLarge(sequence, results[..^1]);
+                break;
             case RequestOutcome.Executed or RequestOutcome.Repeated when results.IsEmpty && _pending[sequence] is { Request.Count: > 0 }:
                 _displaced.Add(sequence);
                 break;
@@ -224,6 +238,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
             Refuse(waiting, status);
         }
 
+        refused += RefuseLargeCommands(waiting => reader.AnyIs(waiting.Commands.Span, flags), status);
         return (refused, sent);
     }
 
@@ -236,12 +251,30 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         }
 
         foreach (var waiting in _large.RemoveWhere(static _ => true)) Refuse(waiting, StatusOf(waiting, majorityReachable));
+        RefuseLargeCommands(static _ => true, majorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas);
     }
 
     private static ReplyStatus StatusOf(PendingRequest request, bool majorityReachable)
     {
         if (request.Sent) return ReplyStatus.Uncertain;
         return majorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas;
+    }
+
+    /// <summary>
+    /// R27: handles a request that stopped at a command which exceeded the ordinary budget and had no effect. If earlier commands were
+    /// executed, the client gets their replies and resubmits the rest.
+    /// </summary>
+    private void OnTooLarge(long sequence, ReadOnlyMemory<byte> earlier)
+    {
+        if (Take(sequence)?.Request is not { } request) return;
+        if (LargeCommands.IsEnabled && rules.MayResubmit(earlier.Length) && !LargeCommands.IsInFlight(request))
+        {
+            LargeCommands.Add(request);
+            return;
+        }
+
+        var results = LargeCommands.IsEnabled ? earlier : (byte[])[.. earlier.Span, .. LargeCommandBudget.TimeErrorReply];
+        Reply(request, new ClientReply(ReplyStatus.Committed, results, tracer.AppliedTimes, WasExpensive: true));
     }
 
     private void OnInternalResult(long sequence, ReadOnlyMemory<byte> results)
@@ -354,12 +387,33 @@ internal sealed class RequestForwarder(ReplicationSettings settings, long sessio
         return RequestCodec.HeaderBytes + commands.Length;
     }
 
-    private void Complete(long sequence, ClientReply reply) => Take(sequence)?.Request.Sink.OnReply(reply);
+    private void Complete(long sequence, ClientReply reply)
+    {
+        if (Take(sequence) is { } pending) Reply(pending.Request, reply);
+    }
+
+    private void Reply(ClientRequest request, ClientReply reply)
+    {
+        request.Sink.OnReply(reply);
+        if (!LargeCommands.IsInFlight(request)) return;
+        LargeCommands.End();
+
+        // Waiting large commands have no deadline of their own. They fail when the one before them finds the cluster unavailable.
+        if (reply.Status is ReplyStatus.Uncertain or ReplyStatus.TryAgain or ReplyStatus.NoReplicas)
+            RefuseLargeCommands(static _ => true, reply.Status == ReplyStatus.NoReplicas ? reply.Status : ReplyStatus.TryAgain);
+    }
+
+    private int RefuseLargeCommands(Predicate<ClientRequest> match, ReplyStatus status)
+    {
+        var refused = LargeCommands.RemoveWhere(match);
+        foreach (var request in refused) request.Sink.OnReply(new ClientReply(status, default));
+        return refused.Count;
+    }
 
     private void Refuse(PendingRequest request, ReplyStatus status)
     {
         _pendingBytes -= request.Length;
-        request.Request.Sink.OnReply(new ClientReply(status, default));
+        Reply(request.Request, new ClientReply(status, default));
     }
 
     private PendingRequest? Take(long sequence)

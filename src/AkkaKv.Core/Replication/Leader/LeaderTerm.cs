@@ -201,6 +201,7 @@ internal sealed class LeaderTerm
         progress.DiskFullSince = acknowledged.DiskFull ? progress.DiskFullSince ?? now : null;
         _clockVotes.OnVote(from, acknowledged.Clock);
         progress.Level = acknowledged.Levels.Known;
+        progress.CommandMemoryBytesMax = acknowledged.CommandMemoryBytesMax;
         _checksums.OnReport(from, acknowledged.Sequence, acknowledged.Checksum, now);
         _batcher.OnLevelAgreed(acknowledged.Levels.Agreed);
         progress.AckSequence = Math.Max(progress.AckSequence, acknowledged.Sequence);
@@ -284,6 +285,7 @@ internal sealed class LeaderTerm
                 _term.Epoch, _sequence, _term.Commit, grant, _cluster, _settings.Configuration, full, _time.Now, peers)
             {
                 Checksums = checksums,
+                CommandMemoryBytesMax = _replicas.CommandMemoryBytesMax,
             });
             if (memory.Max > 0) _ready.ToReplica(progress.Id, new Message.LimitMemory(_term.Epoch, memory));
         }

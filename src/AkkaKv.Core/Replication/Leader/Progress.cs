@@ -48,6 +48,9 @@ internal sealed class Progress(ReplicaId id)
 
     public MemoryFigures Memory { get; set; }
 
+    /// <summary>The replica's memory limit for one command (rule R27); 0 until it has reported one.</summary>
+    public long CommandMemoryBytesMax { get; set; }
+
     // Log replication.
 
     public ProgressMode Mode { get; set; } = ProgressMode.Probe;

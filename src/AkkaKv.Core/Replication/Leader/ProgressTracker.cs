@@ -133,6 +133,10 @@ internal sealed class ProgressTracker(ReplicationSettings settings, ProtocolRule
         return Own.Memory with { Max = max };
     }
 
+    /// <summary>R27: the smallest memory limit for one command. A server that is down counts too, because it will replay the log.</summary>
+    public long CommandMemoryBytesMax =>
+        All.Aggregate(0L, static (max, progress) => MemoryFigures.SmallerMax(max, progress.CommandMemoryBytesMax));
+
     private int PromisedCount() => All.Count(static progress => progress.HasPromised);
 
     private bool HasNoOldLease(Progress progress) =>

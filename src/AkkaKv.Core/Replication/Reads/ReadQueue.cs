@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Replication;
 /// <summary>
 /// Reads that could not be served at once (rules R7 and R8). A read first waits for its read index, which comes from the local log under a
 /// lease and from the leader otherwise. It is then parked until that index is applied. One request to the leader covers all reads that
-/// arrived before it was sent.
+/// arrived before it was sent. All times are <see cref="ServiceClock"/> times.
 /// </summary>
 internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rules, long nonce)
 {
@@ -20,6 +20,9 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
 
     /// <summary>The number of unanswered reads.</summary>
     public int Count { get; private set; }
+
+    /// <summary>The last entry whose execution has begun. A read waits for it, because it would otherwise see a part of it (R27).</summary>
+    public LogIndex Executing { get; set; }
 
     /// <summary>Returns the time at which <see cref="Expire"/> or, if a leader is known, <see cref="SendRequests"/> is due.</summary>
     public Instant NextWake(bool hasLeader)
@@ -139,12 +142,14 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
 
     private void ServeOrPark(PendingRead read, LogIndex index, KeyValueState state, Instant now)
     {
+        index = LogIndex.Max(index, Executing);
         if (index <= state.AppliedIndex) Serve(read, state);
         else Park(read, index, now);
     }
 
     private bool TryServe(PendingRead read, LogIndex index, KeyValueState state, Instant now)
     {
+        index = LogIndex.Max(index, Executing);
         if (index > state.AppliedIndex)
         {
             Park(read, index, now);

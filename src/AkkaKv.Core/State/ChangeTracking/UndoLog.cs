@@ -2,11 +2,14 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// Records the changes of a transaction or script so that they can be rolled back. A rollback restores the original items, including their
-/// versions. Used on the replica's thread only.
+/// versions. Used by the thread that applies the current entry.
 /// </summary>
 internal sealed class UndoLog
 {
     private const int RetainedCapacity = 1024;
+
+    /// <summary>The memory of one record and its dictionary entry.</summary>
+    private const int RecordBytes = 96;
 
     private readonly List<UndoRecord> _records = [];
 
@@ -29,6 +32,12 @@ internal sealed class UndoLog
 
     /// <summary>True while a scope is open, so that changes may be rolled back.</summary>
     public bool IsRecording { get; private set; }
+
+    /// <summary>
+    /// The memory that the open scopes have added, the same on all replicas: new items, and the records for their rollback. A replaced
+    /// string is retained for the rollback; a collection shares most of its memory with its successor, so only its growth counts.
+    /// </summary>
+    public long AllocatedBytes { get; private set; }
 
     /// <summary>Opens a scope.</summary>
     /// <returns>The value to pass to <see cref="End"/>.</returns>
@@ -55,7 +64,9 @@ internal sealed class UndoLog
         if (store.Number != Databases.ScriptDatabase) Outcomes.RecordChange();
         if (item is null) Removals.RecordRemoval(store.Number, old!);
         if (!IsRecording) return;
-        if (old is not null && item is not null && !MustPreserve(old))
+        var isPreserved = old is not null && MustPreserve(old);
+        AllocatedBytes += (item?.MemoryBytes ?? 0) - (old is CollectionItem || !isPreserved ? old?.MemoryBytes ?? 0 : 0);
+        if (old is not null && item is not null && !isPreserved)
         {
             // Reuse the record, so that thousands of writes to one collection need only one.
             _created.Remove(old, out var recordIndex);
@@ -65,6 +76,7 @@ internal sealed class UndoLog
 
         if (item is not null) _created[item] = _records.Count;
         _records.Add(new UndoRecord(store, old, item, null));
+        AllocatedBytes += RecordBytes;
     }
 
     /// <summary>Records that the contents of a store were replaced.</summary>
@@ -72,7 +84,9 @@ internal sealed class UndoLog
     {
         Outcomes.RecordChange();
         Removals.RecordReplacement(store.Number);
-        if (IsRecording) _records.Add(new UndoRecord(store, null, null, previous));
+        if (!IsRecording) return;
+        _records.Add(new UndoRecord(store, null, null, previous));
+        AllocatedBytes += TableContents.EmptyBytes;
     }
 
     /// <summary>Closes the innermost scope.</summary>
@@ -91,6 +105,7 @@ internal sealed class UndoLog
         _scopeStart = start.Outer;
         IsRecording = --_depth > 0;
         if (IsRecording) return;
+        AllocatedBytes = 0;
         _records.Clear();
         _created.Clear();
         if (_records.Capacity <= RetainedCapacity) return;

@@ -1,0 +1,51 @@
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Staging;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Operations;
+
+/// <summary>
+/// What a command in the log works with, and the rules that depend on the feature level. Everything here is the same on all replicas. Used
+/// by the one thread that applies the current entry.
+/// </summary>
+/// <param name="staging">Null for commands that run inside a staging area.</param>
+internal sealed class ApplyContext(Databases databases, SessionTable sessions, StagingState? staging)
+{
+    public Databases Databases => databases;
+
+    public SessionTable Sessions => sessions;
+
+    public StagingState Staging => staging!;
+
+    /// <summary>The index of the current entry, which becomes the version of every item that it writes.</summary>
+    public LogIndex Index { get; set; }
+
+    /// <summary>The timestamp of the current entry, in Unix milliseconds.</summary>
+    public long Timestamp { get; set; }
+
+    /// <summary>The cluster's feature level (rule R22).</summary>
+    public int Level { get; set; } = FeatureLevel.Initial;
+
+    /// <summary>The users and their permissions; null until a command has changed them.</summary>
+    public UserList? Users { get; set; }
+
+    /// <summary>The budget of the current command if it is a large one (rule R27); otherwise null.</summary>
+    public LargeCommandBudget? LargeBudget { get; set; }
+
+    /// <summary>The work that one atomic scope may do.</summary>
+    public long AtomicWorkMax => LargeBudget?.Limits.WorkBytes ?? databases.Budget.AtomicWorkBytes;
+
+    /// <summary>Derives the seed of the current command from its position in the log, with the finalizer of SplitMix64.</summary>
+    /// <param name="replyBytes">The length of the request's earlier replies, which stands for the position below level 3.</param>
+    public long RandomSeed(int replyBytes)
+    {
+        var position = Level >= FeatureLevel.V3 ? databases.Outcomes.Next : replyBytes;
+        var bits = unchecked(((ulong)Index.Value << 32) + (ulong)position + 0x9E3779B97F4A7C15);
+        bits = unchecked((bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9);
+        bits = unchecked((bits ^ (bits >> 27)) * 0x94D049BB133111EB);
+        return (long)((bits ^ (bits >> 31)) >> 1);
+    }
+
+    /// <summary>Creates the context for a command that runs in the hidden databases of a staging area.</summary>
+    public ApplyContext ForStaged(Databases staged) => new(staged, sessions, null) { Index = Index, Timestamp = Timestamp, Level = Level };
+}

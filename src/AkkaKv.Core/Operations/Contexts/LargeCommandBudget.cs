@@ -1,0 +1,50 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Operations;
+
+/// <summary>
+/// The limits of a large command (rule R27). The origin chooses them and they are logged with the command, so no replica consults its own
+/// clock or memory.
+/// </summary>
+/// <param name="WorkBytes">The work that the command may do, see <see cref="EntryBudget"/>.</param>
+/// <param name="MemoryBytes">The bound on new data, undo records and replies together, and separately on a script's allocations.</param>
+internal readonly record struct LargeCommandLimits(long WorkBytes, long MemoryBytes)
+{
+    /// <summary>The highest work limit, which is about an hour.</summary>
+    public const long WorkBytesMax = 1L << 41;
+
+    /// <summary>The time for which the budget of an ordinary command, <see cref="Limits.TransactionWorkBytesMax"/>, stands.</summary>
+    public static readonly TimeSpan OrdinaryTime = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Converts <c>max-command-time</c> to work.</summary>
+    public static long WorkOf(TimeSpan time) => (long)Math.Min(time / OrdinaryTime * Limits.TransactionWorkBytesMax, WorkBytesMax);
+
+    /// <summary>Returns by how many times a budget exceeds the ordinary one; at least 1.</summary>
+    public static long ScaleOf(long workBytes) => Math.Max(1, workBytes / Limits.TransactionWorkBytesMax);
+}
+
+/// <summary>Tracks the memory of a large command while it runs, by measures on which all replicas agree.</summary>
+internal sealed class LargeCommandBudget(LargeCommandLimits limits, UndoLog undoLog)
+{
+    public const string TimeError =
+        "ERR the command needs more time than max-command-time allows; nothing of it was executed";
+
+    public const string MemoryError =
+        "ERR the command needs more memory than max-command-memory allows; nothing of it was executed";
+
+    private long _reserved;
+
+    public static byte[] TimeErrorReply { get; } = System.Text.Encoding.ASCII.GetBytes($"-{TimeError}\r\n");
+
+    public LargeCommandLimits Limits => limits;
+
+    /// <summary>True once the memory limit has been exceeded. It stays true after the rollback has released the memory.</summary>
+    public bool IsOutOfMemory { get; set; }
+
+    /// <summary>Counts memory that the undo log does not see, such as messages that a script publishes.</summary>
+    public void Reserve(long bytes) => _reserved += bytes;
+
+    /// <summary>Returns true if the memory limit is exceeded with replies of this length.</summary>
+    public bool WouldExceedMemory(long replyBytes) =>
+        IsOutOfMemory || undoLog.AllocatedBytes + _reserved + replyBytes > limits.MemoryBytes;
+}

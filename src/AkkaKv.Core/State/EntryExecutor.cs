@@ -1,0 +1,155 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// Executes the requests of an entry: each at most once (rule R9), and within the entry's budget (rule R18). Used by one thread at a time,
+/// which is the replica's except for a large command.
+/// </summary>
+internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
+{
+    private readonly Databases _databases = context.Databases;
+    private readonly ReplyWriter _replies = RecordedReplies.NewWriter();
+    private readonly Prefetcher _prefetcher = new();
+
+    /// <summary>The number of commands of the current entry that have been prefetched but not yet executed.</summary>
+    private int _lookedAhead;
+
+    /// <summary>True until the first command of the current entry has been executed.</summary>
+    private bool _isFirst;
+
+    /// <summary>The work charged by the completed requests of the current entry.</summary>
+    private long _work;
+    private EntryBudget _budget = EntryBudget.Default;
+
+    public ApplyContext Context => context;
+
+    public OperationReader Reader { get; set; } = new();
+
+    /// <summary>The total work of all executed entries.</summary>
+    public long WorkDone { get; private set; }
+
+    /// <summary>The running checksum of results (rule R25).</summary>
+    public StateChecksum Checksum { get; set; }
+
+    /// <summary>Executes the requests of a non-barrier entry, and reports the outcome of each to the sink.</summary>
+    public void Execute(Entry entry, IResultSink sink)
+    {
+        (context.Index, context.Timestamp) = (entry.Index, entry.Timestamp);
+        _isFirst = true;
+        _databases.Removals.Begin(entry.Index, context.Level);
+        _work = _lookedAhead = 0;
+        _budget = entry.Kind == EntryKind.UnboundedRequests ? EntryBudget.Legacy : _databases.Budget;
+        var payload = KeyValueState.RequestsOf(entry).Span;
+        while (!payload.IsEmpty)
+        {
+            Invariant.Holds(RequestCodec.TryRead(ref payload, out var request));
+            if (_databases.Notifier.HasListeners) _databases.Notifier.Origin = sink.OriginOf(request.SessionId, request.Sequence);
+            var before = WorkDone;
+            var outcome = ExecuteOnce(request, payload, out var results);
+            if (outcome != RequestOutcome.Executed) Skip(request.Commands);
+            if (context.Level >= FeatureLevel.V3) Checksum = Checksum.WithResult(outcome, results.Span, WorkDone - before);
+            sink.OnResult(request.SessionId, request.Sequence, outcome, results, WorkDone - before);
+        }
+    }
+
+    /// <summary>Executes a request at most once per session and sequence number (rule R9).</summary>
+    /// <param name="later">The remaining requests of the entry.</param>
+    private RequestOutcome ExecuteOnce(in RequestFrame request, ReadOnlySpan<byte> later, out ReadOnlyMemory<byte> results)
+    {
+        results = default;
+        if (request.SessionId == 0)
+        {
+            results = ExecuteCommands(request, later, null);
+            return RequestOutcome.Executed;
+        }
+
+        if (context.Sessions.Find(request.SessionId) is not { } session) return RequestOutcome.UnknownSession;
+        if (request.Sequence < session.Low) return RequestOutcome.Stale;
+        if (session.TryGetResults(request.Sequence, out results)) return RequestOutcome.Repeated;
+
+        // Discard the results that the originating server has received, which frees session budget for this request.
+        session.DiscardBelow(Math.Min(request.Low, request.Sequence));
+        results = ExecuteCommands(request, later, session);
+        session.Record(request.Sequence, results);
+        return RequestOutcome.Executed;
+    }
+
+    /// <summary>Executes as many commands of a request as the budget allows. Skipped commands get no replies.</summary>
+    private ReadOnlyMemory<byte> ExecuteCommands(in RequestFrame request, ReadOnlySpan<byte> later, Session? session)
+    {
+        var commands = request.Commands;
+        var x = new Execution(context, _replies);
+        var users = context.Users;
+        LargeCommandLimits? large = null;
+        for (var i = 0; i < request.Count && MayExecute(session, x.Work); i++)
+        {
+            if (--_lookedAhead < 0) _lookedAhead = LookAhead(commands, later) - 1;
+            var number = _databases.Outcomes.Next;
+            Invariant.Holds(Reader.TryRead(ref commands, out var command));
+            Invariant.Holds(command.Operation.IsInternal == (request.SessionId == 0));
+            x.EnterNext(command);
+            if (command.Operation is LargeCommand)
+            {
+                large = LargeCommand.LimitsOf(x);
+                continue;
+            }
+
+            // Staging cannot be rolled back, and limits its own work.
+            var replyStart = _replies.Length;
+            if (large is { } limits && !command.Operation.Is(CommandFlags.Staging))
+                LargeCommand.RunWithin(limits, command.Operation, ref x);
+            else
+                command.Operation.Apply(ref x);
+            if (command.Operation is Transaction) _databases.Outcomes.SkipTo(number + 1 + Transaction.CountIn(command));
+            (_isFirst, large) = (false, null);
+            if (!x.IsDeferred && !x.IsRefused) continue;
+            _replies.Truncate(replyStart);
+            _replies.Raw(x.IsDeferred ? ScriptOnAnyKeys.Mark : [LargeCommand.Mark]);
+            break;
+        }
+
+        if (!commands.IsEmpty) Skip(commands);
+        if (context.Users != users) state.PublishUsers(context.Users);
+        _work += x.Work;
+        WorkDone += x.Work;
+        return RecordedReplies.Take(_replies);
+    }
+
+    /// <summary>Prefetches the data of the next commands, including those of later requests.</summary>
+    /// <returns>The number of commands covered.</returns>
+    private int LookAhead(ReadOnlySpan<byte> commands, ReadOnlySpan<byte> later)
+    {
+        var seen = 0;
+        while (seen < Prefetcher.KeysMax && !_prefetcher.IsFull)
+        {
+            if (commands.IsEmpty && RequestCodec.TryRead(ref later, out var request)) commands = request.Commands;
+            if (!Reader.TryRead(ref commands, out var command)) break;
+            _prefetcher.Add(state, command.Operation, command.Arguments, command.Database);
+            seen++;
+        }
+
+        _prefetcher.Fetch(state);
+        return seen;
+    }
+
+    /// <summary>Records commands as not executed. They still get numbers in <see cref="Outcomes"/>.</summary>
+    private void Skip(ReadOnlySpan<byte> commands)
+    {
+        var next = _databases.Outcomes.Next;
+        while (Reader.TryRead(ref commands, out var command)) next += 1 + Transaction.CountIn(command);
+        _databases.Outcomes.SkipTo(next);
+    }
+
+    private bool MayExecute(Session? session, long work)
+    {
+        if (!_isFirst && _work + work >= _budget.WorkBytes) return false;
+        if (session is null) return true;
+        var recorded = session.ResultBytes + _replies.Length;
+        return recorded == 0 || recorded < _budget.SessionResultBytes;
+    }
+}
