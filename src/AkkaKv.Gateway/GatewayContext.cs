@@ -19,7 +19,7 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>The state that all sessions of a gateway share: the replica, runtime settings, statistics and the session registry.</summary>
+/// <summary>The state that all clients of a gateway share: the replica, runtime settings, statistics and the client registry.</summary>
 internal sealed class GatewayContext
 {
     /// <summary>
@@ -81,9 +81,9 @@ internal sealed class GatewayContext
     public Publications Publications { get; }
 
     /// <summary>
-    /// The connected clients by ID. Sessions read it (CLIENT LIST, KILL); only the gateway actor adds and removes entries.
+    /// The connected clients by ID. Any thread may read it; only the gateway actor adds and removes entries.
     /// </summary>
-    public ConcurrentDictionary<long, ClientSession> Sessions { get; } = new();
+    public ConcurrentDictionary<long, ClientState> Clients { get; } = new();
 
     /// <summary>The scripts known to write keys that they do not declare.</summary>
     public UndeclaredKeyScripts WideScripts { get; } = new();
@@ -144,6 +144,9 @@ internal sealed class GatewayContext
         get => _notifiedEvents;
         set => _notifiedEvents = value;
     }
+
+    /// <summary>True if <c>keymiss</c> notifications are enabled.</summary>
+    public bool NotifiesMisses => (_notifiedEvents.Kinds & KeyEvents.Missed) != 0;
 
     /// <summary>The publisher of keyspace notifications. Null until the gateway has started.</summary>
     public KeyspaceNotifier? Notifier { get; set; }
@@ -220,13 +223,13 @@ internal sealed class GatewayContext
         if (_pause is null)
             return;
         _pause = null;
-        foreach (var session in Sessions)
-            session.Value.Wake();
+        foreach (var client in Clients)
+            client.Value.Wake();
     }
 
     /// <summary>Returns the client with this ID; null if it is unknown or can no longer receive messages.</summary>
-    public ClientSession? Find(long id) =>
-        Sessions.TryGetValue(id, out var session) && !session.IsDisconnected && !session.IsClosing ? session : null;
+    public ClientState? Find(long id) =>
+        Clients.TryGetValue(id, out var client) && !client.Connection.IsDisconnected && !client.IsClosing ? client : null;
 
     public long NextClientId() => Interlocked.Increment(ref _nextClientId);
 
@@ -235,33 +238,34 @@ internal sealed class GatewayContext
     /// client is evicted, or clients that request large values and never read them could exhaust memory. Among the largest holders, the one
     /// that has made no progress for longest is chosen, so clients that read stay connected.
     /// </summary>
-    /// <param name="session">The owner of the memory; null for a message, which many clients may share.</param>
+    /// <param name="client">The owner of the memory; null for a message, which many clients may share.</param>
     /// <param name="change">The change in bytes, positive or negative.</param>
-    /// <returns>False if the calling session itself must disconnect.</returns>
-    public bool TryHold(ClientSession? session, long change)
+    /// <returns>False if the calling client itself must disconnect.</returns>
+    public bool TryHold(ClientState? client, long change)
     {
         var held = Interlocked.Add(ref _heldBytes, change) - Volatile.Read(ref _evictedBytes);
         if (change <= 0 || held <= Settings.OutputBytesMax)
             return true;
 
-        var largest = session?.HeldBytes ?? 0;
-        foreach (var (_, other) in Sessions)
-            largest = other.IsEvicted ? largest : Math.Max(largest, other.HeldBytes);
-        var victim = 2 * (session?.HeldBytes ?? 0) >= largest ? session : null;
-        foreach (var (_, other) in Sessions)
+        var largest = client?.HeldBytes ?? 0;
+        foreach (var (_, other) in Clients)
+            largest = other.Memory.IsEvicted ? largest : Math.Max(largest, other.HeldBytes);
+        var victim = 2 * (client?.HeldBytes ?? 0) >= largest ? client : null;
+        foreach (var (_, other) in Clients)
         {
-            var isLargeHolder = other.HeldBytes > 0 && 2 * other.HeldBytes >= largest && !other.IsEvicted;
-            var slack = victim == session ? ClockSlack : 0;
-            if (isLargeHolder && other != session && (victim is null || other.LastProgressAt - slack < victim.LastProgressAt))
+            var isLargeHolder = other.HeldBytes > 0 && 2 * other.HeldBytes >= largest && !other.Memory.IsEvicted;
+            var slack = victim == client ? ClockSlack : 0;
+            var isStaler = victim is null || other.Memory.LastProgressAt - slack < victim.Memory.LastProgressAt;
+            if (isLargeHolder && other != client && isStaler)
                 victim = other;
         }
 
-        // Another session frees its memory soon, but not synchronously. Its bytes stop counting now.
-        if (victim != session && victim is not null && victim.TryEvict(out var evictedBytes))
+        // Another client frees its memory soon, but not synchronously. Its bytes stop counting now.
+        if (victim != client && victim is not null && victim.TryEvict(out var evictedBytes))
             Interlocked.Add(ref _evictedBytes, evictedBytes);
-        return victim != session;
+        return victim != client;
     }
 
-    /// <summary>Records that an evicted session has freed the bytes that it held at its eviction.</summary>
+    /// <summary>Records that an evicted client has freed the bytes that it held at its eviction.</summary>
     public void ReleaseEvicted(long bytes) => Interlocked.Add(ref _evictedBytes, -bytes);
 }

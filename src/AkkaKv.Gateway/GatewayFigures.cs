@@ -14,7 +14,7 @@ public sealed class GatewayFigures
     internal GatewayContext? Gateway => _gateway;
 
     /// <summary>The number of connected clients.</summary>
-    public int Clients => _gateway?.Sessions.Count ?? 0;
+    public int Clients => _gateway?.Clients.Count ?? 0;
 
     /// <summary>The number of commands processed.</summary>
     public long Commands => _gateway?.Statistics.Commands ?? 0;

@@ -40,7 +40,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly GatewayContext _gateway;
     private readonly AdmissionControl _admission;
-    private readonly Action<ClientSession, Exception?> _onSessionEnded;
+    private readonly Action<ClientConnection, Exception?> _onConnectionEnded;
+    private readonly Dictionary<long, ClientConnection> _connections = [];
     private readonly PendingHandshakes _handshakes;
     private ClientLoopGroup? _loops;
     private Socket? _listener;
@@ -59,13 +60,13 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway = new GatewayContext(settings, view, keyValue);
         _admission = new AdmissionControl(_gateway);
         var self = Self;
-        _onSessionEnded = (session, failure) => self.Tell(new SessionEnded(session.Client.Id, failure), ActorRefs.NoSender);
+        _onConnectionEnded = (connection, failure) => self.Tell(new ConnectionEnded(connection.Client.Id, failure), ActorRefs.NoSender);
         _handshakes = new PendingHandshakes(
             _gateway, (handshake, client) => self.Tell(new HandshakeCompleted(handshake, client), ActorRefs.NoSender));
         Receive<Accepted>(OnAccepted);
         Receive<HandshakeCompleted>(OnHandshakeCompleted);
         Receive<AcceptFailed>(OnAcceptFailed);
-        Receive<SessionEnded>(OnSessionEnded);
+        Receive<ConnectionEnded>(OnConnectionEnded);
         Receive<SweepTick>(_ => OnSweep());
         Receive<GatewayMessage.GetBound>(_ => Sender.Tell(_bound));
         Receive<GatewayMessage.Drain>(OnDrain);
@@ -234,12 +235,13 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private void Serve(ClientLoop loop, IncomingClient client)
     {
-        var session = new ClientSession(_gateway, loop, client, _gateway.NextClientId(), _onSessionEnded);
-        _gateway.Sessions[session.Client.Id] = session;
-        _admission.Add(session);
-        session.Begin();
+        var connection = new ClientConnection(_gateway, loop, client, _gateway.NextClientId(), _onConnectionEnded);
+        _connections[connection.Client.Id] = connection;
+        _gateway.Clients[connection.Client.Id] = connection.Client;
+        _admission.Add(connection.Client);
+        connection.Begin();
         if (_drainRequester is not null)
-            session.Drain();
+            connection.Signal(ClientSignals.Drain);
     }
 
     /// <summary>Returns the remote endpoint; null if the client has already disconnected.</summary>
@@ -275,10 +277,11 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private void OnAcceptFailed(AcceptFailed failed) => _log.Warning("A connection could not be accepted: {0}", failed.Reason);
 
-    private void OnSessionEnded(SessionEnded ended)
+    private void OnConnectionEnded(ConnectionEnded ended)
     {
-        if (_gateway.Sessions.TryRemove(ended.ClientId, out var session))
-            _admission.Remove(session);
+        _connections.Remove(ended.ClientId);
+        if (_gateway.Clients.TryRemove(ended.ClientId, out var client))
+            _admission.Remove(client);
         if (ended.Failure is not null)
             _log.Error(ended.Failure, "The session of client {0} failed; its connection is closed", ended.ClientId);
         ReplyIfDrained();
@@ -289,10 +292,10 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         var now = EventLoop.Clock;
         _handshakes.EndExpired();
         var summary = default(ClientSummary);
-        foreach (var (_, session) in _gateway.Sessions)
+        foreach (var connection in _connections.Values)
         {
-            session.CheckDeadlines(now);
-            summary = summary.With(session);
+            connection.Sweep(now);
+            summary = summary.With(connection.Client);
         }
 
         _gateway.Statistics.Clients = summary;
@@ -301,8 +304,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         if (_users != _gateway.Users)
         {
             _users = _gateway.Users;
-            foreach (var session in _gateway.Sessions)
-                session.Value.NotifyUsersChanged();
+            SignalAll(ClientSignals.UsersChanged);
         }
 
         AnnounceLeaderChange();
@@ -326,8 +328,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         _drainRequester = Sender;
         StopAccepting();
-        foreach (var session in _gateway.Sessions)
-            session.Value.Drain();
+        SignalAll(ClientSignals.Drain);
         _leaderSeenAt = EventLoop.Clock;
         Timers.StartSingleTimer(nameof(DrainExpired), DrainExpired.Instance, drain.Within);
         Timers.StartPeriodicTimer(nameof(CheckLeader), CheckLeader.Instance, LeaderCheckInterval);
@@ -342,13 +343,13 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             _leaderSeenAt = now;
         if (now - _leaderSeenAt < LeaderlessMilliseconds)
             return;
-        foreach (var session in _gateway.Sessions)
-            session.Value.GiveUp();
+        foreach (var connection in _connections.Values)
+            connection.GiveUp();
     }
 
     private void ReplyIfDrained()
     {
-        if (_drainRequester is null || !_gateway.Sessions.IsEmpty)
+        if (_drainRequester is null || _connections.Count > 0)
             return;
 
         _drainRequester.Tell(new GatewayMessage.Drained());
@@ -358,8 +359,13 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private void AbortAll()
     {
         _handshakes.EndAll();
-        foreach (var session in _gateway.Sessions)
-            session.Value.Abort();
+        SignalAll(ClientSignals.Abort);
+    }
+
+    private void SignalAll(ClientSignals signal)
+    {
+        foreach (var connection in _connections.Values)
+            connection.Signal(signal);
     }
 
     private void StopAccepting()
@@ -374,7 +380,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private sealed record AcceptFailed(string Reason);
 
-    private sealed record SessionEnded(long ClientId, Exception? Failure);
+    private sealed record ConnectionEnded(long ClientId, Exception? Failure);
 
     private sealed record SweepTick
     {

@@ -51,7 +51,7 @@ internal static class AccessCommands
     ];
 
     /// <summary>Translates CONFIG SET requirepass into ACL SETUSER for the default user.</summary>
-    public static ComposedRequest SetPassword(ClientSession session, ReadOnlySpan<byte> password) => new(
+    public static ComposedRequest SetPassword(CommandContext session, ReadOnlySpan<byte> password) => new(
         "acl|setuser", session.Gateway.Settings.Users.ToString(), User.DefaultName, "resetpass",
         password.IsEmpty ? "nopass" : "#" + User.HashOf(password));
 
@@ -63,7 +63,7 @@ internal static class AccessCommands
         return texts;
     }
 
-    private static ComposedRequest? SetUser(ClientSession session, RequestArguments arguments) => UnknownCommand(arguments) is not null
+    private static ComposedRequest? SetUser(CommandContext session, RequestArguments arguments) => UnknownCommand(arguments) is not null
         ? null
         : new("acl|setuser", [session.Gateway.Settings.Users.ToString(), .. From(arguments, 2).Select(User.WithoutPassword)]);
 
@@ -84,13 +84,13 @@ internal static class AccessCommands
         return null;
     }
 
-    private static ComposedRequest? Load(ClientSession session, RequestArguments arguments) =>
+    private static ComposedRequest? Load(CommandContext session, RequestArguments arguments) =>
         ReadFile(session, out var users) is null ? new("acl|load", users.ToString()) : null;
 
-    private static void ReportLoadError(ClientSession session, RequestArguments arguments) =>
+    private static void ReportLoadError(CommandContext session, RequestArguments arguments) =>
         session.Replies.Error(ReadFile(session, out _) ?? Errors.Syntax);
 
-    private static string? ReadFile(ClientSession session, out UserList users)
+    private static string? ReadFile(CommandContext session, out UserList users)
     {
         users = UserList.Open;
         if (session.Gateway.Settings.UsersFile is not { } file)
@@ -106,7 +106,7 @@ internal static class AccessCommands
         }
     }
 
-    private static void Save(ClientSession session, RequestArguments arguments)
+    private static void Save(CommandContext session, RequestArguments arguments)
     {
         if (session.Gateway.Settings.UsersFile is not { } file)
         {
@@ -127,7 +127,7 @@ internal static class AccessCommands
         }
     }
 
-    private static void GetUser(ClientSession session, RequestArguments arguments)
+    private static void GetUser(CommandContext session, RequestArguments arguments)
     {
         var replies = session.Replies;
         if (session.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
@@ -164,7 +164,7 @@ internal static class AccessCommands
         replies.Bulk(Encoding.Latin1.GetBytes(selector.ChannelsText));
     }
 
-    private static void WriteLines(ClientSession session, IEnumerable<string> lines)
+    private static void WriteLines(CommandContext session, IEnumerable<string> lines)
     {
         var all = lines.ToArray();
         session.Replies.Array(all.Length);
@@ -172,7 +172,7 @@ internal static class AccessCommands
             session.Replies.Bulk(Encoding.Latin1.GetBytes(line));
     }
 
-    private static void Log(ClientSession session, RequestArguments arguments)
+    private static void Log(CommandContext session, RequestArguments arguments)
     {
         var count = 10L;
         if (arguments.Count > 3)
@@ -226,7 +226,7 @@ internal static class AccessCommands
         }
     }
 
-    private static void DryRun(ClientSession session, RequestArguments arguments)
+    private static void DryRun(CommandContext session, RequestArguments arguments)
     {
         var request = arguments.From(3);
         if (session.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
@@ -241,7 +241,7 @@ internal static class AccessCommands
             session.Replies.Ok();
     }
 
-    private static void ListCategories(ClientSession session, RequestArguments arguments)
+    private static void ListCategories(CommandContext session, RequestArguments arguments)
     {
         if (arguments.Count > 3)
         {
@@ -262,7 +262,7 @@ internal static class AccessCommands
         }
     }
 
-    private static void GeneratePassword(ClientSession session, RequestArguments arguments)
+    private static void GeneratePassword(CommandContext session, RequestArguments arguments)
     {
         var bits = 256L;
         if (arguments.Count > 3)

@@ -19,7 +19,7 @@ internal sealed class DenialLog
     /// <summary>Records a denial. Callable from any thread.</summary>
     /// <param name="denial">The denied access; null for a failed authentication.</param>
     /// <param name="user">The client's user, or the user that it tried to authenticate as.</param>
-    public void Add(Denial? denial, string user, ClientSession session)
+    public void Add(Denial? denial, string user, CommandContext session)
     {
         var now = session.Gateway.View.UnixMicroseconds / 1000;
         var reason = denial?.Reason ?? "auth";
@@ -43,7 +43,7 @@ internal sealed class DenialLog
             }
 
             var client = new StringBuilder();
-            session.Describe(client);
+            ClientDescription.Append(client, session.Client);
             _entries.AddFirst(new DenialEntry(_nextId++, 1, reason, context, name, user, client.ToString().TrimEnd(), now, now));
             if (_entries.Count > EntriesMax)
                 _entries.RemoveLast();

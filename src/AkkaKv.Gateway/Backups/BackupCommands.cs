@@ -18,10 +18,10 @@ internal static class BackupCommands
             Flags, Next, isSlow: static (_, _) => true),
     ];
 
-    private static void Begin(ClientSession session, RequestArguments arguments) =>
+    private static void Begin(CommandContext session, RequestArguments arguments) =>
         session.Replies.Integer(session.Gateway.BeginBackup().Number);
 
-    private static void Next(ClientSession session, RequestArguments arguments)
+    private static void Next(CommandContext session, RequestArguments arguments)
     {
         var isNumber = RespNumber.TryParse(arguments[2], out var number);
         if (isNumber && session.Gateway.Backup is { } backup && backup.Number == number)

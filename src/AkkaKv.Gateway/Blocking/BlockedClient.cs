@@ -5,7 +5,7 @@ using AkkaKv.Gateway.Sessions;
 namespace AkkaKv.Gateway.Blocking;
 
 /// <summary>A client that is blocked on one or more keys.</summary>
-internal sealed class BlockedClient(ClientSession session, IBlockingCommand command, int database, byte[][] keys)
+internal sealed class BlockedClient(IClientConnection connection, IBlockingCommand command, int database, byte[][] keys)
 {
     private const int NoKey = -1;
     private const int AnyKey = -2;
@@ -37,7 +37,7 @@ internal sealed class BlockedClient(ClientSession session, IBlockingCommand comm
         var hint = Interlocked.CompareExchange(ref _hint, key, NoKey);
         if (hint != NoKey && hint != key)
             Interlocked.Exchange(ref _hint, AnyKey);
-        session.Wake();
+        connection.Signal(ClientSignals.Wake);
     }
 
     /// <summary>Returns the range of keys to check, and clears the hint.</summary>

@@ -41,7 +41,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
     public bool IsListening => Count > 0;
 
     /// <summary>Adds a client to a queue of each of its keys. If the caller reads the keys afterwards, it misses no change.</summary>
-    /// <param name="client">The client, which is notified through <see cref="ClientSession.Wake"/>.</param>
+    /// <param name="client">The client, which is notified through <see cref="ClientSignals.Wake"/>.</param>
     /// <param name="arguments">The blocked command.</param>
     public void Enter(BlockedClient client, RequestArguments arguments)
     {

@@ -45,8 +45,11 @@ internal static class ClientCommands
             static (session, _) => session.Replies.Ok()),
     ];
 
+    /// <summary>Returns true for a subcommand of CLIENT.</summary>
+    public static bool Contains(CommandSpec command) => command.Name.StartsWith("client|", StringComparison.Ordinal);
+
     /// <summary>Sets the client's name. Returns an error if the name is invalid, otherwise null.</summary>
-    public static string? SetName(ClientSession session, ReadOnlySpan<byte> name)
+    public static string? SetName(CommandContext session, ReadOnlySpan<byte> name)
     {
         if (name.ContainsAnyExceptInRange((byte)'!', (byte)'~'))
             return "ERR Client names cannot contain spaces, newlines or special characters.";
@@ -57,10 +60,10 @@ internal static class ClientCommands
         return null;
     }
 
-    private static bool HasManyClients(ClientSession session, RequestArguments arguments) =>
-        session.Gateway.Sessions.Count > InlineScanClientsMax;
+    private static bool HasManyClients(CommandContext session, RequestArguments arguments) =>
+        session.Gateway.Clients.Count > InlineScanClientsMax;
 
-    private static void GetName(ClientSession session, RequestArguments arguments)
+    private static void GetName(CommandContext session, RequestArguments arguments)
     {
         if (session.Client.Name.Length == 0)
             session.Replies.Null();
@@ -68,7 +71,7 @@ internal static class ClientCommands
             session.Replies.Bulk(session.Client.Name);
     }
 
-    private static string? SetInfo(ClientInfo client, ReadOnlySpan<byte> attribute, ReadOnlySpan<byte> value)
+    private static string? SetInfo(ClientState client, ReadOnlySpan<byte> attribute, ReadOnlySpan<byte> value)
     {
         if (value.ContainsAnyExceptInRange((byte)'!', (byte)'~'))
             return $"ERR {ArgumentText.Decode(attribute)} cannot contain spaces, newlines or special characters.";
@@ -92,14 +95,14 @@ internal static class ClientCommands
         return null;
     }
 
-    private static void Describe(ClientSession session, RequestArguments arguments)
+    private static void Describe(CommandContext session, RequestArguments arguments)
     {
         var text = new StringBuilder();
-        session.Describe(text);
+        ClientDescription.Append(text, session.Client);
         session.Replies.Verbatim(text.ToString());
     }
 
-    private static void List(ClientSession session, RequestArguments arguments)
+    private static void List(CommandContext session, RequestArguments arguments)
     {
         if (ClientFilter.Read(session, arguments, out var filter) is { } error)
         {
@@ -108,17 +111,17 @@ internal static class ClientCommands
         }
 
         var text = new StringBuilder();
-        foreach (var other in Find(session, filter.Matches).OrderBy(static other => other.Client.Id))
-            other.Describe(text);
+        foreach (var other in Find(session, filter.Matches).OrderBy(static other => other.Id))
+            ClientDescription.Append(text, other);
         session.Replies.Verbatim(text.ToString());
     }
 
-    private static void Kill(ClientSession session, RequestArguments arguments)
+    private static void Kill(CommandContext session, RequestArguments arguments)
     {
         if (arguments.Count == 3)
         {
             var address = ArgumentText.Decode(arguments[2]);
-            session.ReplyOkOrError(End(session, other => other.Client.Address == address) > 0 ? null : "ERR No such client");
+            session.ReplyOkOrError(End(session, other => other.Address == address) > 0 ? null : "ERR No such client");
         }
         else if (ClientFilter.Read(session, arguments, out var filter) is { } error)
         {
@@ -130,17 +133,17 @@ internal static class ClientCommands
         }
     }
 
-    private static IEnumerable<ClientSession> Find(ClientSession session, Func<ClientSession, bool> matches) =>
-        session.Gateway.Sessions.Select(static pair => pair.Value).Where(other => !other.IsDisconnected && matches(other));
+    private static IEnumerable<ClientState> Find(CommandContext session, Func<ClientState, bool> matches) =>
+        session.Gateway.Clients.Select(static pair => pair.Value).Where(other => !other.Connection.IsDisconnected && matches(other));
 
-    private static int End(ClientSession session, Func<ClientSession, bool> matches)
+    private static int End(CommandContext session, Func<ClientState, bool> matches)
     {
         var killed = 0;
         foreach (var other in Find(session, matches))
         {
             killed++;
-            if (other == session)
-                session.Close(); // The client still gets this reply.
+            if (other == session.Client)
+                session.Client.Close(); // The client still gets this reply.
             else
                 other.Abort();
         }
@@ -148,7 +151,7 @@ internal static class ClientCommands
         return killed;
     }
 
-    private static void Pause(ClientSession session, RequestArguments arguments)
+    private static void Pause(CommandContext session, RequestArguments arguments)
     {
         var isAll = arguments.Count == 3 || ArgumentText.Is(arguments[3], "ALL"u8);
         var error = arguments.Count > 4 ? Errors.Syntax
@@ -161,13 +164,13 @@ internal static class ClientCommands
         session.ReplyOkOrError(error);
     }
 
-    private static void Unpause(ClientSession session, RequestArguments arguments)
+    private static void Unpause(CommandContext session, RequestArguments arguments)
     {
         session.Gateway.UnpauseClients();
         session.Replies.Ok();
     }
 
-    private static void Unblock(ClientSession session, RequestArguments arguments)
+    private static void Unblock(CommandContext session, RequestArguments arguments)
     {
         var withError = arguments.Count == 4 && ArgumentText.Is(arguments[3], "ERROR"u8);
         if (!RespNumber.TryParse(arguments[2], out var id))
@@ -179,9 +182,9 @@ internal static class ClientCommands
     }
 
     private static bool TryUnblock(GatewayContext gateway, long id, string? error) =>
-        gateway.Find(id)?.Unblock(error) == true;
+        gateway.Find(id)?.Blocking.Unblock(error) == true;
 
-    private static void Reply(ClientSession session, RequestArguments arguments)
+    private static void Reply(CommandContext session, RequestArguments arguments)
     {
         var client = session.Client;
         if (ArgumentText.Is(arguments[2], "ON"u8))

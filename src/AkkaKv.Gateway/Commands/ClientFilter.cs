@@ -11,14 +11,14 @@ internal sealed class ClientFilter
     /// <summary>The maximum number of filters. Each one is evaluated for every client.</summary>
     private const int FiltersMax = 64;
 
-    private readonly List<Func<ClientSession, bool>> _filters = [];
+    private readonly List<Func<ClientState, bool>> _filters = [];
 
     private ClientFilter()
     {
     }
 
     /// <summary>Parses the filters, starting at the third argument. Returns an error, or null on success.</summary>
-    public static string? Read(ClientSession session, RequestArguments arguments, out ClientFilter filter)
+    public static string? Read(CommandContext session, RequestArguments arguments, out ClientFilter filter)
     {
         filter = new ClientFilter();
         var isKill = ArgumentText.Is(arguments[1], "KILL"u8);
@@ -33,7 +33,7 @@ internal sealed class ClientFilter
             {
                 if (ReadIds(arguments, ref i) is not { } ids)
                     return isKill ? "ERR client-id should be greater than 0" : "ERR Invalid client ID";
-                filter.Add(other => ids.Contains(other.Client.Id), isNegated);
+                filter.Add(other => ids.Contains(other.Id), isNegated);
             }
             else if (ArgumentText.Is(name, "SKIPME"u8) && !isNegated)
             {
@@ -52,11 +52,11 @@ internal sealed class ClientFilter
         }
 
         if (skipsSelf)
-            filter.Add(other => other != session, isNegated: false);
+            filter.Add(other => other != session.Client, isNegated: false);
         return null;
     }
 
-    public bool Matches(ClientSession session) => _filters.TrueForAll(filter => filter(session));
+    public bool Matches(ClientState client) => _filters.TrueForAll(filter => filter(client));
 
     /// <summary>Parses consecutive client IDs. Returns null if there is none, or one is below 1.</summary>
     private static HashSet<long>? ReadIds(RequestArguments arguments, ref int i)
@@ -73,7 +73,7 @@ internal sealed class ClientFilter
     }
 
     private static string? Find(
-        ClientSession session, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, out Func<ClientSession, bool>? matches)
+        CommandContext session, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, out Func<ClientState, bool>? matches)
     {
         var text = ArgumentText.Decode(value);
         matches = null;
@@ -83,9 +83,9 @@ internal sealed class ClientFilter
                 return $"ERR {ArgumentText.Decode(name).ToLowerInvariant()} is not an integer or out of range";
             if (number < 1 && ArgumentText.Is(name, "MAXAGE"u8))
                 return "ERR maxage should be greater than 0";
-            matches = ArgumentText.Is(name, "DB"u8) ? other => other.Client.Database == number
-                : ArgumentText.Is(name, "IDLE"u8) ? other => other.Client.IdleSeconds >= number
-                : other => other.Client.AgeSeconds >= number;
+            matches = ArgumentText.Is(name, "DB"u8) ? other => other.Database == number
+                : ArgumentText.Is(name, "IDLE"u8) ? other => other.IdleSeconds >= number
+                : other => other.AgeSeconds >= number;
             return null;
         }
 
@@ -93,20 +93,20 @@ internal sealed class ClientFilter
             return FindType(text, out matches);
         if (ArgumentText.Is(name, "USER"u8) && session.Gateway.Users.Find(text) is null)
             return $"ERR No such user '{text}'";
-        matches = ArgumentText.Is(name, "USER"u8) ? other => (other.Client.User?.Name ?? User.DefaultName) == text
-            : ArgumentText.Is(name, "ADDR"u8) ? other => other.Client.Address == text
-            : ArgumentText.Is(name, "LADDR"u8) ? other => other.Client.LocalAddress == text
+        matches = ArgumentText.Is(name, "USER"u8) ? other => (other.User?.Name ?? User.DefaultName) == text
+            : ArgumentText.Is(name, "ADDR"u8) ? other => other.Address == text
+            : ArgumentText.Is(name, "LADDR"u8) ? other => other.LocalAddress == text
             : ArgumentText.Is(name, "IP"u8)
-                ? other => other.Client.Address.AsSpan(0, other.Client.Address.LastIndexOf(':')).SequenceEqual(text)
-            : ArgumentText.Is(name, "NAME"u8) ? other => other.Client.Name == text
-            : ArgumentText.Is(name, "LIB-NAME"u8) ? other => other.Client.LibraryName == text
-            : ArgumentText.Is(name, "LIB-VER"u8) ? other => other.Client.LibraryVersion == text
-            : ArgumentText.Is(name, "FLAGS"u8) ? other => text.All(other.Flags.Contains)
+                ? other => other.Address.AsSpan(0, other.Address.LastIndexOf(':')).SequenceEqual(text)
+            : ArgumentText.Is(name, "NAME"u8) ? other => other.Name == text
+            : ArgumentText.Is(name, "LIB-NAME"u8) ? other => other.LibraryName == text
+            : ArgumentText.Is(name, "LIB-VER"u8) ? other => other.LibraryVersion == text
+            : ArgumentText.Is(name, "FLAGS"u8) ? other => text.All(ClientDescription.FlagsOf(other).Contains)
             : null;
         return matches is null ? Errors.Syntax : null;
     }
 
-    private static string? FindType(string type, out Func<ClientSession, bool>? matches)
+    private static string? FindType(string type, out Func<ClientState, bool>? matches)
     {
         matches = type.ToLowerInvariant() switch
         {
@@ -118,5 +118,5 @@ internal sealed class ClientFilter
         return matches is null ? $"ERR Unknown client type '{type}'" : null;
     }
 
-    private void Add(Func<ClientSession, bool> filter, bool isNegated) => _filters.Add(isNegated ? other => !filter(other) : filter);
+    private void Add(Func<ClientState, bool> filter, bool isNegated) => _filters.Add(isNegated ? other => !filter(other) : filter);
 }

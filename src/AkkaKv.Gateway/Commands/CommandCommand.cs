@@ -29,7 +29,7 @@ internal static class CommandCommand
         (CommandFlags.MovableKeys, "movablekeys"u8.ToArray()),
     ];
 
-    public static void Run(ClientSession session, RequestArguments arguments)
+    public static void Run(CommandContext session, RequestArguments arguments)
     {
         var replies = session.Replies;
         var subcommand = arguments.Count > 1 ? arguments[1] : "INFO"u8;
@@ -105,7 +105,7 @@ internal static class CommandCommand
 
     private static ImmutableArray<CommandSpec> SubcommandsOf(CommandSpec command) => (command as LocalCommand)?.Subcommands ?? [];
 
-    private static void Info(ClientSession session, RequestArguments arguments)
+    private static void Info(CommandContext session, RequestArguments arguments)
     {
         var replies = session.Replies;
         if (arguments.Count <= 2)
@@ -155,7 +155,7 @@ internal static class CommandCommand
             Info(replies, subcommand);
     }
 
-    private static void Docs(ClientSession session, RequestArguments arguments)
+    private static void Docs(CommandContext session, RequestArguments arguments)
     {
         var replies = session.Replies;
         if (arguments.Count == 2)

@@ -26,10 +26,10 @@ internal static class ConfigCommands
     ];
 
     /// <summary>Sends <c>requirepass</c> through the log, because the default user's password is shared by all servers.</summary>
-    private static ComposedRequest? SetPassword(ClientSession session, RequestArguments arguments) =>
+    private static ComposedRequest? SetPassword(CommandContext session, RequestArguments arguments) =>
         arguments.Count == 4 && arguments.Is(2, "REQUIREPASS"u8) ? AccessCommands.SetPassword(session, arguments[3]) : null;
 
-    private static void Get(ClientSession session, RequestArguments arguments)
+    private static void Get(CommandContext session, RequestArguments arguments)
     {
         var patterns = new List<byte[]>();
         for (var i = 2; i < arguments.Count; i++)
@@ -44,7 +44,7 @@ internal static class ConfigCommands
         }
     }
 
-    private static void Set(ClientSession session, RequestArguments arguments)
+    private static void Set(CommandContext session, RequestArguments arguments)
     {
         var changes = new Dictionary<string, Action?>(StringComparer.Ordinal);
         var error = arguments.Count % 2 != 0 ? Errors.WrongNumberOfArguments("config|set") : null;
@@ -72,7 +72,7 @@ internal static class ConfigCommands
 
     private static string Failed(string name, string reason) => $"ERR CONFIG SET failed (possibly related to argument '{name}') - {reason}";
 
-    private static void Reset(ClientSession session, RequestArguments arguments)
+    private static void Reset(CommandContext session, RequestArguments arguments)
     {
         session.Gateway.Statistics.Reset();
         session.Replies.Ok();

@@ -4,7 +4,6 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
-using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
@@ -35,7 +34,7 @@ internal static class ConnectionCommands
             static (session, _) => session.Replies.Ok()) { Categories = Categories.Connection },
     ];
 
-    private static void Ping(ClientSession session, RequestArguments arguments)
+    private static void Ping(CommandContext session, RequestArguments arguments)
     {
         if (arguments.Count > 2)
         {
@@ -60,7 +59,7 @@ internal static class ConnectionCommands
         }
     }
 
-    private static void Hello(ClientSession session, RequestArguments arguments)
+    private static void Hello(CommandContext session, RequestArguments arguments)
     {
         var replies = session.Replies;
         var version = session.Client.IsResp3 ? 3L : 2L;
@@ -101,7 +100,7 @@ internal static class ConnectionCommands
         replies.Array(0);
     }
 
-    private static string? ReadHelloOptions(ClientSession session, RequestArguments arguments)
+    private static string? ReadHelloOptions(CommandContext session, RequestArguments arguments)
     {
         var (name, user) = (-1, -1); // If an option is repeated, the last one wins.
         for (var i = 2; i < arguments.Count; i++)
@@ -126,7 +125,7 @@ internal static class ConnectionCommands
         return name < 0 || session.Client.User is null ? null : ClientCommands.SetName(session, arguments[name]);
     }
 
-    private static void Auth(ClientSession session, RequestArguments arguments)
+    private static void Auth(CommandContext session, RequestArguments arguments)
     {
         session.ReplyOkOrError(arguments.Count > 3 ? Errors.Syntax
             : arguments.Count == 2 && session.Gateway.Users.Find(User.DefaultName)!.NeedsNoPassword
@@ -136,13 +135,13 @@ internal static class ConnectionCommands
     }
 
     /// <summary>Checks a password. An unknown user takes the same time, so that timing does not reveal user names.</summary>
-    private static string? Authenticate(ClientSession session, ReadOnlySpan<byte> user, ReadOnlySpan<byte> password)
+    private static string? Authenticate(CommandContext session, ReadOnlySpan<byte> user, ReadOnlySpan<byte> password)
     {
         var name = Encoding.Latin1.GetString(user[..Math.Min(user.Length, ArgumentText.TextBytesMax)]);
         var known = session.Gateway.Users.Find(name);
         if ((known ?? DummyUser).IsPassword(password) && known is not null)
         {
-            session.LogIn(known);
+            session.Client.Authentication.LogIn(known);
             return null;
         }
 
@@ -150,7 +149,7 @@ internal static class ConnectionCommands
         return "WRONGPASS invalid username-password pair or user is disabled.";
     }
 
-    private static void Select(ClientSession session, RequestArguments arguments)
+    private static void Select(CommandContext session, RequestArguments arguments)
     {
         if (DatabaseIndex.Check(arguments, 1) is { } error)
         {
@@ -162,18 +161,16 @@ internal static class ConnectionCommands
         session.Replies.Ok();
     }
 
-    private static void Quit(ClientSession session, RequestArguments arguments)
+    private static void Quit(CommandContext session, RequestArguments arguments)
     {
         session.Replies.Ok();
-        session.Close();
+        session.Client.Close();
     }
 
-    private static void Reset(ClientSession session, RequestArguments arguments)
+    private static void Reset(CommandContext session, RequestArguments arguments)
     {
-        TrackingCommands.Stop(session);
-        session.Gateway.Monitors.Remove(session);
         session.Client.Reset(session.Replies);
-        session.LogOut();
+        session.Client.Authentication.LogOut(session.Now);
         session.Replies.SimpleString("RESET"u8);
     }
 }

@@ -30,10 +30,10 @@ internal static class InfoCommand
     ];
 
     /// <summary>Returns true if the request includes a section that aggregates the statistics of every command.</summary>
-    public static bool IsExpensive(ClientSession _, RequestArguments arguments) =>
+    public static bool IsExpensive(CommandContext _, RequestArguments arguments) =>
         IsWanted(arguments, "Commandstats") || IsWanted(arguments, "Latencystats");
 
-    public static void Run(ClientSession session, RequestArguments arguments)
+    public static void Run(CommandContext session, RequestArguments arguments)
     {
         var text = new StringBuilder();
         foreach (var (heading, write) in Sections)
@@ -92,13 +92,13 @@ internal static class InfoCommand
     private static void Clients(GatewayContext gateway, StringBuilder text)
     {
         var summary = gateway.Statistics.Clients;
-        Field(text, "connected_clients", gateway.Sessions.Count);
+        Field(text, "connected_clients", gateway.Clients.Count);
         Field(text, "cluster_connections", 0);
         Field(text, "maxclients", gateway.MaxClients);
         Field(text, "client_recent_max_input_buffer", summary.InputBytes);
         Field(text, "client_recent_max_output_buffer", summary.OutputBytes);
         Field(text, "tracking_clients", gateway.TrackedKeys?.Trackers ?? 0);
-        var paused = gateway.Pause is null ? 0 : gateway.Sessions.Count(static session => session.Value.IsHeldByPause);
+        var paused = gateway.Pause is null ? 0 : gateway.Clients.Count(static pair => pair.Value.IsHeldByPause);
         Field(text, "blocked_clients", gateway.BlockedClients.Count + paused);
         Field(text, "pubsub_clients", summary.Subscribers);
         Field(text, "watching_clients", summary.Watchers);

@@ -17,7 +17,7 @@ internal static class MemoryCommands
             static (session, _) => session.Replies.Bulk("Stats not supported for the current allocator"u8)),
     ];
 
-    private static void Stats(ClientSession session, RequestArguments arguments)
+    private static void Stats(CommandContext session, RequestArguments arguments)
     {
         var view = session.Gateway.View;
         var (used, keys, resident) = (view.State.MemoryBytes, view.State.Count, Environment.WorkingSet);
@@ -60,7 +60,7 @@ internal static class MemoryCommands
         }
     }
 
-    private static void Doctor(ClientSession session, RequestArguments arguments)
+    private static void Doctor(CommandContext session, RequestArguments arguments)
     {
         var status = session.Gateway.View.Status;
         var (used, max) = (session.Gateway.View.State.MemoryBytes, status.Memory.Max);

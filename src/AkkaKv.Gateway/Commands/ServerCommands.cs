@@ -46,7 +46,7 @@ internal static class ServerCommands
             static (session, arguments) => session.Replies.Error(UnknownNoSentinel(arguments))),
     ];
 
-    private static void Debug(ClientSession session, RequestArguments arguments) => session.ReplyOkOrError(
+    private static void Debug(CommandContext session, RequestArguments arguments) => session.ReplyOkOrError(
         !ArgumentText.Is(arguments[1], "SLEEP"u8) || arguments.Count != 3 ? Errors.SubcommandSyntax(arguments, "DEBUG")
         : GetSleepMilliseconds(arguments) is null ? Errors.NotAFloat
         : null);
@@ -57,11 +57,11 @@ internal static class ServerCommands
             ? (long)(seconds * 1000)
             : null;
 
-    private static void Draw(ClientSession session, RequestArguments arguments) => session.Replies.Verbatim(
+    private static void Draw(CommandContext session, RequestArguments arguments) => session.Replies.Verbatim(
         "  o---o---o\n   \\ / \\ /\n    o---o    three agree, one answers\n     \\ /\n      o\n\n"
         + $"Redis ver. {InfoCommand.RedisVersion}, AkkaKv {session.Gateway.Settings.ProductVersion}\n");
 
-    private static void Role(ClientSession session, RequestArguments arguments)
+    private static void Role(CommandContext session, RequestArguments arguments)
     {
         session.Replies.Array(3);
         session.Replies.Bulk("master"u8);
@@ -69,7 +69,7 @@ internal static class ServerCommands
         session.Replies.Array(0);
     }
 
-    private static void Time(ClientSession session, RequestArguments arguments)
+    private static void Time(CommandContext session, RequestArguments arguments)
     {
         var now = session.Gateway.View.UnixMicroseconds;
         session.Replies.Array(2);
@@ -77,10 +77,10 @@ internal static class ServerCommands
         session.Replies.Bulk((now % 1_000_000).ToString(CultureInfo.InvariantCulture));
     }
 
-    private static void LastSave(ClientSession session, RequestArguments arguments) =>
+    private static void LastSave(CommandContext session, RequestArguments arguments) =>
         session.Replies.Integer(session.Gateway.View.UnixMicroseconds / 1_000_000);
 
-    private static void Cluster(ClientSession session, RequestArguments arguments)
+    private static void Cluster(CommandContext session, RequestArguments arguments)
     {
         if (ArgumentText.Is(arguments[1], "INFO"u8))
             session.Replies.Verbatim("cluster_enabled:0\r\ncluster_state:ok\r\ncluster_slots_assigned:0\r\ncluster_known_nodes:1\r\n");

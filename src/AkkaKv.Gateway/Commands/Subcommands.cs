@@ -45,7 +45,7 @@ internal static class Subcommands
         };
     }
 
-    private static void WriteHelp(ClientSession session, RequestArguments arguments)
+    private static void WriteHelp(CommandContext session, RequestArguments arguments)
     {
         var parent = (LocalCommand)CommandTable.Find(arguments[0])!;
         session.Replies.Lines([.. parent.Subcommands.SelectMany(LinesOf)]);

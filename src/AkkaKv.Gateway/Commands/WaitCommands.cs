@@ -30,7 +30,7 @@ internal static class WaitCommands
         { Categories = Categories.Connection },
     ];
 
-    private static void Wait(ClientSession session, RequestArguments arguments)
+    private static void Wait(CommandContext session, RequestArguments arguments)
     {
         if (Validate(arguments) is { } error)
             session.Replies.Error(error);
@@ -38,7 +38,7 @@ internal static class WaitCommands
             session.Replies.Integer(CountRemoteCopies(session, session.WaitIndex));
     }
 
-    private static void WaitAof(ClientSession session, RequestArguments arguments)
+    private static void WaitAof(CommandContext session, RequestArguments arguments)
     {
         if (Validate(arguments) is { } error)
         {
@@ -52,14 +52,14 @@ internal static class WaitCommands
     }
 
     /// <summary>Returns 1 if this server is known to have the log on disk up to an index, otherwise 0.</summary>
-    private static int CountLocalCopies(ClientSession session, LogIndex index)
+    private static int CountLocalCopies(CommandContext session, LogIndex index)
     {
         var status = session.Gateway.View.Status;
         return status.Peers.Any(peer => peer.Id == status.Id && index <= peer.Match) ? 1 : 0;
     }
 
     /// <summary>Returns the number of other servers known to have the log on disk up to an index.</summary>
-    private static int CountRemoteCopies(ClientSession session, LogIndex index)
+    private static int CountRemoteCopies(CommandContext session, LogIndex index)
     {
         var status = session.Gateway.View.Status;
         var guaranteed = Math.Max(1, session.Gateway.Settings.ClientEndpoints.Length) / 2;

@@ -11,11 +11,11 @@ internal sealed class AdmissionControl(GatewayContext gateway)
 
     private readonly Dictionary<IPAddress, int> _connected = [];
 
-    /// <summary>The sessions that were unauthenticated when they connected, oldest first.</summary>
-    private readonly LinkedList<ClientSession> _unauthenticated = new();
+    /// <summary>The clients that were unauthenticated when they connected, oldest first.</summary>
+    private readonly LinkedList<ClientState> _unauthenticated = new();
 
-    /// <summary>Each session's node in <see cref="_unauthenticated"/>, so that it can be removed in constant time when it ends.</summary>
-    private readonly Dictionary<ClientSession, LinkedListNode<ClientSession>> _nodes = [];
+    /// <summary>Each client's node in <see cref="_unauthenticated"/>, so that it can be removed in constant time when it ends.</summary>
+    private readonly Dictionary<ClientState, LinkedListNode<ClientState>> _nodes = [];
 
     /// <summary>
     /// Returns the error for a connection that exceeds a limit, or null to admit it. May disconnect the oldest unauthenticated client to
@@ -23,7 +23,7 @@ internal sealed class AdmissionControl(GatewayContext gateway)
     /// </summary>
     public string? CheckLimits(EndPoint? from)
     {
-        if (gateway.Sessions.Count >= gateway.MaxClients && !TryEvictUnauthenticated())
+        if (gateway.Clients.Count >= gateway.MaxClients && !TryEvictUnauthenticated())
             return "-ERR max number of clients reached\r\n";
         var max = gateway.Settings.MaxClientsPerAddress;
         return max > 0 && NetworkOf(from) is { } network && _connected.GetValueOrDefault(network) >= max
@@ -31,20 +31,20 @@ internal sealed class AdmissionControl(GatewayContext gateway)
             : null;
     }
 
-    /// <summary>Registers an admitted session.</summary>
-    public void Add(ClientSession session)
+    /// <summary>Registers an admitted client.</summary>
+    public void Add(ClientState client)
     {
-        if (gateway.Settings.MaxClientsPerAddress > 0 && NetworkOf(session.Client.Remote) is { } network)
+        if (gateway.Settings.MaxClientsPerAddress > 0 && NetworkOf(client.Remote) is { } network)
             _connected[network] = _connected.GetValueOrDefault(network) + 1;
-        if (IsUnauthenticated(session))
-            _nodes[session] = _unauthenticated.AddLast(session);
+        if (IsUnauthenticated(client))
+            _nodes[client] = _unauthenticated.AddLast(client);
     }
 
-    /// <summary>Unregisters a session that has ended.</summary>
-    public void Remove(ClientSession session)
+    /// <summary>Unregisters a client that has ended.</summary>
+    public void Remove(ClientState client)
     {
-        RemoveUnauthenticated(session);
-        if (NetworkOf(session.Client.Remote) is not { } network || !_connected.TryGetValue(network, out var count))
+        RemoveUnauthenticated(client);
+        if (NetworkOf(client.Remote) is not { } network || !_connected.TryGetValue(network, out var count))
             return;
         if (count > 1)
             _connected[network] = count - 1;
@@ -52,13 +52,13 @@ internal sealed class AdmissionControl(GatewayContext gateway)
             _connected.Remove(network);
     }
 
-    private void RemoveUnauthenticated(ClientSession session)
+    private void RemoveUnauthenticated(ClientState client)
     {
-        if (_nodes.Remove(session, out var node))
+        if (_nodes.Remove(client, out var node))
             _unauthenticated.Remove(node);
     }
 
-    private static bool IsUnauthenticated(ClientSession session) => session.Client.User is null && !session.IsDisconnected;
+    private static bool IsUnauthenticated(ClientState client) => client.User is null && !client.Connection.IsDisconnected;
 
     /// <summary>
     /// Disconnects the oldest unauthenticated client, so that a flood of idle connections cannot lock out clients that have a password.

@@ -1,18 +1,19 @@
 using AkkaKv.Gateway.Pipelining;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.Connections;
 
-/// <summary>An event loop that serves client sessions.</summary>
-internal sealed class ClientLoop : EventLoop
+/// <summary>An event loop that serves client clients.</summary>
+internal sealed class ClientLoop : EventLoop, ILoopResources
 {
     /// <summary>The send budget of one round, in bytes. Without it, fast clients with large replies would delay all others.</summary>
     private const int RoundSendBytesMax = 1024 * 1024;
 
-    /// <summary>The bytes that a session may send in its time slice even when the round's budget is exhausted.</summary>
+    /// <summary>The bytes that a client may send in its time slice even when the round's budget is exhausted.</summary>
     private const int SliceSendBytesMin = 64 * 1024;
 
     private volatile LoopStatistics _statistics = new();
@@ -23,26 +24,26 @@ internal sealed class ClientLoop : EventLoop
         : base(name, isPortable)
     {
         Deliveries = new DeliveryScheduler(this);
-        Batch = new SessionBatch(Lookahead);
+        Batch = new ConnectionBatch(Lookahead);
     }
 
-    /// <summary>The reply writers that the loop's sessions share.</summary>
+    /// <summary>The reply writers that the loop's clients share.</summary>
     public ReplyPool Replies { get; } = new();
 
-    /// <summary>The prefetcher that the loop's sessions share.</summary>
+    /// <summary>The prefetcher that the loop's clients share.</summary>
     public Lookahead Lookahead { get; } = new();
 
-    /// <summary>The sessions that received input in the current round.</summary>
-    public SessionBatch Batch { get; }
+    /// <summary>The clients that received input in the current round.</summary>
+    public ConnectionBatch Batch { get; }
 
-    /// <summary>The sessions that have messages to send.</summary>
+    /// <summary>The clients that have messages to send.</summary>
     public DeliveryScheduler Deliveries { get; }
 
-    /// <summary>The counters of the loop's sessions.</summary>
+    /// <summary>The counters of the loop's clients.</summary>
     public LoopStatistics Statistics => _statistics;
 
     /// <summary>
-    /// Returns the bytes that a session may send in its time slice. The budget is shared, so many sessions with large replies also delay
+    /// Returns the bytes that a client may send in its time slice. The budget is shared, so many clients with large replies also delay
     /// the others only briefly.
     /// </summary>
     public int GetSendBudget()

@@ -6,7 +6,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Pipelining;
 
 /// <summary>
-/// Scans upcoming reads, of one pipeline or of a <see cref="SessionBatch"/>, so that a <see cref="Prefetcher"/> can load their keys
+/// Scans upcoming reads, of one pipeline or of several clients, so that a <see cref="Prefetcher"/> can load their keys
 /// together. Used only on the loop's thread.
 /// </summary>
 internal sealed class Lookahead

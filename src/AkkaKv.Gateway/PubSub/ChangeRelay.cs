@@ -17,7 +17,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
     /// <summary>The estimated memory of a change, excluding its key.</summary>
     private const int ChangeBytes = 64;
 
-    private readonly ConcurrentQueue<ClientSession> _waiting = new();
+    private readonly ConcurrentQueue<IClientConnection> _waiting = new();
     private long _bytes;
     private int _hasGap;
 
@@ -54,14 +54,14 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
     }
 
     /// <summary>
-    /// Returns true if the messages for all changes up to a <see cref="Mark"/> are queued in their sessions. Otherwise the session is woken
-    /// after the next batch. Callable from any thread.
+    /// Returns true if the messages for all changes up to a <see cref="Mark"/> are queued for their clients. Otherwise the connection is
+    /// woken after the next batch. Callable from any thread.
     /// </summary>
-    public bool HasPublished(long mark, ClientSession session)
+    public bool HasPublished(long mark, IClientConnection connection)
     {
         if (mark <= Volatile.Read(ref _published))
             return true;
-        _waiting.Enqueue(session);
+        _waiting.Enqueue(connection);
         Interlocked.MemoryBarrier();
         return mark <= Volatile.Read(ref _published);
     }
@@ -83,8 +83,8 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
         }
 
         Interlocked.Exchange(ref _published, Math.Max(_published, upTo));
-        for (var left = _waiting.Count; left > 0 && _waiting.TryDequeue(out var session); left--)
-            session.Wake();
+        for (var left = _waiting.Count; left > 0 && _waiting.TryDequeue(out var connection); left--)
+            connection.Signal(ClientSignals.Wake);
     }
 
     protected void Relay(KeyChange[] changes, long upTo = 0)

@@ -12,9 +12,9 @@ internal sealed class Channels(GatewayContext gateway)
     /// </summary>
     private const int MatchStepsPerByte = 16;
 
-    private readonly SubscriberTable<ClientSession>[] _tables = [new(), new(), new()];
+    private readonly SubscriberTable<ClientState>[] _tables = [new(), new(), new()];
 
-    public SubscriberTable<ClientSession> this[ChannelKind kind] => _tables[(int)kind];
+    public SubscriberTable<ClientState> this[ChannelKind kind] => _tables[(int)kind];
 
     /// <summary>Returns true if matching a name against all patterns is too slow for the event loop's thread.</summary>
     public bool IsMatchingExpensive(int nameBytes) => MatchCost(nameBytes) > Subscriptions.PatternsMax;
@@ -60,7 +60,7 @@ internal sealed class Channels(GatewayContext gateway)
     }
 
     /// <summary>Sends one message to several clients.</summary>
-    public int Send(ReadOnlySpan<ClientSession> members, ClientMessage message)
+    public int Send(ReadOnlySpan<ClientState> members, ClientMessage message)
     {
         message.AddReference();
         var isMemoryShort = !gateway.TryHold(null, message.Bytes);

@@ -1,46 +1,46 @@
-using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Connections;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>
-/// The sessions of one loop that have queued messages. Only a few are served per time slice, because a message to ten thousand clients
+/// The connections of one loop that have queued messages. Only a few are served per time slice, because a message to ten thousand clients
 /// takes ten thousand system calls and other clients must be served in between.
 /// </summary>
 internal sealed class DeliveryScheduler(EventLoop loop) : LoopMember(loop)
 {
-    private const int SessionsPerTimeSlice = 32;
+    private const int ConnectionsPerTimeSlice = 32;
 
-    private readonly Queue<ClientSession> _sessions = new();
+    private readonly Queue<ClientConnection> _connections = new();
     private bool _isScheduled;
 
-    /// <summary>Schedules a session to send its messages.</summary>
-    public void Add(ClientSession session)
+    /// <summary>Schedules a connection to send its messages.</summary>
+    public void Add(ClientConnection connection)
     {
-        _sessions.Enqueue(session);
+        _connections.Enqueue(connection);
         Schedule();
     }
 
     public override void OnTimeSlice()
     {
         _isScheduled = false;
-        for (var i = 0; i < SessionsPerTimeSlice && _sessions.TryDequeue(out var session); i++)
+        for (var i = 0; i < ConnectionsPerTimeSlice && _connections.TryDequeue(out var connection); i++)
         {
             try
             {
-                session.Deliver();
+                connection.Deliver();
             }
             catch (Exception failure)
             {
-                session.OnFailure(failure); // The failure ends only this session.
+                connection.OnFailure(failure); // The failure ends only this connection.
             }
         }
 
-        if (_sessions.Count > 0)
+        if (_connections.Count > 0)
             Schedule();
     }
 
-    /// <summary>Does nothing: <see cref="OnTimeSlice"/> passes each failure to its session.</summary>
+    /// <summary>Does nothing: <see cref="OnTimeSlice"/> passes each failure to its connection.</summary>
     public override void OnFailure(Exception failure)
     {
     }

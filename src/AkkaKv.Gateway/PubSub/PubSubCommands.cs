@@ -42,21 +42,25 @@ internal static class PubSubCommands
             "Describes the subscriptions on this server.", BaseFlags, PubSub, IsExpensiveQuery),
     ];
 
+    /// <summary>Returns true if a reply confirms a subscription change. CLIENT REPLY suppresses neither these nor messages.</summary>
+    public static bool IsConfirmation(CommandSpec command, ReadOnlySpan<byte> reply) =>
+        command.Is(CommandFlags.PubSub) && command.Is(CommandFlags.WhileSubscribed) && reply[0] != (byte)'-';
+
     /// <summary>Returns true if the client has so many subscriptions that removing them all is slow.</summary>
-    public static bool HasManySubscriptions(ClientSession session, RequestArguments arguments) =>
+    public static bool HasManySubscriptions(CommandContext session, RequestArguments arguments) =>
         session.Client.Subscriptions?.Total > ReadSet.InlineKeysMax;
 
     /// <summary>
     /// Returns true if publishing is slow. A message is copied for the other servers, for the subscribers, and once per matching pattern.
     /// </summary>
-    private static bool IsExpensivePublish(ClientSession session, RequestArguments arguments) =>
+    private static bool IsExpensivePublish(CommandContext session, RequestArguments arguments) =>
         arguments[2].Length > ReadSet.InlineBytesMax || session.Gateway.Channels.IsMatchingExpensive(arguments[1].Length);
 
-    private static bool IsExpensiveQuery(ClientSession session, RequestArguments arguments) =>
+    private static bool IsExpensiveQuery(CommandContext session, RequestArguments arguments) =>
         (ArgumentText.Is(arguments[1], "CHANNELS"u8) && session.Gateway.Channels[ChannelKind.Channel].Names > ReadSet.InlineKeysMax)
         || (ArgumentText.Is(arguments[1], "SHARDCHANNELS"u8) && session.Gateway.Channels[ChannelKind.Shard].Names > ReadSet.InlineKeysMax);
 
-    private static void Subscribe(ClientSession session, RequestArguments arguments, ChannelKind kind, string command)
+    private static void Subscribe(CommandContext session, RequestArguments arguments, ChannelKind kind, string command)
     {
         var bytesMax = kind == ChannelKind.Pattern ? Glob.PatternBytesMax : Limits.KeyBytesMax;
         for (var i = 1; i < arguments.Count; i++)
@@ -67,7 +71,7 @@ internal static class PubSubCommands
             return;
         }
 
-        var subscriptions = session.ExpectMessages();
+        var subscriptions = session.Client.ExpectSubscriptions();
         for (var i = 1; i < arguments.Count; i++)
         {
             if (subscriptions.TryAdd(kind, arguments[i]))
@@ -77,7 +81,7 @@ internal static class PubSubCommands
         }
     }
 
-    private static void Unsubscribe(ClientSession session, RequestArguments arguments, ChannelKind kind, string command)
+    private static void Unsubscribe(CommandContext session, RequestArguments arguments, ChannelKind kind, string command)
     {
         var subscriptions = session.Client.Subscriptions;
         if (arguments.Count == 1)
@@ -100,7 +104,7 @@ internal static class PubSubCommands
         }
     }
 
-    private static void Publish(ClientSession session, RequestArguments arguments, ChannelKind kind)
+    private static void Publish(CommandContext session, RequestArguments arguments, ChannelKind kind)
     {
         var wireKind = kind == ChannelKind.Shard ? PublicationKind.ShardMessage : PublicationKind.Message;
         if (TooLong(arguments[1], kind, Limits.KeyBytesMax) is { } error)
@@ -111,7 +115,7 @@ internal static class PubSubCommands
             session.Replies.Integer(session.CountReceivers(session.Gateway.Channels.Publish(kind, arguments[1], arguments[2])));
     }
 
-    private static void PubSub(ClientSession session, RequestArguments arguments)
+    private static void PubSub(CommandContext session, RequestArguments arguments)
     {
         var subcommand = arguments[1];
         var count = arguments.Count;
@@ -141,7 +145,7 @@ internal static class PubSubCommands
         }
     }
 
-    private static void ListChannels(ClientSession session, RequestArguments arguments, SubscriberTable<ClientSession> table)
+    private static void ListChannels(CommandContext session, RequestArguments arguments, SubscriberTable<ClientState> table)
     {
         var found = new List<byte[]>();
         foreach (var subscribers in table.All)
@@ -155,7 +159,7 @@ internal static class PubSubCommands
             session.Replies.Bulk(found[i]);
     }
 
-    private static void CountSubscribers(ClientSession session, RequestArguments arguments, SubscriberTable<ClientSession> table)
+    private static void CountSubscribers(CommandContext session, RequestArguments arguments, SubscriberTable<ClientState> table)
     {
         session.Replies.Array(2 * (arguments.Count - 2));
         for (var i = 2; i < arguments.Count; i++)
@@ -169,10 +173,10 @@ internal static class PubSubCommands
         : Errors.TooLong(kind == ChannelKind.Pattern ? "pattern" : "channel", bytesMax);
 
     /// <summary>Confirms a subscription or unsubscription. The name is null if there was nothing to unsubscribe from.</summary>
-    private static void Confirm(ClientSession session, ChannelKind kind, string command, byte[]? name) =>
+    private static void Confirm(CommandContext session, ChannelKind kind, string command, byte[]? name) =>
         Confirm(session, kind, command, name, name is not null);
 
-    private static void Confirm(ClientSession session, ChannelKind kind, string command, ReadOnlySpan<byte> name, bool hasName = true)
+    private static void Confirm(CommandContext session, ChannelKind kind, string command, ReadOnlySpan<byte> name, bool hasName = true)
     {
         session.Replies.Push(3);
         session.Replies.Bulk(command);

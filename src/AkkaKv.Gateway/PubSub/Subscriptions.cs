@@ -11,8 +11,8 @@ internal enum ChannelKind : byte
     Shard,
 }
 
-/// <summary>The subscriptions of one client. Only its session changes them; other threads read the counts.</summary>
-internal sealed class Subscriptions(ClientSession session)
+/// <summary>The subscriptions of one client. Only its processor changes them; other threads read the counts.</summary>
+internal sealed class Subscriptions(Channels channels, ClientState client)
 {
     /// <summary>
     /// The maximum number of patterns per client. Every published message is matched against each; this many take about 100 microseconds.
@@ -22,7 +22,7 @@ internal sealed class Subscriptions(ClientSession session)
     /// <summary>The estimated memory of a subscription, excluding its name.</summary>
     public const int EntryBytes = 256;
 
-    private readonly Dictionary<byte[], SubscriberSet<ClientSession>>[] _subscriberSets =
+    private readonly Dictionary<byte[], SubscriberSet<ClientState>>[] _subscriberSets =
         [New(), New(), New()];
     private long _bytes;
 
@@ -37,7 +37,7 @@ internal sealed class Subscriptions(ClientSession session)
 
     public int Total => ConfirmationCount(ChannelKind.Channel) + ConfirmationCount(ChannelKind.Shard);
 
-    public bool Contains(ChannelKind kind, ReadOnlySpan<byte> name) => session.Gateway.Channels[kind].Find(name)?.Has(session) == true;
+    public bool Contains(ChannelKind kind, ReadOnlySpan<byte> name) => channels[kind].Find(name)?.Has(client) == true;
 
     public byte[][] Names(ChannelKind kind) => [.. _subscriberSets[(int)kind].Keys];
 
@@ -55,7 +55,7 @@ internal sealed class Subscriptions(ClientSession session)
         if (kind == ChannelKind.Pattern && subscriberSets.Count >= PatternsMax)
             return false;
 
-        var subscribers = session.Gateway.Channels[kind].Join(name, session);
+        var subscribers = channels[kind].Join(name, client);
         subscriberSets[subscribers.Name] = subscribers;
         Volatile.Write(ref _bytes, _bytes + EntryBytes + name.Length);
         return true;
@@ -65,7 +65,7 @@ internal sealed class Subscriptions(ClientSession session)
     {
         if (!_subscriberSets[(int)kind].GetAlternateLookup<ReadOnlySpan<byte>>().Remove(name, out _, out var subscribers))
             return;
-        session.Gateway.Channels[kind].Leave(subscribers, session);
+        channels[kind].Leave(subscribers, client);
         Volatile.Write(ref _bytes, _bytes - EntryBytes - name.Length);
     }
 
@@ -75,12 +75,12 @@ internal sealed class Subscriptions(ClientSession session)
         foreach (var kind in Enum.GetValues<ChannelKind>())
         {
             foreach (var subscribers in _subscriberSets[(int)kind].Values)
-                session.Gateway.Channels[kind].Leave(subscribers, session);
+                channels[kind].Leave(subscribers, client);
             _subscriberSets[(int)kind].Clear();
         }
 
         Volatile.Write(ref _bytes, 0);
     }
 
-    private static Dictionary<byte[], SubscriberSet<ClientSession>> New() => new(Gateway.ByteArrayComparer.Instance);
+    private static Dictionary<byte[], SubscriberSet<ClientState>> New() => new(ByteArrayComparer.Instance);
 }

@@ -31,7 +31,7 @@ internal static class ScriptCommands
             GetTimeout = static _ => TimeoutMilliseconds,
         };
 
-    private static bool HasReplicaReplied(ClientSession session, RequestArguments arguments, LogIndex since)
+    private static bool HasReplicaReplied(CommandContext session, RequestArguments arguments, LogIndex since)
     {
         if (session.Client.ScriptKill is null)
         {
@@ -41,14 +41,14 @@ internal static class ScriptCommands
             void OnReply(int killed, int left)
             {
                 kill.Error = killed > 0 ? "" : left > 0 ? Unkillable : NotBusy;
-                session.Wake();
+                session.Client.Wake();
             }
         }
 
         return session.Client.ScriptKill.Error is not null;
     }
 
-    private static void Kill(ClientSession session, RequestArguments arguments)
+    private static void Kill(CommandContext session, RequestArguments arguments)
     {
         var error = session.Client.ScriptKill?.Error ?? NotBusy;
         session.Client.ScriptKill = null;

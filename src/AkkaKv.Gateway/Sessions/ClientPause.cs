@@ -1,4 +1,6 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Transactions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Sessions;
@@ -14,4 +16,17 @@ internal sealed record ClientPause(long Until, bool IncludesReads)
     public static bool IsWrite(CommandSpec command, RequestArguments arguments) =>
         command.Name is "publish" or "spublish" or "pfcount"
         || (command is Operation operation && !operation.Is(CommandFlags.ReadOnly) && !operation.IsReadOnly(arguments));
+
+    /// <summary>
+    /// Returns true if the pause delays a command. CLIENT and authentication commands are exempt, so that a pause can always be ended.
+    /// </summary>
+    public bool Delays(CommandSpec command, RequestArguments arguments, TransactionQueue? transaction, long now)
+    {
+        if (now >= Until || !command.Accepts(arguments.Count))
+            return false;
+        var writes = command == CommandTable.Exec
+            ? transaction is { Writes: true }
+            : transaction is not { IsOpen: true } && IsWrite(command, arguments);
+        return writes || (IncludesReads && !ClientCommands.Contains(command) && !command.Is(CommandFlags.NoAuth));
+    }
 }

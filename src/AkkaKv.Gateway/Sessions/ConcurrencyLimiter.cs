@@ -2,22 +2,19 @@ namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>
 /// Limits how many expensive commands run at once, and queues the rest in order. Without a limit they would take the CPUs from all other
-/// clients, and memory for as many large replies. Ordinary commands bypass the limiter.
+/// clients, and memory for as many large replies. Ordinary commands bypass the limiter. Clients use it through a <see cref="Permit"/>.
+/// Callable from any thread.
 /// </summary>
 /// <param name="permits">The number of permits.</param>
 internal sealed class ConcurrencyLimiter(int permits)
 {
-    private readonly Queue<ClientSession> _waiting = new();
+    private readonly LinkedList<IClientConnection> _waiting = new();
     private int _inUse;
 
-    /// <summary>The number of permits in use.</summary>
-    public int InUse => Volatile.Read(ref _inUse);
-
     /// <summary>
-    /// Acquires a permit, or queues the session and returns false. A queued session is notified when it gets the permit. Callable from any
-    /// thread.
+    /// Acquires a permit, or queues the request and returns false. The connection gets <see cref="ClientSignals.Resume"/> with the permit.
     /// </summary>
-    public bool TryAcquire(ClientSession session)
+    public bool TryAcquire(LinkedListNode<IClientConnection> request)
     {
         lock (_waiting)
         {
@@ -27,20 +24,49 @@ internal sealed class ConcurrencyLimiter(int permits)
                 return true;
             }
 
-            _waiting.Enqueue(session);
+            _waiting.AddLast(request);
             return false;
         }
     }
 
-    /// <summary>Releases a permit to the next queued session. That session must release it in turn, even if it has disconnected.</summary>
-    public void Release()
+    /// <summary>Withdraws a request that is still queued, or passes its permit to the next one.</summary>
+    public void Release(LinkedListNode<IClientConnection> request)
     {
         lock (_waiting)
         {
-            if (_waiting.TryDequeue(out var next))
-                next.GrantPermit();
+            if (request.List is not null)
+            {
+                _waiting.Remove(request);
+            }
+            else if (_waiting.First is { } next)
+            {
+                _waiting.RemoveFirst();
+                next.Value.Signal(ClientSignals.Resume);
+            }
             else
+            {
                 _inUse--;
+            }
         }
+    }
+}
+
+/// <summary>One client's claim on a <see cref="ConcurrencyLimiter"/>. Used by the thread that owns the client's processor.</summary>
+internal sealed class Permit(ConcurrencyLimiter limiter, IClientConnection connection)
+{
+    private LinkedListNode<IClientConnection>? _request;
+
+    /// <summary>True if the permit is held or awaited. A client that awaits it is suspended, so a running one holds it.</summary>
+    public bool IsHeld => _request is not null;
+
+    /// <summary>Returns false if the client must suspend. It then holds the permit when it is resumed.</summary>
+    public bool TryAcquire() => IsHeld || limiter.TryAcquire(_request = new(connection));
+
+    public void Release()
+    {
+        if (_request is not { } request)
+            return;
+        _request = null;
+        limiter.Release(request);
     }
 }

@@ -6,12 +6,11 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>
-/// A session's single outstanding request to its replica. The object is reused, so waiting allocates nothing. A reply that arrives after
-/// the session gave up is ignored, and such a session sends no further request.
+/// A client's single outstanding request to its replica. The object is reused, so waiting allocates nothing. The thread that owns the
+/// <see cref="CommandProcessor"/> starts a request, and any thread completes it, which sends <see cref="ClientSignals.Resume"/>. A reply
+/// that arrives after the client gave up is ignored, and such a client sends no further request.
 /// </summary>
-/// <param name="read">Runs the session's current read, on the replica's thread.</param>
-/// <param name="onCompleted">Signals that the reply has arrived. Runs on the delivering thread, which must not run session code.</param>
-internal sealed class ReplicaCall(Action<KeyValueState> read, Action onCompleted) : IClientReplySink, IClientReadSink
+internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, ILoopResources loop) : IClientReplySink, IClientReadSink
 {
     private const int Idle = 0;
     private const int Waiting = 1;
@@ -19,9 +18,11 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action onCompleted
 
     private int _state;
     private bool _tookLong;
+    private bool _isRead;
+    private Action<KeyValueState>? _read;
+    private long _giveUpAt = Deadline.Never;
 
-    /// <summary>True if the most recent request was a read, false if it was a submission.</summary>
-    public bool IsRead { get; private set; }
+    public ClientState Client => client;
 
     /// <summary>The outcome of the request, once it has completed.</summary>
     public ReplyStatus Status { get; private set; }
@@ -40,30 +41,45 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action onCompleted
     /// </summary>
     public bool IsAbandoned { get; private set; }
 
-    public void Submit(IActorRef keyValue, ReadOnlyMemory<byte> commands, int count, Memory<byte> frame)
+    /// <summary>The time to wait. A running replica replies within its request timeout, or within two for a read.</summary>
+    private TimeSpan Timeout => gateway.Settings.ReplicaReplyDeadline ?? ((3 * gateway.Settings.RequestTimeout) + TimeSpan.FromSeconds(5));
+
+    public void Submit(ReadOnlyMemory<byte> commands, int count, Memory<byte> frame)
     {
         Begin(isRead: false);
-        keyValue.Tell(new ClientRequest(commands, count, this) { IsLowPriority = _tookLong, Frame = frame }, ActorRefs.NoSender);
+        gateway.KeyValue.Tell(new ClientRequest(commands, count, this) { IsLowPriority = _tookLong, Frame = frame }, ActorRefs.NoSender);
     }
 
-    public void Read(IActorRef keyValue, ReadScope scope, ReadOnlyMemory<byte> key)
+    /// <summary>Waits until the replica is up to date for a key, or for the whole store.</summary>
+    /// <param name="read">Runs on the replica's thread at that point; may be null.</param>
+    public void Read(ReadScope scope, ReadOnlyMemory<byte> key, Action<KeyValueState>? read)
     {
+        _read = read;
         Begin(isRead: true);
-        keyValue.Tell(new ClientRead(scope, key, this), ActorRefs.NoSender);
+        gateway.KeyValue.Tell(new ClientRead(scope, key, this), ActorRefs.NoSender);
     }
 
-    /// <summary>Fails the request because the replica did not reply in time. Callable from any thread.</summary>
+    /// <summary>Gives up if the reply is overdue. This is the gateway's only timer for the replica; the periodic sweep calls it.</summary>
+    public void GiveUpIfOverdue(long now)
+    {
+        if (now >= Volatile.Read(ref _giveUpAt))
+            GiveUp();
+    }
+
+    /// <summary>
+    /// Stops waiting for the replica: the client gets TRYAGAIN or UNCERTAIN, and the connection closes. Callable from any thread.
+    /// </summary>
     public void GiveUp()
     {
         if (!TryClaim())
             return;
 
         IsAbandoned = true;
-        Complete(IsRead ? ReplyStatus.TryAgain : ReplyStatus.Uncertain);
+        Complete(_isRead ? ReplyStatus.TryAgain : ReplyStatus.Uncertain);
     }
 
     /// <summary>Cancels the request.</summary>
-    /// <returns>False if the reply is being delivered right now; the completion callback then still runs.</returns>
+    /// <returns>False if the reply is being delivered right now; the connection is then still resumed.</returns>
     public bool TryCancel() => TryClaim() || Volatile.Read(ref _state) == Idle;
 
     public void OnReply(ClientReply reply)
@@ -83,7 +99,7 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action onCompleted
         if (!TryClaim())
             return;
 
-        read(state);
+        _read?.Invoke(state);
         Complete(ReplyStatus.Committed);
     }
 
@@ -98,7 +114,8 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action onCompleted
 
     private void Begin(bool isRead)
     {
-        IsRead = isRead;
+        _isRead = isRead;
+        Volatile.Write(ref _giveUpAt, Deadline.After(loop.Now, Timeout));
         ClearResults();
         Volatile.Write(ref _state, Waiting);
     }
@@ -109,7 +126,8 @@ internal sealed class ReplicaCall(Action<KeyValueState> read, Action onCompleted
     private void Complete(ReplyStatus status)
     {
         Status = status;
+        Volatile.Write(ref _giveUpAt, Deadline.Never);
         Volatile.Write(ref _state, Idle);
-        onCompleted();
+        client.Connection.Signal(ClientSignals.Resume);
     }
 }

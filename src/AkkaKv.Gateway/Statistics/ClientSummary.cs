@@ -10,14 +10,14 @@ namespace AkkaKv.Gateway.Statistics;
 /// <param name="OutputBytes">The largest pending output of any client.</param>
 internal readonly record struct ClientSummary(int Subscribers, int Watchers, int WatchedKeys, long InputBytes, long OutputBytes)
 {
-    public ClientSummary With(ClientSession session)
+    public ClientSummary With(ClientState client)
     {
-        var watched = session.Client.Transaction?.Watched.Count ?? 0;
+        var watched = client.Transaction?.Watched.Count ?? 0;
         return new ClientSummary(
-            Subscribers + (session.IsSubscriberOrMonitor ? 1 : 0),
+            Subscribers + (client.IsSubscriberOrMonitor ? 1 : 0),
             Watchers + (watched > 0 ? 1 : 0),
             WatchedKeys + watched,
-            Math.Max(InputBytes, session.PendingInputBytes),
-            Math.Max(OutputBytes, session.PendingOutputBytes));
+            Math.Max(InputBytes, client.Connection.Status.InputBytes),
+            Math.Max(OutputBytes, client.PendingOutputBytes));
     }
 }

@@ -48,7 +48,7 @@ internal static class CommandActivities
     /// <param name="client">The client that sent the commands.</param>
     /// <param name="write">The timings of a write; null for a read.</param>
     internal static void Add(
-        string name, int count, string? error, long since, ClientInfo client, (EntryTimes Times, long RepliedAt)? write)
+        string name, int count, string? error, long since, ClientState client, (EntryTimes Times, long RepliedAt)? write)
     {
         var now = DateTime.UtcNow;
         using var command = Source.StartActivity(

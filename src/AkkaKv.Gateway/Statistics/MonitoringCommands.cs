@@ -30,7 +30,7 @@ internal static class MonitoringCommands
             Monitor),
     ];
 
-    private static void GetSlow(ClientSession session, RequestArguments arguments)
+    private static void GetSlow(CommandContext session, RequestArguments arguments)
     {
         var count = (long)SlowLogCountDefault;
         if (arguments.Count > 3 || (arguments.Count == 3 && (!RespNumber.TryParse(arguments[2], out count) || count < -1)))
@@ -56,13 +56,13 @@ internal static class MonitoringCommands
         }
     }
 
-    private static void ResetSlow(ClientSession session, RequestArguments arguments)
+    private static void ResetSlow(CommandContext session, RequestArguments arguments)
     {
         session.Gateway.SlowLog.Clear();
         session.Replies.Ok();
     }
 
-    private static void Latest(ClientSession session, RequestArguments arguments)
+    private static void Latest(CommandContext session, RequestArguments arguments)
     {
         var latency = session.Gateway.Latency;
         var samples = latency.Samples();
@@ -76,7 +76,7 @@ internal static class MonitoringCommands
         session.Replies.Integer(latency.Longest);
     }
 
-    private static void History(ClientSession session, RequestArguments arguments)
+    private static void History(CommandContext session, RequestArguments arguments)
     {
         var samples = IsEvent(arguments[2]) ? session.Gateway.Latency.Samples() : [];
         session.Replies.Array(samples.Length);
@@ -88,7 +88,7 @@ internal static class MonitoringCommands
         }
     }
 
-    private static void ResetLatency(ClientSession session, RequestArguments arguments)
+    private static void ResetLatency(CommandContext session, RequestArguments arguments)
     {
         var isSelected = arguments.Count == 2;
         for (var i = 2; i < arguments.Count; i++)
@@ -96,7 +96,7 @@ internal static class MonitoringCommands
         session.Replies.Integer(isSelected && session.Gateway.Latency.Reset() ? 1 : 0);
     }
 
-    private static void Diagnose(ClientSession session, RequestArguments arguments)
+    private static void Diagnose(CommandContext session, RequestArguments arguments)
     {
         var latency = session.Gateway.Latency;
         var samples = latency.Samples();
@@ -110,7 +110,7 @@ internal static class MonitoringCommands
                 + $"SLOWLOG GET shows the commands. Writes wait for the disks of a majority; see akkakv_log_slow_syncs_total."));
     }
 
-    private static void Histogram(ClientSession session, RequestArguments arguments)
+    private static void Histogram(CommandContext session, RequestArguments arguments)
     {
         var wanted = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 2; i < arguments.Count; i++)
@@ -137,11 +137,11 @@ internal static class MonitoringCommands
         }
     }
 
-    private static void Monitor(ClientSession session, RequestArguments arguments)
+    private static void Monitor(CommandContext session, RequestArguments arguments)
     {
-        session.Client.ExpectMessages(session.Gateway.Channels);
+        session.Client.ExpectMessages();
         session.ReplyOkOrError(
-            session.Gateway.Monitors.TryAdd(session) ? null : $"ERR max number of MONITOR clients ({Monitors.ClientsMax}) reached");
+            session.Gateway.Monitors.TryAdd(session.Client) ? null : $"ERR max number of MONITOR clients ({Monitors.ClientsMax}) reached");
     }
 
     private static bool IsEvent(ReadOnlySpan<byte> name) => ArgumentText.Is(name, "COMMAND"u8);

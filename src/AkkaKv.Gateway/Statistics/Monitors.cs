@@ -19,15 +19,15 @@ internal sealed class Monitors(GatewayContext gateway)
     private const int ArgumentsMax = 64;
 
     private readonly Lock _lock = new();
-    private volatile ClientSession[] _clients = [];
+    private volatile ClientState[] _clients = [];
 
     public bool IsActive => _clients.Length > 0;
 
-    public bool Has(ClientSession client) => Array.IndexOf(_clients, client) >= 0;
+    public bool Has(ClientState client) => Array.IndexOf(_clients, client) >= 0;
 
     /// <summary>Adds a monitor.</summary>
     /// <returns>False if the limit is reached.</returns>
-    public bool TryAdd(ClientSession client)
+    public bool TryAdd(ClientState client)
     {
         lock (_lock)
         {
@@ -40,7 +40,7 @@ internal sealed class Monitors(GatewayContext gateway)
         }
     }
 
-    public void Remove(ClientSession client)
+    public void Remove(ClientState client)
     {
         if (!IsActive)
             return;
@@ -49,7 +49,7 @@ internal sealed class Monitors(GatewayContext gateway)
     }
 
     /// <summary>Sends a command to all monitors. Administrative commands are omitted, as in Redis.</summary>
-    public void Publish(ClientSession sender, CommandSpec command, RequestArguments arguments)
+    public void Publish(ClientState sender, CommandSpec command, RequestArguments arguments)
     {
         if (command.Is(CommandFlags.Admin))
             return;
@@ -58,7 +58,7 @@ internal sealed class Monitors(GatewayContext gateway)
         line.Raw("+"u8);
         line.Raw(System.Text.Encoding.UTF8.GetBytes(string.Create(
             CultureInfo.InvariantCulture,
-            $"{now / 1_000_000}.{now % 1_000_000:000000} [{sender.Client.Database} {sender.Client.Address}]")));
+            $"{now / 1_000_000}.{now % 1_000_000:000000} [{sender.Database} {sender.Address}]")));
         foreach (var argument in RedactedArguments.Of(command, arguments, ArgumentBytesMax, ArgumentsMax))
             Quote(line, argument);
         line.Raw("\r\n"u8);

@@ -52,7 +52,7 @@ internal sealed class SlowLog
 
     public bool IsSlow(double microseconds) => Threshold is >= 0 and var threshold && microseconds >= threshold;
 
-    public void Add(long unixSeconds, double microseconds, CommandSpec command, RequestArguments arguments, ClientInfo client)
+    public void Add(long unixSeconds, double microseconds, CommandSpec command, RequestArguments arguments, ClientState client)
     {
         var shown = RedactedArguments.Of(command, arguments, bytesMax: 128, countMax: 32);
         lock (_entries)

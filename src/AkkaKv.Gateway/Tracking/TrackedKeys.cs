@@ -12,10 +12,10 @@ namespace AkkaKv.Gateway.Tracking;
 /// untracked until it is read again. As in Redis, all databases share one namespace.
 /// </summary>
 /// <remarks>
-/// No change is missed, because a session tracks a key before it reads the key from this server's state, to which the log applies every
+/// No change is missed, because a processor tracks a key before it reads the key from this server's state, to which the log applies every
 /// change. A change that the reply does not show is applied after the read, so the <see cref="ChangeFeed"/> finds the key tracked and the
 /// client is notified. The invalidation for an earlier change may untrack the key between those two steps. The client still receives that
-/// invalidation, after the reply, because a session sends messages only between commands; it then discards the value that it just read. A
+/// invalidation, after the reply, because messages are sent only between commands; it then discards the value that it just read. A
 /// spurious invalidation costs only another read. With REDIRECT the invalidation may overtake the reply; Redis's documentation tells
 /// clients how to handle that.
 /// </remarks>
@@ -121,9 +121,9 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
     {
         foreach (var subscribers in _keys.All)
             Untrack(subscribers.Name);
-        foreach (var (_, session) in gateway.Sessions)
+        foreach (var (_, client) in gateway.Clients)
         {
-            if (session.Client.Tracker is { } tracker)
+            if (client.Tracker is { } tracker)
                 InvalidateAll(tracker);
         }
     }
@@ -171,17 +171,17 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         ClientMessage? message = null;
         foreach (var tracker in trackers)
         {
-            var session = tracker.Session;
-            if (session is null || (tracker.SkipsOwn && session.IsOrigin(origin)))
+            var client = tracker.Client;
+            if (client is null || (tracker.SkipsOwn && client.IsOrigin(origin)))
                 continue;
             if (tracker.Redirect != 0)
-                session = gateway.Find(tracker.Redirect);
-            if (session is null)
+                client = gateway.Find(tracker.Redirect);
+            if (client is null)
                 NotifyBrokenRedirect(tracker);
-            else if (session.Client.IsResp3)
-                gateway.Channels.Send([session], push ??= Invalidation(keys, isPush: true));
-            else if (tracker.Redirect != 0 && session.Client.Subscriptions?.Contains(ChannelKind.Channel, Channel) == true)
-                gateway.Channels.Send([session], message ??= Invalidation(keys, isPush: false));
+            else if (client.IsResp3)
+                gateway.Channels.Send([client], push ??= Invalidation(keys, isPush: true));
+            else if (tracker.Redirect != 0 && client.Subscriptions?.Contains(ChannelKind.Channel, Channel) == true)
+                gateway.Channels.Send([client], message ??= Invalidation(keys, isPush: false));
         }
     }
 
@@ -206,14 +206,14 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
 
     private void NotifyBrokenRedirect(Tracker tracker)
     {
-        if (tracker.IsRedirectBroken || tracker.Session is not { Client.IsResp3: true } session)
+        if (tracker.IsRedirectBroken || tracker.Client is not { IsResp3: true } client)
             return;
         tracker.IsRedirectBroken = true;
         using var writer = new ReplyWriter { IsResp3 = true };
         writer.Push(2);
         writer.Bulk("tracking-redir-broken");
         writer.Integer(tracker.Redirect);
-        gateway.Channels.Send([session], new ClientMessage(writer));
+        gateway.Channels.Send([client], new ClientMessage(writer));
     }
 
     /// <summary>Stops tracking a key.</summary>

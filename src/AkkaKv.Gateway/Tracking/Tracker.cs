@@ -5,19 +5,19 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tracking;
 
-/// <summary>The CLIENT TRACKING options and state of one client. Its session changes them.</summary>
-internal sealed class Tracker(ClientSession session) : IReadObserver
+/// <summary>The CLIENT TRACKING options and state of one client. Its processor changes them; any thread reads them.</summary>
+internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObserver
 {
     /// <summary>
     /// The approximate maximum of keys tracked for one script or transaction. Beyond it, all of the client's keys are invalidated.
     /// </summary>
     private const int KeysPerCommandMax = 16_384;
 
-    private volatile ClientSession? _session = session;
+    private volatile ClientState? _client = client;
     private int _keysOfCommand;
 
-    /// <summary>The client's session; null after tracking is turned off, although the table may still refer to this tracker.</summary>
-    public ClientSession? Session => _session;
+    /// <summary>The client; null after tracking is turned off, although the table may still refer to this tracker.</summary>
+    public ClientState? Client => _client;
 
     /// <summary>BCAST: the client is notified of all keys that match its <see cref="Prefixes"/>, whether or not it has read them.</summary>
     public bool IsBroadcast { get; init; }
@@ -46,7 +46,7 @@ internal sealed class Tracker(ClientSession session) : IReadObserver
     public bool TracksNextRead => !IsBroadcast && (IsOptIn ? Caching == true : Caching != false);
 
     /// <summary>Returns true if the client made this change itself and has set NOLOOP.</summary>
-    public bool IsOwn(in KeyChange change) => SkipsOwn && _session?.IsOrigin(change.Origin) == true;
+    public bool IsOwn(in KeyChange change) => SkipsOwn && _client?.IsOrigin(change.Origin) == true;
 
     /// <summary>Resets the per-command state, after a command has completed or been submitted.</summary>
     public void EndCommand()
@@ -58,7 +58,7 @@ internal sealed class Tracker(ClientSession session) : IReadObserver
     /// <summary>Tracks a read by a script or transaction. Runs on the thread that executes it, so it delays applying the log.</summary>
     public void OnRead(Operation operation, RequestArguments arguments)
     {
-        if (_session?.Gateway.TrackedKeys is not { } keys || _keysOfCommand > KeysPerCommandMax)
+        if (_client is null || _keysOfCommand > KeysPerCommandMax)
             return;
         _keysOfCommand += arguments.Count;
         if (_keysOfCommand <= KeysPerCommandMax)
@@ -67,5 +67,5 @@ internal sealed class Tracker(ClientSession session) : IReadObserver
             keys.InvalidateAll(this);
     }
 
-    public void Stop() => _session = null;
+    public void Stop() => _client = null;
 }

@@ -28,14 +28,14 @@ internal static class TrackingCommands
     ];
 
     /// <summary>Executes CLIENT TRACKING ON or OFF. Returns an error, or null on success.</summary>
-    private static string? Set(ClientSession session, RequestArguments arguments)
+    private static string? Set(CommandContext session, RequestArguments arguments)
     {
         var (isOn, before) = (ArgumentText.Is(arguments[2], "ON"u8), session.Client.Tracker);
         if (!isOn && !ArgumentText.Is(arguments[2], "OFF"u8))
             return Errors.Syntax;
         if (Read(session, arguments, before, out var tracker) is { } error)
             return error;
-        Stop(session);
+        session.Client.StopTracking();
         if (isOn)
             Begin(session, tracker);
         return null;
@@ -57,7 +57,7 @@ internal static class TrackingCommands
         return null;
     }
 
-    private static void Describe(ClientSession session, RequestArguments arguments)
+    private static void Describe(CommandContext session, RequestArguments arguments)
     {
         var (replies, tracker) = (session.Replies, session.Client.Tracker);
         var flags = new List<string> { tracker is null ? "off" : "on" };
@@ -91,24 +91,16 @@ internal static class TrackingCommands
         }
     }
 
-    /// <summary>Turns tracking off for the client.</summary>
-    public static void Stop(ClientSession session)
+    private static void Begin(CommandContext session, Tracker tracker)
     {
-        if (session.Client.Tracker is { } tracker)
-            session.Gateway.TrackedKeys!.End(tracker);
-        session.Client.Tracker = null;
-    }
-
-    private static void Begin(ClientSession session, Tracker tracker)
-    {
-        session.Client.ExpectMessages(session.Gateway.Channels);
+        session.Client.ExpectMessages();
         if (session.Gateway.Find(tracker.Redirect) is { } other)
-            other.Client.ExpectMessages(session.Gateway.Channels);
+            other.ExpectMessages();
         session.Client.Tracker = tracker;
         session.Gateway.TrackedKeys!.Begin(tracker);
     }
 
-    private static string? Read(ClientSession session, RequestArguments arguments, Tracker? before, out Tracker tracker)
+    private static string? Read(CommandContext session, RequestArguments arguments, Tracker? before, out Tracker tracker)
     {
         var (isBroadcast, isOptIn, isOptOut, skipsOwn, redirect) = (false, false, false, false, 0L);
         var prefixes = new List<byte[]>();
@@ -163,7 +155,7 @@ internal static class TrackingCommands
             prefixes.Add([]);
         if (!prefixes.TrueForAll(prefix => session.Client.User!.MayReadAll(prefix)))
             return "NOPERM No permissions to access a key"; // Invalidations would reveal forbidden key names.
-        tracker = new Tracker(session)
+        tracker = new Tracker(session.Gateway.TrackedKeys!, session.Client)
         {
             IsBroadcast = isBroadcast,
             IsOptIn = isOptIn,

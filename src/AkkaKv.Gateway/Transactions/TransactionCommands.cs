@@ -1,11 +1,12 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Transactions;
 
-/// <summary>The transaction commands. The session implements MULTI, EXEC and WATCH; see <c>ClientSession.Transactions.cs</c>.</summary>
+/// <summary>The transaction commands. MULTI, EXEC and WATCH have their own routes; see <see cref="CommandRouter"/>.</summary>
 internal static class TransactionCommands
 {
     private const CommandFlags Flags = CommandFlags.NoScript | CommandFlags.Loading | CommandFlags.Stale;
@@ -23,7 +24,30 @@ internal static class TransactionCommands
         new("transactions", "UNWATCH", "Unwatches all keys.", Flags | CommandFlags.Fast, Unwatch),
     ];
 
-    private static void Discard(ClientSession session, RequestArguments arguments)
+    /// <summary>Executes WATCH: watches each key as of some instant during this call.</summary>
+    /// <param name="state">The state, when called on the replica's thread; null to read under the lease.</param>
+    /// <returns>False if the read must go to the replica.</returns>
+    public static bool TryWatch(CommandContext session, RequestArguments arguments, KeyValueState? state)
+    {
+        var transaction = session.Client.Transaction ??= new TransactionQueue(session.Gateway);
+        var before = transaction.Watched.Count;
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            var isAllowed = transaction.MayWatch(arguments[i].Length);
+            if (isAllowed && transaction.Watched.TryAdd(arguments[i], session.Client.Database, state))
+                continue;
+
+            transaction.Watched.Truncate(before);
+            if (!isAllowed)
+                session.Replies.Error("ERR too many keys are watched; release them with UNWATCH");
+            return !isAllowed;
+        }
+
+        session.Replies.Ok();
+        return true;
+    }
+
+    private static void Discard(CommandContext session, RequestArguments arguments)
     {
         if (session.Client.Transaction is { IsOpen: true })
         {
@@ -36,7 +60,7 @@ internal static class TransactionCommands
         }
     }
 
-    private static void Unwatch(ClientSession session, RequestArguments arguments)
+    private static void Unwatch(CommandContext session, RequestArguments arguments)
     {
         if (session.Client.Transaction is { IsOpen: true } transaction)
             transaction.Watched.Truncate(0);

@@ -6,6 +6,7 @@ using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
@@ -13,8 +14,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Transactions;
 
 /// <summary>
-/// The state of one client's transaction: the watched keys, and the commands queued since MULTI. Other sessions read its counts for CLIENT
-/// LIST.
+/// The state of one client's transaction: the watched keys, and the commands queued since MULTI. Used by the thread that owns the
+/// <see cref="CommandProcessor"/>; other threads read its counts for CLIENT LIST.
 /// </summary>
 internal sealed class TransactionQueue(GatewayContext gateway)
 {
@@ -26,6 +27,11 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     /// <summary>The size to which envelopes may grow a transaction: above the limit for queued bytes, below that of a log entry.</summary>
     public const int PreparedBytesMax = Limits.TransactionWorkBytesMax + (Limits.TransactionWorkBytesMax / 2);
+
+    private static readonly byte[] Aborted = ImmediateReply.Error("EXECABORT Transaction discarded because of previous errors.");
+
+    private static readonly byte[] TooLargeWithContext = ImmediateReply.Error(
+        $"ERR the transaction exceeds {PreparedBytesMax} bytes with the permissions of its scripts; queue fewer scripts");
 
     private readonly OperationWriter _commands = new();
     private long _localBytes;
@@ -122,9 +128,22 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>Returns true if watching a key of this length stays within the limit of a transaction.</summary>
     public bool MayWatch(int keyBytes) => Bytes + keyBytes + WatchList.OverheadBytes <= BytesMax;
 
+    /// <summary>Prepares for EXEC. Returns null if the transaction may run, otherwise its <see cref="ImmediateReply"/>.</summary>
+    /// <param name="tracker">Tracks the keys of a transaction that is executed as a read; may be null.</param>
+    public byte[]? Prepare(User user, Tracker? tracker)
+    {
+        if (OnlyReads && tracker is not null)
+            Track(gateway.TrackedKeys!, tracker);
+        return IsAborted ? Aborted
+            : CheckPermissions(user) is { } denial ? ImmediateReply.Error(denial.ToError(user.Name))
+            : Watched.IsViolated ? ImmediateReply.NullArray
+            : NeedsMemory && StatusErrors.ForGrowth(gateway.View.Status) is { } rejection ? ImmediateReply.Error(rejection)
+            : TryPrepare(user) ? null : TooLargeWithContext;
+    }
+
     /// <summary>Gives the queued scripts the permissions and subscriber counts that hold at EXEC.</summary>
     /// <returns>False if they make the transaction too large for the log.</returns>
-    public bool TryPrepare(User user)
+    private bool TryPrepare(User user)
     {
         _prepared = null;
         if (!_hasScripts || gateway.Scripts.NeedsNoContext(user))
@@ -147,7 +166,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     }
 
     /// <summary>Checks the queued commands against the user's current permissions. Returns the first denial, or null.</summary>
-    public Denial? CheckPermissions(User user)
+    private Denial? CheckPermissions(User user)
     {
         var reader = new OperationReader();
         var commands = _commands.Written;
@@ -162,7 +181,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     }
 
     /// <summary>Registers the keys that the transaction reads for client-side caching.</summary>
-    public void Track(TrackedKeys keys, Tracker tracker)
+    private void Track(TrackedKeys keys, Tracker tracker)
     {
         var reader = new OperationReader();
         var commands = _commands.Written;

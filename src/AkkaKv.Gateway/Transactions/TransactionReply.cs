@@ -11,7 +11,7 @@ namespace AkkaKv.Gateway.Transactions;
 /// <param name="session">The session that owns the transaction.</param>
 /// <param name="count">The number of commands, local and replicated.</param>
 /// <param name="locals">The local commands.</param>
-internal sealed class TransactionReply(ClientSession session, int count, IReadOnlyList<QueuedCommand> locals)
+internal sealed class TransactionReply(CommandContext session, int count, IReadOnlyList<QueuedCommand> locals)
 {
     /// <summary>Consumes the reply to the replicated commands, and writes it merged with the replies of the local ones.</summary>
     public void Write(scoped ref ReadOnlySpan<byte> replies, ReplyWriter writer)

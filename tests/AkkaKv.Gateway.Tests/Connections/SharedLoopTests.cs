@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using AkkaKv.Gateway.Pipelining;
+using AkkaKv.Gateway.Connections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tests.Connections;
@@ -49,7 +49,7 @@ public sealed class SharedLoopTests
         var first = fixture.Connect();
         first.Do("MSET", "short", "v", "long", value);
         first.Do("HSET", "h", "f", "v");
-        var clients = Enumerable.Range(0, (2 * SessionBatch.SessionsMax) + 8).Select(_ => fixture.Connect()).ToArray();
+        var clients = Enumerable.Range(0, (2 * ConnectionBatch.ConnectionsMax) + 8).Select(_ => fixture.Connect()).ToArray();
         Assert.All(clients, client => Assert.Equal("PONG", client.Do("PING")));
 
         fixture.Replica.StoreGate.Reset();

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Core;
-using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tests.Notifications;
@@ -59,7 +59,7 @@ public sealed class TrackingTests : IDisposable
             string[] received = [_reader.Do("PING"), .. Receive(1)];
 
             // A reply waits for an invalidation only for a limited time.
-            if (Stopwatch.GetElapsedTime(began).TotalMilliseconds < ClientSession.InvalidationWaitMax / 2)
+            if (Stopwatch.GetElapsedTime(began).TotalMilliseconds < InvalidationBarrier.WaitMillisecondsMax / 2)
                 Assert.Equal([message, "PONG"], received);
         }
     }

@@ -1,0 +1,54 @@
+using AkkaKv.Core.Access;
+using AkkaKv.Gateway.Sessions;
+
+namespace AkkaKv.Gateway.Access;
+
+/// <summary>
+/// The user of one client. The user is looked up once after each receive or wait, and applies to all buffered commands. Changed by the
+/// thread that owns the <see cref="CommandProcessor"/>; any thread may read <see cref="User"/>.
+/// </summary>
+internal sealed class Authentication(GatewayContext gateway, long connectedAt)
+{
+    /// <summary>The list in which <see cref="User"/> was looked up; null if it must be looked up again.</summary>
+    private UserList? _users;
+    private long _unauthenticatedSince = connectedAt;
+
+    /// <summary>The authenticated user, which determines the permissions; null before authentication.</summary>
+    public User? User { get; private set; } = gateway.ImplicitUser;
+
+    /// <summary>The time by which the client must authenticate. Activity does not extend it.</summary>
+    public long LoginDeadline => User is null ? Deadline.After(_unauthenticatedSince, gateway.Settings.LoginDeadline) : Deadline.Never;
+
+    /// <summary>True if <see cref="TryRefresh"/> must be called before the next command.</summary>
+    public bool IsStale => _users is null;
+
+    /// <summary>True if the user was looked up in the server's current list.</summary>
+    public bool IsCurrent => ReferenceEquals(_users, gateway.Users);
+
+    public void LogIn(User user) => User = user;
+
+    /// <summary>Reverts to the default user, or to no user if the default user requires a password.</summary>
+    public void LogOut(long now)
+    {
+        if (User is not null)
+            _unauthenticatedSince = now; // An unauthenticated client cannot extend its login timeout.
+        User = gateway.ImplicitUser;
+    }
+
+    /// <summary>Marks the user as stale if the users have changed, or a change is in the log.</summary>
+    public void InvalidateIfChanged()
+    {
+        if (!IsCurrent || gateway.View.State.AreUsersChanging)
+            _users = null;
+    }
+
+    /// <summary>Looks up the user's current permissions. Returns false if the user has been deleted.</summary>
+    public bool TryRefresh()
+    {
+        _users = gateway.Users;
+        if (User is not { } user)
+            return true;
+        User = _users.Find(user.Name);
+        return User is not null;
+    }
+}

@@ -1,0 +1,153 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.State;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Blocking;
+
+/// <summary>What a blocked client does next.</summary>
+internal enum BlockingAction
+{
+    /// <summary>Wait until woken, or until <see cref="BlockingState.RecheckAt"/>.</summary>
+    Wait,
+
+    /// <summary>Execute the command once, without blocking.</summary>
+    Attempt,
+
+    /// <summary>The timeout has expired. One last linearizable attempt decides whether the reply is nil.</summary>
+    LastAttempt,
+
+    /// <summary>Reply with <see cref="BlockingState.Error"/>, or with nil if there is none.</summary>
+    GiveUp,
+}
+
+/// <summary>
+/// The blocking command of one client. Whenever one of its keys may have data, the command is executed as an ordinary attempt, so a client
+/// that disconnects while blocked consumes no element. Used by the thread that owns the <see cref="CommandProcessor"/>; any thread may call
+/// <see cref="IsBlocked"/>, <see cref="Unblock"/> and <see cref="LeaveQueues"/>.
+/// </summary>
+internal sealed class BlockingState(GatewayContext gateway, IClientConnection connection)
+{
+    /// <summary>The interval for polling entries that are being written to the local disk, in milliseconds.</summary>
+    private const int DiskPollMilliseconds = 5;
+
+    private volatile BlockedClient? _blocked;
+
+    /// <summary>Set by CLIENT UNBLOCK: the error to reply with, or "" to reply as on a timeout.</summary>
+    private volatile string? _unblockError;
+
+    /// <summary>The end of the timeout; null until the command first blocks. It keeps running while the client is not queued.</summary>
+    private long? _deadline;
+    private long _diskPollAt = Deadline.Never;
+
+    /// <summary>True while the client is in the wait queues of its keys.</summary>
+    public bool IsBlocked => _blocked is not null;
+
+    /// <summary>True if the client keeps waiting after an attempt that finds nothing.</summary>
+    public bool MayRetry => IsBlocked && !HasMadeLastAttempt;
+
+    public long RecheckAt => Math.Min(_deadline ?? Deadline.Never, _diskPollAt);
+
+    /// <summary>The error of CLIENT UNBLOCK, if any.</summary>
+    public string? Error => _unblockError is { Length: > 0 } error ? error : null;
+
+    private bool HasMadeLastAttempt { get; set; }
+
+    /// <summary>Returns true if the reply to an attempt means that there was no data.</summary>
+    public static bool IsEmptyReply(ReadOnlySpan<byte> reply) => reply.SequenceEqual("*-1\r\n"u8) || reply.SequenceEqual("_\r\n"u8);
+
+    /// <summary>Joins the wait queues of a valid request's keys.</summary>
+    public void Block(Operation operation, RequestArguments arguments, int database, long now)
+    {
+        var command = (IBlockingCommand)operation;
+        var keySpec = command.BlockingKeys;
+        var first = keySpec.FirstIn(arguments);
+        var keys = new byte[((keySpec.LastIn(arguments) - first) / keySpec.Step) + 1][];
+        for (var i = 0; i < keys.Length; i++)
+            keys[i] = arguments[first + (i * keySpec.Step)].ToArray();
+        _deadline ??= Deadline.OfTimeout(now, command.TimeoutIn(arguments)!.Value);
+        HasMadeLastAttempt = false;
+        _unblockError = null;
+        var blocked = new BlockedClient(connection, command, ChangeLog.IsReadBy(operation, arguments) ? 0 : database, keys);
+        gateway.BlockedClients.Enter(blocked, arguments);
+        _blocked = blocked;
+    }
+
+    /// <summary>Decides what the blocked client does next.</summary>
+    /// <param name="mayWait">False to act as if the timeout had expired.</param>
+    public BlockingAction Next(RequestArguments arguments, long now, bool mayWait)
+    {
+        var blocked = _blocked!;
+        if (now >= _diskPollAt)
+        {
+            _diskPollAt = Deadline.Never;
+            blocked.Wake(0);
+        }
+
+        if (gateway.BlockedClients.ShouldAttempt(blocked, arguments, gateway.View.State))
+            return BlockingAction.Attempt;
+        if (_unblockError is null && now < _deadline && mayWait)
+            return BlockingAction.Wait;
+        if (Error is not null || HasMadeLastAttempt || AreKeysProvenEmpty(blocked, arguments))
+            return BlockingAction.GiveUp;
+        HasMadeLastAttempt = true;
+        return BlockingAction.LastAttempt;
+    }
+
+    /// <summary>Lets the next client of the queue proceed, once this client's attempt is on its way to the log.</summary>
+    public void OnAttemptSubmitted()
+    {
+        if (_blocked is { } blocked)
+            gateway.BlockedClients.WakeNext(blocked);
+    }
+
+    /// <summary>Schedules another attempt, because the awaited entries are still being written to disk, which notifies no client.</summary>
+    public void PollDisk(long now) => _diskPollAt = now + DiskPollMilliseconds;
+
+    /// <summary>Unblocks the client before its timeout. Returns false if it is not blocked.</summary>
+    /// <param name="error">The error to reply with; null to reply as on a timeout.</param>
+    public bool Unblock(string? error)
+    {
+        if (!IsBlocked)
+            return false;
+        _unblockError = error ?? "";
+        connection.Signal(ClientSignals.Wake);
+        return true;
+    }
+
+    /// <summary>Leaves the wait queues. Unless the command ends, <see cref="Block"/> later rejoins them at the back.</summary>
+    public void LeaveQueues()
+    {
+        if (Interlocked.Exchange(ref _blocked, null) is { } blocked)
+            gateway.BlockedClients.Leave(blocked);
+    }
+
+    /// <summary>Ends the blocking, if the command that has completed was blocked.</summary>
+    public void EndCommand()
+    {
+        if (_deadline is null)
+            return;
+        (_deadline, _diskPollAt) = (null, Deadline.Never);
+        LeaveQueues();
+    }
+
+    /// <summary>Returns true if the lease proves that no key has data. A nil reply must be linearizable like any other.</summary>
+    private bool AreKeysProvenEmpty(BlockedClient blocked, RequestArguments arguments)
+    {
+        if (blocked.Keys.Length > ReadSet.InlineKeysMax || ChangeLog.IsReadBy((CommandSpec)blocked.Command, arguments))
+            return false;
+        Item? found = null;
+        Action<Item?> pin = item => found = item?.Pin();
+        for (var i = 0; i < blocked.Keys.Length; i++)
+        {
+            if (!gateway.View.Reads.TryGet(blocked.Keys[i], pin, blocked.Database)
+                || blocked.Command.CountAvailable(arguments, i, found, gateway.View.State.AppliedIndex) > 0)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+}

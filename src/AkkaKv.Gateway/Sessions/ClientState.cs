@@ -1,0 +1,256 @@
+using System.Net;
+using AkkaKv.Core;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Access;
+using AkkaKv.Gateway.Blocking;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Scripting;
+using AkkaKv.Gateway.Tracking;
+using AkkaKv.Gateway.Transactions;
+using AkkaKv.Polling;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>
+/// The identity, options and session state of one client. The thread that owns the client's <see cref="CommandProcessor"/> changes it. Any
+/// thread may read it, as CLIENT LIST does, and call the members that say so.
+/// </summary>
+internal sealed class ClientState(GatewayContext gateway, IClientConnection connection, long id, EndPoint? remote, EndPoint? local)
+{
+    private bool _skipsCurrent;
+    private volatile bool _isClosing;
+    private MessageQueue? _messages;
+
+    public IClientConnection Connection => connection;
+
+    public long Id { get; } = id;
+
+    /// <summary>When the client connected, in milliseconds of <see cref="EventLoop.Clock"/>.</summary>
+    public long ConnectedAt { get; } = EventLoop.Clock;
+
+    /// <summary>The client's endpoint; null if the client had already disconnected when it was accepted.</summary>
+    public EndPoint? Remote => remote;
+
+    public string Address { get; } = remote?.ToString() ?? "?:0";
+
+    public string LocalAddress { get; } = local?.ToString() ?? "?:0";
+
+    public Authentication Authentication { get; } = new(gateway, EventLoop.Clock);
+
+    /// <inheritdoc cref="Authentication.User"/>
+    public User? User => Authentication.User;
+
+    public BlockingState Blocking { get; } = new(gateway, connection);
+
+    public MemoryCharge Memory { get; } = new();
+
+    /// <summary>The command that is running, or that ran last.</summary>
+    public CommandSpec? LastCommand { get; set; }
+
+    public long CommandsServed { get; set; }
+
+    /// <summary>True if the connection closes after the replies written so far.</summary>
+    public bool IsClosing => _isClosing;
+
+    public string Name { get; set; } = "";
+
+    public string LibraryName { get; set; } = "";
+
+    public string LibraryVersion { get; set; } = "";
+
+    public bool IsResp3 { get; set; }
+
+    public long AgeSeconds => (EventLoop.Clock - ConnectedAt) / 1000;
+
+    public long IdleSeconds => Math.Max(0, EventLoop.Clock - connection.Status.LastReceivedAt) / 1000;
+
+    public bool NoEvict { get; set; }
+
+    /// <summary>CLIENT NO-TOUCH: the client's reads do not update the usage statistics of keys.</summary>
+    public bool NoTouch { get; set; }
+
+    /// <summary>CLIENT REPLY OFF: replies are suppressed until CLIENT REPLY ON.</summary>
+    public bool AreRepliesOff { get; set; }
+
+    /// <summary>CLIENT REPLY SKIP: the reply to the next command is suppressed.</summary>
+    public bool SkipsNext { get; set; }
+
+    /// <summary>The database chosen with SELECT.</summary>
+    public int Database { get; set; }
+
+    /// <summary>
+    /// The transaction state; null unless the client watches keys or has sent MULTI. Replacing a transaction releases its watched keys.
+    /// </summary>
+    public TransactionQueue? Transaction
+    {
+        get;
+        set
+        {
+            field?.Watched.Truncate(0);
+            field = value;
+        }
+    }
+
+    /// <summary>True between MULTI and EXEC.</summary>
+    public bool IsInTransaction => Transaction is { IsOpen: true };
+
+    /// <summary>The client's subscriptions; null until it first subscribes.</summary>
+    public Subscriptions? Subscriptions { get; private set; }
+
+    /// <summary>The messages that wait to be sent to the client; null until <see cref="ExpectMessages"/> is called.</summary>
+    public MessageQueue? Messages => Volatile.Read(ref _messages);
+
+    /// <summary>The client-side caching state; null while CLIENT TRACKING is off.</summary>
+    public Tracker? Tracker { get; set; }
+
+    /// <summary>The tracker that records the keys of the current read; null if they are not tracked.</summary>
+    public Tracker? ActiveTracker => Tracker is { TracksNextRead: true } tracker ? tracker : null;
+
+    /// <summary>The pending SCRIPT KILL request; null if there is none.</summary>
+    public ScriptKill? ScriptKill { get; set; }
+
+    /// <summary>
+    /// True for a subscribed RESP2 client. RESP2 cannot distinguish messages from replies, so such a client may send only a few commands.
+    /// </summary>
+    public bool IsSubscriber => !IsResp3 && Subscriptions is { Total: > 0 };
+
+    /// <summary>True while the client waits for the end of CLIENT PAUSE.</summary>
+    public bool IsHeldByPause => connection.Status.Wait == WaitReason.Pause;
+
+    public bool IsMonitor => gateway.Monitors.IsActive && gateway.Monitors.Has(this);
+
+    public bool IsSubscriberOrMonitor => Subscriptions is { Total: > 0 } || IsMonitor;
+
+    /// <summary>False if the client never expected messages, or its queue was closed.</summary>
+    public bool AcceptsMessages => Messages is { IsClosed: false };
+
+    /// <summary>The bytes of replies and messages that wait to be sent.</summary>
+    public long PendingOutputBytes => connection.Status.UnsentBytes + (Messages?.Bytes ?? 0);
+
+    /// <summary>The client's <see cref="Memory"/> and its queued messages, which it may share with other clients.</summary>
+    public long HeldBytes => Memory.Bytes + (Messages?.Bytes ?? 0);
+
+    /// <summary>Closes the connection once the replies written so far are sent.</summary>
+    public void Close() => _isClosing = true;
+
+    /// <summary>Closes the connection immediately. Callable from any thread.</summary>
+    public void Abort() => connection.Signal(ClientSignals.Abort);
+
+    /// <summary>Makes a waiting command recheck its condition. Callable from any thread.</summary>
+    public void Wake() => connection.Signal(ClientSignals.Wake);
+
+    /// <summary>
+    /// Evicts the client to free the memory that it holds. Returns false if it holds none or is already evicted. Callable from any thread.
+    /// </summary>
+    public bool TryEvict(out long bytes)
+    {
+        bytes = 0;
+        if (HeldBytes == 0 || !Memory.TryMarkEvicted(out bytes))
+            return false;
+        gateway.Statistics.CountOutputDisconnection();
+        Messages?.Close(); // Frees the queued messages immediately.
+        Abort();
+        return true;
+    }
+
+    /// <summary>Returns true if a change was made by a request of this client. Callable from any thread.</summary>
+    public bool IsOrigin(IClientReplySink? sink) => sink is ReplicaCall call && call.Client == this;
+
+    /// <summary>Looks up the user again. Returns false if it was deleted, or may no longer access a subscribed channel.</summary>
+    public bool IsStillAuthorized() => User is null || (Authentication.TryRefresh() && Subscriptions?.AreAllowed(User) != false);
+
+    /// <summary>Creates the message queue if it does not exist yet. Callable from any thread.</summary>
+    public void ExpectMessages()
+    {
+        if (Messages is null)
+            Interlocked.CompareExchange(ref _messages, new MessageQueue(gateway.Channels), null);
+    }
+
+    /// <summary>Prepares the client to subscribe, and returns its subscriptions.</summary>
+    public Subscriptions ExpectSubscriptions()
+    {
+        ExpectMessages();
+        return Subscriptions ??= new Subscriptions(gateway.Channels, this);
+    }
+
+    /// <summary>
+    /// Queues a message for the client. As in Redis, a client that reads too slowly is disconnected, so that it knows that it missed
+    /// messages. Callable from any thread.
+    /// </summary>
+    /// <param name="isMemoryShort">
+    /// True if all clients together hold too much memory. A client with any message still queued is then disconnected.
+    /// </param>
+    public void EnqueueMessage(ClientMessage message, bool isMemoryShort)
+    {
+        switch (Messages?.Add(message, isMemoryShort ? 0 : gateway.Settings.MessageBytesMax))
+        {
+            case MessageQueue.AddResult.First:
+                connection.Signal(ClientSignals.Message);
+                break;
+            case MessageQueue.AddResult.Overflow:
+                gateway.Statistics.CountOutputDisconnection();
+                Abort();
+                break;
+        }
+    }
+
+    /// <summary>Turns client-side caching off.</summary>
+    public void StopTracking()
+    {
+        if (Tracker is { } tracker)
+            gateway.TrackedKeys!.End(tracker);
+        Tracker = null;
+    }
+
+    /// <summary>Removes a closing client from all sources of messages.</summary>
+    public void StopMessages()
+    {
+        StopTracking();
+        gateway.Monitors.Remove(this);
+        Messages?.Close();
+        if (Subscriptions is { Total: > ReadSet.InlineKeysMax } many)
+            ThreadPool.UnsafeQueueUserWorkItem(static all => all.Clear(), many, preferLocal: false);
+        else
+            Subscriptions?.Clear();
+        Subscriptions = null;
+    }
+
+    /// <summary>Resets the state that lasts for one command, which has completed or joined the write batch.</summary>
+    public void EndCommand(CommandSpec command)
+    {
+        Blocking.EndCommand();
+        if (command == CommandTable.Exec)
+            Transaction = null;
+        if (Tracker is { } tracker && !ClientCommands.Contains(command) && !IsInTransaction)
+            tracker.EndCommand();
+    }
+
+    /// <summary>Returns true if the reply to the current command is suppressed. Must be called exactly once per command.</summary>
+    public bool TakeReplySuppression()
+    {
+        var isSuppressed = AreRepliesOff || _skipsCurrent;
+        _skipsCurrent = SkipsNext;
+        SkipsNext = false;
+        return isSuppressed;
+    }
+
+    /// <summary>CLIENT REPLY ON: enables replies, starting with the current command.</summary>
+    public void EnableReplies() => AreRepliesOff = SkipsNext = _skipsCurrent = false;
+
+    /// <summary>Restores the default options, as RESET does.</summary>
+    public void Reset(ReplyWriter replies)
+    {
+        StopTracking();
+        gateway.Monitors.Remove(this);
+        Name = "";
+        IsResp3 = replies.IsResp3 = false;
+        NoEvict = NoTouch = false;
+        Transaction = null;
+        Database = 0;
+        EnableReplies();
+        Subscriptions?.Clear();
+    }
+}

@@ -1,0 +1,98 @@
+using AkkaKv.Core;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>
+/// What a running command works with: the server, its client, its reply and its time slice. Command handlers receive it. Used by the thread
+/// that owns the <see cref="CommandProcessor"/>.
+/// </summary>
+internal sealed class CommandContext(GatewayContext gateway, ClientState client, ILoopResources loop) : IDisposable
+{
+    /// <summary>The number of commands in a time slice, about 100 microseconds of work. The client then yields to the others.</summary>
+    private const int CommandsPerTimeSlice = 512;
+
+    /// <summary>The units of read work that count as one more command, about a microsecond.</summary>
+    private const int WorkPerCommand = 4096;
+
+    /// <summary>Delivering a message to this many receivers costs as much as one command.</summary>
+    private const int ReceiversPerCommand = 4;
+
+    private ReplyWriter? _replies;
+    private int _replyStart;
+    private int _commandsLeft;
+
+    public GatewayContext Gateway => gateway;
+
+    public ClientState Client => client;
+
+    /// <inheritdoc cref="ILoopResources.Now"/>
+    public long Now => loop.Now;
+
+    /// <summary>The unsent replies. The writer exists from <see cref="BeginTimeSlice"/> until <see cref="ReleaseReplies"/>.</summary>
+    public ReplyWriter Replies => _replies!;
+
+    /// <summary>The first chunk of the current command's reply.</summary>
+    public ReadOnlySpan<byte> Reply => Replies.From(_replyStart).Span;
+
+    /// <summary>The length of the current command's reply.</summary>
+    public int ReplyBytes => Replies.Length - _replyStart;
+
+    /// <summary>True if the current reply already exceeds the size limit, so the rest need not be written.</summary>
+    public bool IsReplyTooLarge => ReplyBytes > gateway.Settings.ReplyBytesMax;
+
+    public bool IsTimeSliceOver => _commandsLeft <= 0;
+
+    /// <summary>The wait of a command such as WAIT.</summary>
+    public ConditionWait Condition { get; } = new();
+
+    /// <summary>The applied index of this server when the current command arrived.</summary>
+    public LogIndex WaitIndex => Condition.Since ?? gateway.View.State.AppliedIndex;
+
+    /// <summary>Renews the time slice, and borrows a reply writer if there is none. Runs on the loop's thread.</summary>
+    public void BeginTimeSlice()
+    {
+        _commandsLeft = CommandsPerTimeSlice;
+        if (_replies is not null)
+            return;
+        _replies = loop.Replies.Take();
+        _replies.IsResp3 = client.IsResp3;
+    }
+
+    /// <summary>Returns the empty reply writer to the loop. Runs on the loop's thread.</summary>
+    public void ReleaseReplies()
+    {
+        loop.Replies.Return(Replies);
+        _replies = null;
+    }
+
+    /// <summary>Marks the start of the current command's reply.</summary>
+    public void BeginReply() => _replyStart = Replies.Length;
+
+    /// <summary>Removes what the current command has written.</summary>
+    public void DiscardReply() => Replies.Truncate(_replyStart);
+
+    /// <summary>Replies with the error, or with OK if it is null.</summary>
+    public void ReplyOkOrError(string? error)
+    {
+        if (error is null)
+            Replies.Ok();
+        else
+            Replies.Error(error);
+    }
+
+    /// <summary>Charges one command to the time slice.</summary>
+    public void CountCommand() => _commandsLeft--;
+
+    /// <summary>Charges read work to the time slice, so that expensive commands with short replies also yield.</summary>
+    public void CountWork(long work) => _commandsLeft -= (int)Math.Min(work / WorkPerCommand, CommandsPerTimeSlice);
+
+    /// <summary>Charges the receivers of a published message to the time slice, and returns their number.</summary>
+    public int CountReceivers(int receivers)
+    {
+        _commandsLeft -= Math.Min(receivers / ReceiversPerCommand, CommandsPerTimeSlice);
+        return receivers;
+    }
+
+    public void Dispose() => _replies?.Dispose();
+}

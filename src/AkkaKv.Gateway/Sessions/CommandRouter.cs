@@ -1,0 +1,74 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>Decides how and where a command is executed. Pure, and therefore callable from any thread.</summary>
+internal static class CommandRouter
+{
+    /// <summary>Returns the route of a request that has passed <see cref="CommandValidator"/>.</summary>
+    public static Route Choose(CommandSpec command, RequestArguments arguments, RoutingFlags client)
+    {
+        var isSlow = arguments.Count > ReadSet.InlineKeysMax || command.Is(CommandFlags.Slow)
+            || client.HasAny(RoutingFlags.Slow | RoutingFlags.Escalated);
+        var rung = isSlow ? Rung.ThreadPool : Rung.Inline;
+        if (client.HasAny(RoutingFlags.InTransaction))
+        {
+            if (command == CommandTable.Exec)
+                return new(RouteKind.Exec, client.HasAny(RoutingFlags.TransactionOnlyReads) ? rung : Rung.Log);
+            if (!command.Is(CommandFlags.Immediate))
+                return new(IsQueueable(command, isSlow) ? RouteKind.Queued : RouteKind.NotQueueable);
+        }
+
+        if (command is Operation operation)
+            return ForOperation(operation, arguments, client, rung);
+        if (command == CommandTable.Multi)
+            return new(RouteKind.Multi);
+        if (command == CommandTable.Watch)
+            return new(RouteKind.Watch, rung);
+        return ((LocalCommand)command).IsDone is null ? new(RouteKind.Local, rung) : new(RouteKind.LocalAfterWait);
+    }
+
+    private static Route ForOperation(Operation operation, RequestArguments arguments, RoutingFlags client, Rung rung)
+    {
+        if (operation is IBlockingCommand blocking && !client.HasAny(RoutingFlags.Attempt)
+            && (client.HasAny(RoutingFlags.Blocked) || (operation.Check(arguments) is null && blocking.TimeoutIn(arguments) is not null)))
+        {
+            return new(RouteKind.Blocking);
+        }
+
+        if (!operation.IsReadOnly(arguments))
+        {
+            // A script reads the live state, which cannot be pinned for the thread pool, so it escalates straight to the log.
+            return operation is not ScriptOperation { IsTriedOutside: true } ? new(RouteKind.Write, Rung.Log)
+                : new(RouteKind.StoreRead, client.HasAny(RoutingFlags.RestrictedUser | RoutingFlags.Escalated) ? Rung.Log : rung);
+        }
+
+        // A fast read joins the pending writes. Otherwise a mixed pipeline would wait for the disk before every read.
+        var isSingleKey = IsSingleKey(operation, arguments);
+        if (client.HasAny(RoutingFlags.HasPendingWrites) && !client.HasAny(RoutingFlags.ObservesReads) && isSingleKey
+            && operation.Is(CommandFlags.Fast))
+        {
+            return new(RouteKind.KeyRead, Rung.Log);
+        }
+
+        return ChangeLog.IsReadBy(operation, arguments)
+            ? new(RouteKind.ChangeLogRead, Rung.ThreadPool)
+            : new(isSingleKey ? RouteKind.KeyRead : RouteKind.StoreRead, rung);
+    }
+
+    /// <summary>A queued local command runs while the reply of EXEC is written, and cannot move to the thread pool from there.</summary>
+    private static bool IsQueueable(CommandSpec command, bool isSlow) =>
+        !command.Is(CommandFlags.NoMulti) && (command is Operation || !isSlow || command.Is(CommandFlags.PubSub));
+
+    private static bool IsSingleKey(Operation operation, RequestArguments arguments)
+    {
+        var first = operation.Keys.FirstIn(arguments);
+        return first > 0 && first == operation.Keys.LastIn(arguments) && !operation.Keys.IsIncomplete;
+    }
+
+    private static bool HasAny(this RoutingFlags flags, RoutingFlags any) => (flags & any) != 0;
+}

@@ -1,0 +1,67 @@
+using System.Text;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>The checks that every request passes before it is routed: name, arity, feature level, permissions and client mode.</summary>
+internal static class CommandValidator
+{
+    /// <summary>The bytes of a name and of its arguments that the error for an unknown command repeats.</summary>
+    private const int ShownBytesMax = 128;
+
+    /// <summary>Returns the error that rejects a request, or null if there is none.</summary>
+    /// <param name="isInline">True if the request was a line of text.</param>
+    /// <param name="logsDenial">False if a rejected request will be checked again, so that ACL LOG counts it once.</param>
+    public static string? Validate(CommandContext context, CommandSpec command, RequestArguments arguments, bool isInline, bool logsDenial)
+    {
+        var client = context.Client;
+        if (command == CommandTable.Unknown)
+            return RejectUnknown(client, arguments);
+        if (!command.Accepts(arguments.Count))
+            return Errors.WrongNumberOfArguments(command.Name);
+        if (command is LocalCommand { Subcommands.IsEmpty: false } parent && Subcommands.Validate(parent, arguments) is { } error)
+            return error;
+        if (command is Operation { Level: > 1 } newer && newer.Level > context.Gateway.View.State.Level)
+            return Errors.NotYetSupported(command.Name);
+        if (client.User is not { IsUnrestricted: true } && CheckPermissions(context, command, arguments, logsDenial) is { } rejection)
+            return rejection;
+        if (client.IsSubscriber && !command.Is(CommandFlags.WhileSubscribed))
+        {
+            return $"ERR Can't execute '{command.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
+                + "in this context";
+        }
+
+        // An HTTP upload that is sent to this port by mistake also starts with PUT.
+        return command == CommandTable.Put && isInline && arguments.Count == 3 && arguments[2].StartsWith("HTTP/"u8)
+            ? RejectUnknown(client, arguments)
+            : null;
+    }
+
+    private static string? CheckPermissions(CommandContext context, CommandSpec command, RequestArguments arguments, bool logsDenial)
+    {
+        if (context.Client.User is not { } user)
+            return command.Is(CommandFlags.NoAuth) ? null : "NOAUTH Authentication required.";
+        if (user.Authorize(command, arguments) is not { } denial)
+            return null;
+        if (logsDenial)
+            context.Gateway.Denials.Add(denial, user.Name, context);
+        return denial.ToError(user.Name);
+    }
+
+    private static string RejectUnknown(ClientState client, RequestArguments arguments)
+    {
+        var name = arguments[0];
+        if (name.SequenceEqual("POST"u8) || name.SequenceEqual("PUT"u8) || name.SequenceEqual("Host:"u8))
+            client.Close(); // Cross-protocol attack: a browser is sending HTTP to this port.
+
+        var shown = new StringBuilder();
+        for (var i = 1; i < arguments.Count && shown.Length < ShownBytesMax; i++)
+            shown.Append('\'').Append(Truncate(arguments[i], ShownBytesMax - shown.Length)).Append("' ");
+        return $"ERR unknown command '{Truncate(name, ShownBytesMax)}', with args beginning with: {shown}";
+    }
+
+    private static string Truncate(ReadOnlySpan<byte> bytes, int bytesMax) =>
+        Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, bytesMax)]);
+}

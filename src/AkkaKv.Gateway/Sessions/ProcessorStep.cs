@@ -1,0 +1,47 @@
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>What a <see cref="CommandProcessor"/> needs from its connection before it can advance.</summary>
+internal enum ProcessorStep
+{
+    /// <summary>Nothing. <see cref="CommandProcessor.Advance"/> never returns this step.</summary>
+    Continue,
+
+    /// <summary>Send the replies and receive more input: no complete request is buffered.</summary>
+    Receive,
+
+    /// <summary>
+    /// Receive input that has already arrived, so that its writes share a commit with the pending ones, and report it with
+    /// <see cref="CommandProcessor.OnGathered"/>.
+    /// </summary>
+    Gather,
+
+    /// <summary>Send the replies, and yield to other clients.</summary>
+    Send,
+
+    /// <summary>Wait for <see cref="ClientSignals.Resume"/>. Until then, the replica's thread may use the processor's buffers.</summary>
+    Suspend,
+
+    /// <summary>Call <see cref="CommandProcessor.RunSlowWork"/> on the thread pool.</summary>
+    RunOnThreadPool,
+
+    /// <summary>Send the replies, then wait as <see cref="CommandProcessor.Wait"/> describes, or until woken.</summary>
+    Wait,
+
+    /// <summary>Send the replies and close the connection.</summary>
+    Close,
+}
+
+/// <summary>Why a command waits.</summary>
+internal enum WaitReason : byte
+{
+    None,
+
+    /// <summary>The command blocks on keys, or on a condition such as that of WAIT.</summary>
+    Command,
+
+    /// <summary>CLIENT PAUSE delays the command.</summary>
+    Pause,
+
+    /// <summary>Invalidation messages must precede the reply.</summary>
+    Invalidations,
+}

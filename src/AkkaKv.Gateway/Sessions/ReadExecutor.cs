@@ -1,0 +1,291 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.State;
+using AkkaKv.Gateway.Transactions;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>The result of one attempt to read. Only <see cref="Done"/> leaves a reply.</summary>
+internal enum ReadOutcome : byte
+{
+    Done,
+
+    /// <summary>The lease does not cover the read, so the replica must run <see cref="ReadExecutor.OnReplica"/>.</summary>
+    NeedsReplica,
+
+    /// <summary>The read has exceeded its budget, and must be routed to the next <see cref="Rung"/>.</summary>
+    Escalate,
+
+    /// <summary>The read has made progress, which is recorded in its arguments, and must be executed again.</summary>
+    Restart,
+}
+
+/// <summary>
+/// Executes the current command as a linearizable read outside the log: under the lease, or on the replica's thread. A read that is too
+/// slow for either pins its items, and continues on the thread pool. Used by the thread that owns the <see cref="CommandProcessor"/>.
+/// </summary>
+internal sealed class ReadExecutor : IDisposable
+{
+    private readonly CommandContext _context;
+    private readonly GatewayContext _gateway;
+    private readonly RequestCursor _requests;
+    private readonly Permit _permit;
+    private readonly Action<Item?> _readKey;
+
+    /// <summary>The kind of the read. <see cref="RouteKind.Blocking"/> reads only what resolves the arguments.</summary>
+    private RouteKind _kind;
+
+    /// <summary>True while the read runs on the loop's thread.</summary>
+    private bool _isInline;
+
+    /// <summary>The items of a read that continues on the thread pool.</summary>
+    private ReadSet? _pinned;
+
+    public ReadExecutor(CommandContext context, RequestCursor requests)
+    {
+        (_context, _gateway, _requests) = (context, context.Gateway, requests);
+        _permit = new Permit(_gateway.ExpensiveReads, context.Client.Connection);
+        _readKey = ReadKey;
+        OnReplica = state =>
+        {
+            _isInline = false;
+            ReadStore(state);
+            IsResolved |= _kind == RouteKind.Blocking;
+        };
+    }
+
+    /// <summary>Repeats the read that returned <see cref="ReadOutcome.NeedsReplica"/>. Runs on the replica's thread.</summary>
+    public Action<KeyValueState> OnReplica { get; }
+
+    /// <summary>The result of the most recent attempt.</summary>
+    public ReadOutcome Outcome { get; private set; }
+
+    /// <summary>The numbers of keys that the current command looked up and found.</summary>
+    public (int LookedUp, int Found) Keys { get; private set; }
+
+    /// <summary>True once <see cref="TryResolve"/> has succeeded for the current command. Clear it to demand a newer state.</summary>
+    public bool IsResolved { get; set; }
+
+    public bool IsKeyRead => _kind == RouteKind.KeyRead;
+
+    /// <summary>What the replica must be up to date with for <see cref="OnReplica"/>.</summary>
+    public (ReadScope Scope, ReadOnlyMemory<byte> Key) Scope =>
+        IsKeyRead ? (ReadScope.Key, FirstKey.ToArray()) : (ReadScope.WholeStore, default);
+
+    private Operation Operation => (Operation)_requests.Command!;
+
+    private ReadOnlySpan<byte> FirstKey => _requests.Arguments[Operation.Keys.FirstIn(_requests.Arguments)];
+
+    private ReadEnvironment Environment => Operation.Is(CommandFlags.Nondeterministic)
+        ? FullEnvironment
+        : new(_gateway.Settings.ReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch);
+
+    private ReadEnvironment FullEnvironment => new(
+        _gateway.Settings.ReplyBytesMax, _gateway.View.UnixMicroseconds / 1000, Random.Shared.NextInt64(), _gateway.View.State.UsageClock,
+        _context.Client.NoTouch, _gateway.View.Status.EvictionPolicy, _context.Client.ActiveTracker);
+
+    /// <summary>Attempts the read on the calling thread, which must be the one that the route names.</summary>
+    public ReadOutcome Read(Route route)
+    {
+        (_kind, _isInline) = (route.Kind, route.Rung == Rung.Inline);
+        if (_pinned is null)
+            Outcome = ReadUnderLease();
+        if (Outcome != ReadOutcome.Done)
+            _context.DiscardReply();
+        if (_isInline || _pinned is not { } pinned || (pinned.IsSlow && !_permit.IsHeld))
+            return Outcome;
+
+        _pinned = null;
+        using (pinned)
+            Operation.Read(_requests.Arguments, pinned, _context.Replies, Environment);
+        return Outcome = ReadOutcome.Done;
+    }
+
+    /// <summary>
+    /// Replaces relative arguments, such as the <c>$</c> of XREAD, as of a state that includes every acknowledged write. The change log is
+    /// read up to that state. Returns false if the replica must do it.
+    /// </summary>
+    public bool TryResolve()
+    {
+        if (IsResolved)
+            return true;
+        _kind = RouteKind.Blocking;
+        return IsResolved = TryReadStore();
+    }
+
+    /// <summary>
+    /// Admits a command that leaves the loop's thread. Returns false if it is expensive and must wait for a permit. It then starts over, so
+    /// that a waiting client does not pin old values.
+    /// </summary>
+    public bool TryAdmit()
+    {
+        var command = _requests.Command!;
+        var isExpensive = _pinned?.IsSlow == true
+            || (command is Operation operation ? operation.IsExpensiveRead(_requests.Arguments) : command.Is(CommandFlags.IteratesKeys));
+        if (!isExpensive || _permit.TryAcquire())
+            return true;
+        Unpin();
+        return false;
+    }
+
+    /// <summary>Releases the permit, which a client must not hold while it waits for anything but its own work.</summary>
+    public void ReleasePermit() => _permit.Release();
+
+    /// <summary>Publishes <c>keymiss</c> notifications for the keys that the current command did not find.</summary>
+    public void NotifyMisses()
+    {
+        if (Keys.LookedUp == Keys.Found || !_gateway.NotifiesMisses || !Operation.Is(CommandFlags.ReadOnly))
+            return;
+        var (keys, database) = (Operation.Keys, _context.Client.Database);
+        var arguments = _requests.Arguments;
+        var last = keys.LastIn(arguments);
+        for (var i = keys.FirstIn(arguments); i > 0 && i <= last; i += keys.Step)
+        {
+            if (_gateway.View.State.Peek(arguments[i], database) is null)
+                _gateway.Notifier?.OnMissed(database, arguments[i]);
+        }
+    }
+
+    /// <summary>Releases everything that belongs to the current command.</summary>
+    public void EndCommand()
+    {
+        (Keys, IsResolved) = (default, false);
+        Unpin();
+        ReleasePermit();
+    }
+
+    public void Dispose() => EndCommand();
+
+    private ReadOutcome ReadUnderLease()
+    {
+        switch (_kind)
+        {
+            case RouteKind.Watch:
+                return TransactionCommands.TryWatch(_context, _requests.Arguments, null) ? ReadOutcome.Done : ReadOutcome.NeedsReplica;
+            case RouteKind.ChangeLogRead:
+                return ReadChangeLog();
+            case RouteKind.Exec:
+                Outcome = ReadOutcome.Done;
+                return TryReadStore() || Outcome == ReadOutcome.Escalate ? Outcome : ReadOutcome.NeedsReplica;
+        }
+
+        var operation = Operation;
+        if (operation.Check(_requests.Arguments) is { } error)
+        {
+            _context.Replies.Error(error);
+            return ReadOutcome.Done;
+        }
+
+        // Only the replica's thread can open the point-in-time view for a command that iterates over all keys.
+        var isValid = IsKeyRead
+            ? _gateway.View.Reads.TryGet(FirstKey, _readKey, _context.Client.Database)
+            : !operation.Is(CommandFlags.IteratesKeys) && TryReadStore();
+        if (isValid)
+            return Outcome;
+        Unpin();
+        return ReadOutcome.NeedsReplica;
+    }
+
+    private bool TryReadStore() => _gateway.View.Reads.TryRead(this, static (state, reads) => reads.ReadStore(state));
+
+    /// <summary>Runs the read, or its fast part, against a state. May run several times; the last result counts.</summary>
+    private void ReadStore(KeyValueState state)
+    {
+        _context.DiscardReply();
+        Outcome = ReadOutcome.Done;
+        switch (_kind)
+        {
+            case RouteKind.KeyRead:
+                ReadKey(state.Peek(FirstKey, _context.Client.Database));
+                break;
+            case RouteKind.StoreRead:
+                ReadKeys(state);
+                break;
+            case RouteKind.Watch:
+                TransactionCommands.TryWatch(_context, _requests.Arguments, state);
+                break;
+            case RouteKind.Exec:
+                var work = _context.Client.Transaction!.Read(state, _context.Replies, _isInline ? FullEnvironment.Inline : FullEnvironment);
+                if (_isInline && !ReadSet.FitsInlineBudget(work, _context.ReplyBytes))
+                    Escalate(null);
+                break;
+            default:
+                Resolve(state);
+                break;
+        }
+    }
+
+    /// <summary>Runs a single-key read, or its fast part. May run several times; the last result counts.</summary>
+    private void ReadKey(Item? item)
+    {
+        _context.DiscardReply();
+        (Outcome, _pinned, Keys) = (ReadOutcome.Done, null, (1, item is null ? 0 : 1));
+        var operation = Operation;
+        var arguments = _requests.Arguments;
+        if (ReadSet.CanRunInline(operation, arguments, item))
+        {
+            var isDone = operation.TryReadInline(arguments, item, _context.Replies, Environment, out var work);
+            _context.CountWork(work);
+            if (isDone)
+                return;
+        }
+
+        Escalate(ReadSet.Of(operation, item!));
+    }
+
+    private void ReadKeys(KeyValueState state)
+    {
+        var operation = Operation;
+        var arguments = _requests.Arguments;
+        var readSet = ReadSet.Of(operation, arguments, state, _context.Client.Database);
+        (_pinned, Keys) = (null, readSet.CountKeys());
+        if (readSet.IsInline)
+        {
+            var isDone = operation.TryReadInline(arguments, readSet, _context.Replies, Environment, out var work);
+            _context.CountWork(work);
+            if (isDone)
+                return;
+        }
+
+        Escalate(operation is ScriptOperation ? null : readSet);
+    }
+
+    private void Escalate(ReadSet? pinned)
+    {
+        _context.DiscardReply();
+        (Outcome, _pinned) = (ReadOutcome.Escalate, pinned);
+    }
+
+    private void Resolve(KeyValueState state)
+    {
+        Outcome = ReadOutcome.Restart;
+        if (_requests.Command is not IBlockingCommand blocking)
+            return;
+        if (!_context.Client.Blocking.IsBlocked)
+            _requests.Rewritten = null; // An earlier run may have seen an inconsistent state.
+        _requests.Rewritten = blocking.ResolveRelativeIds(_requests.Arguments, state, _context.Client.Database);
+    }
+
+    /// <summary>Reads a bounded part of the change log from disk.</summary>
+    private ReadOutcome ReadChangeLog()
+    {
+        var (log, blocking) = (new ChangeLog(_gateway.View.State, _gateway.Log), _context.Client.Blocking);
+        var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies, _gateway.Settings.ReplyBytesMax);
+        _requests.Rewritten = rest ?? _requests.Rewritten;
+        if (log.IsAwaitingDisk && blocking.IsBlocked)
+            blocking.PollDisk(_context.Now);
+        if (log.IsAtEnd && (!log.IsAwaitingDisk || blocking.IsBlocked))
+            return ReadOutcome.Done;
+        if (log.IsAwaitingDisk)
+            Thread.Sleep(1);
+        return ReadOutcome.Restart;
+    }
+
+    private void Unpin()
+    {
+        _pinned?.Dispose();
+        _pinned = null;
+    }
+}

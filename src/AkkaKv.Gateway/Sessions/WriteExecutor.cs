@@ -1,0 +1,228 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Blocking;
+using AkkaKv.Gateway.Pipelining;
+using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Statistics;
+using AkkaKv.Gateway.Transactions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>The result of offering a command to the write batch.</summary>
+internal enum WriteOutcome : byte
+{
+    /// <summary>The command, or its reply, has joined the batch.</summary>
+    Added,
+
+    /// <summary>The batch must be submitted first.</summary>
+    BatchFull,
+
+    /// <summary>The command is large: <see cref="WriteExecutor.ReserveBuffer"/> must run on the thread pool first.</summary>
+    NeedsBuffer,
+
+    /// <summary>The command is large, and the client must suspend until it is granted a permit.</summary>
+    NeedsPermit,
+}
+
+/// <summary>
+/// Takes one client's commands through the log: collects consecutive ones in a batch, submits it, and writes the replies. The commands of
+/// a transaction get their replies through the batch too, so many pipelined transactions form one submission. Used by the thread that owns
+/// the <see cref="CommandProcessor"/>.
+/// </summary>
+internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, CommandRecorder recorder) : IDisposable
+{
+    /// <summary>
+    /// The maximum bytes that are copied into new memory on the loop's thread. Faulting in fresh pages is much slower than the copy itself,
+    /// and would stall the loop's other clients.
+    /// </summary>
+    private const int InlineCopyBytesMax = 1024 * 1024;
+
+    /// <summary>The bytes that an encoded command may need beyond its request, for limits, the database and the user name.</summary>
+    private const int CommandOverheadBytes = 4096;
+
+    private readonly GatewayContext _gateway = context.Gateway;
+    private readonly ClientState _client = context.Client;
+    private readonly WriteBatch _batch = new(context.Gateway, recorder.CountBatchedError, recorder.CountBatchedLookup);
+
+    /// <summary>Held from the reservation for a large command until the command is queued or has its reply.</summary>
+    private readonly Permit _permit = new(context.Gateway.LargeWrites, context.Client.Connection);
+
+    /// <summary>The buffer that a large command needs: in a transaction's queue, or in the batch if that is null.</summary>
+    private (TransactionQueue? Queue, int Bytes) _reservation;
+    private bool _isBufferReserved;
+
+    /// <summary>The error for commands of this batch that need memory; null if they are allowed.</summary>
+    private string? _growthError;
+
+    public bool IsEmpty => _batch.IsEmpty;
+
+    /// <inheritdoc cref="WriteBatch.HasDeferred"/>
+    public bool HasDeferred => _batch.HasDeferred;
+
+    /// <inheritdoc cref="WriteBatch.MayGather"/>
+    public bool MayGather => _batch.MayGather;
+
+    /// <inheritdoc cref="WriteBatch.Bytes"/>
+    public int Bytes => _batch.Bytes;
+
+    /// <summary>True if the replica's results are too large to be copied on the loop's thread.</summary>
+    public bool HasLargeResults => call.Results.Length > InlineCopyBytesMax;
+
+    /// <inheritdoc cref="WriteBatch.CountGathered"/>
+    public void CountGathered(int bytes) => _batch.CountGathered(bytes);
+
+    /// <summary>Offers a data command to the batch.</summary>
+    public WriteOutcome Add(Operation operation, RequestArguments arguments, int requestBytes)
+    {
+        if (Admit(requestBytes) is { } obstacle)
+            return obstacle;
+        if (_batch.IsEmpty)
+            _growthError = StatusErrors.ForGrowth(_gateway.View.Status);
+        _batch.Add(
+            operation, arguments, _gateway.View.State.Level, _growthError, _client.Database, _client.TakeReplySuppression(), _client.User!);
+        return WriteOutcome.Added;
+    }
+
+    /// <summary>Makes an attempt of a blocked command the only command of the batch. Returns an error if it is not allowed now.</summary>
+    public string? AddAttempt(Operation operation, RequestArguments arguments)
+    {
+        if (operation.Is(CommandFlags.DenyOutOfMemory) && StatusErrors.ForGrowth(_gateway.View.Status) is { } rejection)
+            return rejection;
+        _batch.Add(operation, arguments, _gateway.View.State.Level, null, _client.Database, isSuppressed: false, _client.User!);
+        return null;
+    }
+
+    /// <summary>Offers a reply that is already known, so that it keeps its position after the pending writes.</summary>
+    /// <param name="reply">See <see cref="ImmediateReply"/>.</param>
+    public WriteOutcome AddReply(byte[] reply)
+    {
+        if (_batch.IsFull(0))
+            return WriteOutcome.BatchFull;
+        _batch.AddReply(reply, _client.TakeReplySuppression());
+        return WriteOutcome.Added;
+    }
+
+    /// <summary>Handles MULTI.</summary>
+    public WriteOutcome OpenTransaction()
+    {
+        var outcome = AddReply(ImmediateReply.Ok);
+        if (outcome == WriteOutcome.Added)
+            (_client.Transaction ??= new TransactionQueue(_gateway)).Open(_client.Database);
+        return outcome;
+    }
+
+    /// <summary>Queues a command in the open transaction, or aborts the transaction if the command exceeds a limit.</summary>
+    public WriteOutcome Queue(CommandSpec command, RequestArguments arguments, int requestBytes)
+    {
+        var transaction = _client.Transaction!;
+        if (_batch.IsFull(requestBytes))
+            return WriteOutcome.BatchFull;
+        if (transaction.Validate(command, arguments, requestBytes) is { } error)
+            return AbortTransaction(error);
+        if (command is Operation && Reserve(transaction, requestBytes, transaction.BytesMovedToFit(requestBytes)) is { } obstacle)
+            return obstacle;
+        transaction.Add(command, arguments, requestBytes);
+        return AddReply(ImmediateReply.Queued);
+    }
+
+    /// <summary>Rejects a command of the open transaction, which makes EXEC fail.</summary>
+    public WriteOutcome AbortTransaction(string error)
+    {
+        var outcome = AddReply(ImmediateReply.Error(error));
+        if (outcome == WriteOutcome.Added)
+            _client.Transaction!.Abort();
+        return outcome;
+    }
+
+    /// <summary>Offers the open transaction to the batch, after <see cref="TransactionQueue.Prepare"/>.</summary>
+    public WriteOutcome AddTransaction()
+    {
+        var transaction = _client.Transaction!;
+        if (Admit((int)transaction.Bytes) is { } obstacle)
+            return obstacle;
+        var replies = transaction.LocalCommands is { } locals ? new TransactionReply(context, transaction.Count, locals) : null;
+        _batch.Add(transaction, replies, _client.TakeReplySuppression());
+        return WriteOutcome.Added;
+    }
+
+    /// <summary>Reserves the buffer after <see cref="WriteOutcome.NeedsBuffer"/>. Runs on the thread pool.</summary>
+    public void ReserveBuffer()
+    {
+        var (queue, bytes) = _reservation;
+        var buffer = queue is null ? _batch.Reserve(bytes) : queue.Reserve(bytes);
+        buffer.Clear(); // The first write faults the pages in.
+        (_reservation, _isBufferReserved) = (default, true);
+    }
+
+    /// <summary>Submits the batch. Returns false if it needed no replica, and its replies have been written.</summary>
+    public bool TrySubmit()
+    {
+        if (_batch.Count == 0)
+        {
+            _batch.WriteReplies(context.Replies, ReplyStatus.Committed, default);
+            recorder.CountBatch(default, null);
+            return false;
+        }
+
+        var (count, frame) = (_batch.Count, _batch.Frame);
+        call.Submit(_batch.Take(), count, frame);
+        return true;
+    }
+
+    /// <summary>Writes the replies from the replica's results.</summary>
+    public void WriteReplies()
+    {
+        var submitted = _batch.Submitted;
+        _batch.WriteReplies(context.Replies, call.Status, call.Results.Span);
+        if (_batch.IsEmpty)
+            recorder.CountBatch(submitted.Span, call.Trace);
+        call.ClearResults();
+    }
+
+    /// <summary>Writes the reply to an attempt. Returns false, and writes nothing, if it found no data or must be resubmitted.</summary>
+    public bool TryWriteAttemptReply()
+    {
+        var isEmpty = call.Status == ReplyStatus.Committed && BlockingState.IsEmptyReply(call.Results.Span);
+        context.BeginReply();
+        _batch.WriteReplies(context.Replies, call.Status, call.Results.Span);
+        call.ClearResults();
+        if (isEmpty)
+            context.DiscardReply();
+        return !isEmpty && !_batch.HasDeferred;
+    }
+
+    /// <summary>Releases the permit and any unused reservation, unless a large command waits in the batch.</summary>
+    public void ReleasePermit()
+    {
+        if (_permit.IsHeld && _batch.Frame.IsEmpty)
+            Dispose();
+    }
+
+    public void Dispose()
+    {
+        (_reservation, _isBufferReserved) = (default, false);
+        _batch.CancelReservation();
+        _permit.Release();
+    }
+
+    /// <summary>Returns what prevents a command of this size from joining the batch, or null.</summary>
+    private WriteOutcome? Admit(int bytes)
+    {
+        // The reads of a batch's scripts and transactions are either all tracked or all untracked.
+        var tracker = _client.ActiveTracker;
+        if (_batch.Count == 0)
+            call.Observer = tracker;
+        return _batch.IsFull(bytes) || call.Observer != tracker ? WriteOutcome.BatchFull : Reserve(null, bytes, 0);
+    }
+
+    /// <summary>Returns what a copy needs first if it is too large for the loop's thread, or null.</summary>
+    /// <param name="movedBytes">The existing bytes that growing the buffer would also copy.</param>
+    private WriteOutcome? Reserve(TransactionQueue? queue, int bytes, int movedBytes)
+    {
+        if (bytes + movedBytes <= InlineCopyBytesMax || _isBufferReserved)
+            return null;
+        _reservation = (queue, bytes + CommandOverheadBytes);
+        return _permit.TryAcquire() ? WriteOutcome.NeedsBuffer : WriteOutcome.NeedsPermit;
+    }
+}
