@@ -73,7 +73,7 @@ public sealed class WebTests(LibraryFixture fixture, ITestOutputHelper output) :
 
         static async Task<HubConnection> JoinAsync(WebApplication application)
         {
-            var connection = new HubConnectionBuilder().WithUrl($"{application.Urls.First()}/room").Build();
+            var connection = new HubConnectionBuilder().WithUrl($"{application.Urls.First()}/chat").Build();
             await connection.StartAsync();
             return connection;
         }
