@@ -17,6 +17,28 @@ public sealed class EditorTests
     }
 
     [Fact]
+    public void Structured_arguments_are_shown_as_a_syntax_line()
+    {
+        string[] key = ["name", "key", "type", "key"];
+        object[] arguments =
+        [
+            (object[])[.. key, "token", "FROM", "flags", (string[])["multiple"]],
+            (object[])["type", "oneof", "flags", (string[])["optional"], "arguments",
+                (object[])[(string[])["type", "pure-token", "token", "NX"], (string[])["name", "seconds", "token", "EX"]]],
+            (object[])["type", "block", "token", "GET", "flags", (string[])["optional", "multiple", "multiple_token"], "arguments",
+                (object[])[key, key]],
+        ];
+        var reply = Encode((object[])["x", (object[])["arguments", arguments]]);
+        new ReplyReader().Read(Encoding.UTF8.GetBytes(reply), out var docs, out _);
+        var reference = new CommandReference();
+        reference.Load(docs!);
+        Assert.Equal("FROM key [key ...] [NX|EX seconds] [GET key key ...]", reference.Hint("x "));
+
+        static string Encode(object value) =>
+            value is object[] items ? $"*{items.Length}\r\n{string.Concat(items.Select(Encode))}" : $"+{value}\r\n";
+    }
+
+    [Fact]
     public void Editing_commands_change_the_text_and_the_cursor()
     {
         var line = new LineBuffer([]);

@@ -18,9 +18,8 @@ internal sealed class CommandReference
         for (var i = 0; i + 1 < docs.Items.Count; i += 2)
         {
             var fields = docs.Items[i + 1];
-            var syntax = Field(fields, "arguments")?.Items.Select(argument => Field(argument, "display_text")?.Text) ?? [];
             _commands[docs.Items[i].Text.ToLowerInvariant().Replace('|', ' ')] =
-                (string.Join(' ', syntax), Field(fields, "summary")?.Text ?? "", Field(fields, "group")?.Text ?? "");
+                (FormatArguments(fields, ' '), Field(fields, "summary")?.Text ?? "", Field(fields, "group")?.Text ?? "");
             if (Field(fields, "subcommands") is { } subcommands)
                 Load(subcommands);
         }
@@ -76,6 +75,28 @@ internal sealed class CommandReference
 
         text.Append("console:\n  help COMMAND  Shows a command's arguments.\n  :time         Shows or hides timings.\n");
         return text.Append("  :server       Shows the current server.\n  exit          Exits the console.").ToString();
+    }
+
+    private static string FormatArguments(RespValue parent, char separator) =>
+        string.Join(separator, Field(parent, "arguments")?.Items.Select(FormatArgument) ?? []);
+
+    /// <summary>Formats one structured argument, with brackets if it is optional and an ellipsis if it may be repeated.</summary>
+    private static string FormatArgument(RespValue argument)
+    {
+        var value = Field(argument, "type")?.Text switch
+        {
+            "pure-token" => "",
+            "oneof" => FormatArguments(argument, '|'),
+            "block" => FormatArguments(argument, ' '),
+            _ => (Field(argument, "display_text") ?? Field(argument, "name"))?.Text,
+        };
+        var text = $"{Field(argument, "token")?.Text} {value}".Trim();
+        var repeated = Has("multiple_token") ? text : value;
+        if (Has("multiple"))
+            text += Has("optional") && repeated == text ? " ..." : $" [{repeated} ...]";
+        return Has("optional") ? $"[{text}]" : text;
+
+        bool Has(string flag) => Field(argument, "flags")?.Items.Any(item => item.Text == flag) == true;
     }
 
     private static RespValue? Field(RespValue map, string name)

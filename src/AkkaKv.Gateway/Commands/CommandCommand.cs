@@ -1,9 +1,9 @@
-using System.Collections.Immutable;
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Access;
+using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -43,7 +43,7 @@ internal static class CommandCommand
         }
         else if (ArgumentText.Is(subcommand, "DOCS"u8))
         {
-            Docs(session, arguments);
+            Docs(replies, arguments);
         }
         else if (ArgumentText.Is(subcommand, "LIST"u8))
         {
@@ -51,16 +51,19 @@ internal static class CommandCommand
         }
         else if (ArgumentText.Is(subcommand, "GETKEYS"u8) && arguments.Count > 2)
         {
-            GetKeys(replies, arguments);
+            CommandKeys.Write(replies, arguments.From(2), withFlags: false);
+        }
+        else if (ArgumentText.Is(subcommand, "GETKEYSANDFLAGS"u8) && arguments.Count > 2)
+        {
+            CommandKeys.Write(replies, arguments.From(2), withFlags: true);
         }
         else if (ArgumentText.Is(subcommand, "HELP"u8))
         {
-            replies.Lines(
-                "COMMAND [COUNT | DOCS [name ...] | INFO [name ...] | LIST [FILTERBY PATTERN|ACLCAT value] | GETKEYS command [arg ...]]");
+            replies.Lines(Subcommands.HelpFor(CommandCatalog.Find("command"u8)!));
         }
         else
         {
-            replies.Error(Errors.UnknownSubcommand(arguments, "command", "COUNT", "GETKEYS"));
+            replies.Error(Errors.UnknownSubcommand(arguments, "command", "COUNT", "GETKEYS", "GETKEYSANDFLAGS"));
         }
     }
 
@@ -82,7 +85,7 @@ internal static class CommandCommand
         }
 
         var names = new List<string>();
-        foreach (var entry in CommandTable.All.SelectMany(command => SubcommandsOf(command).Prepend(command)))
+        foreach (var entry in CommandCatalog.All)
         {
             if ((entry.Categories & category) != 0
                 && (filter != "PATTERN" || Glob.IsMatch(arguments[4], Encoding.ASCII.GetBytes(entry.Name))))
@@ -93,17 +96,6 @@ internal static class CommandCommand
 
         replies.Lines([.. names]);
     }
-
-    /// <summary>Looks up a command, or a subcommand written as <c>parent|name</c>.</summary>
-    private static CommandSpec? Find(ReadOnlySpan<byte> name)
-    {
-        var bar = name.IndexOf((byte)'|');
-        if (bar >= 0)
-            return CommandTable.Find(name[..bar]) is LocalCommand parent ? Subcommands.Find(parent, name[(bar + 1)..]) : null;
-        return CommandTable.Find(name) is { } command && !command.Is(CommandFlags.Unlisted) ? command : null;
-    }
-
-    private static ImmutableArray<CommandSpec> SubcommandsOf(CommandSpec command) => (command as LocalCommand)?.Subcommands ?? [];
 
     private static void Info(CommandContext session, RequestArguments arguments)
     {
@@ -119,7 +111,7 @@ internal static class CommandCommand
         replies.Array(arguments.Count - 2);
         for (var i = 2; i < arguments.Count && !session.IsReplyTooLarge; i++)
         {
-            if (Find(arguments[i]) is { } command)
+            if (CommandCatalog.Find(arguments[i]) is { } command)
                 Info(replies, command);
             else
                 replies.NullArray();
@@ -149,106 +141,22 @@ internal static class CommandCommand
             replies.SimpleString(Encoding.ASCII.GetBytes($"@{name}"));
         replies.Array(0); // Tips.
         replies.Array(0); // Key specifications.
-        var subcommands = SubcommandsOf(command);
+        var subcommands = CommandCatalog.SubcommandsOf(command);
         replies.Array(subcommands.Length);
         foreach (var subcommand in subcommands)
             Info(replies, subcommand);
     }
 
-    private static void Docs(CommandContext session, RequestArguments arguments)
+    private static void Docs(ReplyWriter replies, RequestArguments arguments)
     {
-        var replies = session.Replies;
-        if (arguments.Count == 2)
-        {
-            replies.Map(CommandTable.All.Length);
-            foreach (var command in CommandTable.All)
-                Docs(replies, command);
-            return;
-        }
-
         // Duplicate names are removed, or a short request could produce a kilobyte of reply per repetition.
-        var known = new HashSet<CommandSpec>();
+        var named = new HashSet<CommandSpec>();
         for (var i = 2; i < arguments.Count; i++)
         {
-            if (Find(arguments[i]) is { } command)
-                known.Add(command);
+            if (CommandCatalog.Find(arguments[i]) is { } command)
+                named.Add(command);
         }
 
-        replies.Map(known.Count);
-        foreach (var command in CommandTable.All.Where(known.Contains))
-            Docs(replies, command);
-    }
-
-    private static void Docs(ReplyWriter replies, CommandSpec command)
-    {
-        var tokens = command.Syntax.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        var subcommands = SubcommandsOf(command);
-        replies.Bulk(command.Name);
-        replies.Map(3 + (tokens.Length == 0 ? 0 : 1) + (subcommands.IsEmpty ? 0 : 1));
-        replies.Bulk("summary"u8);
-        replies.Bulk(command.Summary);
-        replies.Bulk("since"u8);
-        replies.Bulk("1.0.0"u8);
-        replies.Bulk("group"u8);
-        replies.Bulk(command.Group);
-        if (!subcommands.IsEmpty)
-        {
-            replies.Bulk("subcommands"u8);
-            replies.Map(subcommands.Length);
-            foreach (var subcommand in subcommands)
-                Docs(replies, subcommand);
-        }
-
-        if (tokens.Length == 0)
-            return;
-
-        replies.Bulk("arguments"u8);
-        replies.Array(tokens.Length);
-        foreach (var token in tokens)
-        {
-            replies.Map(3);
-            replies.Bulk("name"u8);
-            replies.Bulk(token);
-            replies.Bulk("type"u8);
-            replies.Bulk("string"u8);
-            replies.Bulk("display_text"u8);
-            replies.Bulk(token);
-        }
-    }
-
-    private static void GetKeys(ReplyWriter replies, RequestArguments arguments)
-    {
-        var request = arguments.From(2);
-        if (CommandTable.Find(request) is not { } command || command.Is(CommandFlags.Unlisted))
-        {
-            replies.Error("ERR Invalid command specified");
-            return;
-        }
-
-        if (!command.Accepts(request.Count))
-        {
-            replies.Error("ERR Invalid number of arguments specified for command");
-            return;
-        }
-
-        var keys = command.Keys;
-        var (first, last) = (keys.FirstIn(request), keys.LastIn(request));
-        if (first == 0 || last < first)
-        {
-            if (first > 0 && command.Group == "scripting")
-                replies.Array(0); // A script may have no keys.
-            else
-                replies.Error("ERR The command has no key arguments");
-            return;
-        }
-
-        var target = keys.DestinationIn(request);
-        replies.Array(((last - first) / keys.Step) + (target > 0 ? 2 : 1));
-        if (target > 0 && target < first)
-            replies.Bulk(request[target]);
-        for (var i = first; i <= last; i += keys.Step)
-            replies.Bulk(request[i]);
-        if (target > first)
-            replies.Bulk(request[target]);
+        CommandDocs.Write(replies, arguments.Count == 2 ? CommandTable.All : [.. CommandCatalog.All.Where(named.Contains)]);
     }
 }

@@ -14,8 +14,8 @@ internal static class ServerCommands
 
     public static readonly LocalCommand[] Commands =
     [
-        new("server", "COMMAND [COUNT|DOCS|INFO|LIST|GETKEYS|HELP [argument ...]]", "Describes the commands.", BaseFlags,
-            CommandCommand.Run) { Categories = Categories.Connection },
+        new("server", "COMMAND [COUNT|DOCS|INFO|LIST|GETKEYS|GETKEYSANDFLAGS|HELP [argument ...]]", "Describes the commands.",
+            BaseFlags, CommandCommand.Run) { Categories = Categories.Connection },
         new("server", "INFO [section ...]", "Returns server statistics.", BaseFlags | CommandFlags.Dangerous, InfoCommand.Run,
             InfoCommand.IsExpensive),
         new("server", "DEBUG subcommand [argument ...]", "Supports only DEBUG SLEEP, which blocks just this client.",

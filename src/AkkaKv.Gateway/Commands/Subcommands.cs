@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -35,6 +36,13 @@ internal static class Subcommands
     public static string? Validate(LocalCommand parent, RequestArguments arguments) =>
         ArgumentText.Is(arguments[1], "HELP"u8) ? null : Errors.UnknownSubcommand(arguments, parent.Name);
 
+    /// <summary>Returns the lines of a command's HELP: the syntax and summary of each subcommand.</summary>
+    public static string[] HelpFor(CommandSpec parent) =>
+    [
+        $"{parent.Name.ToUpperInvariant()} <subcommand> [<argument> ...], where <subcommand> is one of:",
+        .. CommandCatalog.SubcommandsOf(parent).SelectMany(LinesOf),
+    ];
+
     private static LocalCommand ParentOf(IGrouping<string, CommandSpec> commands)
     {
         var name = commands.Key.ToUpperInvariant();
@@ -45,11 +53,8 @@ internal static class Subcommands
         };
     }
 
-    private static void WriteHelp(CommandContext session, RequestArguments arguments)
-    {
-        var parent = (LocalCommand)CommandTable.Find(arguments[0])!;
-        session.Replies.Lines([.. parent.Subcommands.SelectMany(LinesOf)]);
-    }
+    private static void WriteHelp(CommandContext session, RequestArguments arguments) =>
+        session.Replies.Lines(HelpFor(CommandTable.Find(arguments[0])!));
 
     private static string[] LinesOf(CommandSpec command) =>
         [$"{command.Name.Replace('|', ' ').ToUpperInvariant()} {command.Syntax}".TrimEnd(), "    " + command.Summary];

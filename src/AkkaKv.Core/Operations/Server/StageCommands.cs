@@ -53,7 +53,7 @@ internal sealed class StageAppend() : StageOperation(
 /// the given ACL rules.
 /// </summary>
 internal sealed class StageCommit() : StageOperation(
-    442, "COMMIT id length checksum [HOLD|USERS rules]", "Atomically replaces all data with that of a staging area.",
+    442, "COMMIT id length checksum [USERS rules|HOLD]", "Atomically replaces all data with that of a staging area.",
     CommandFlags.ChangesUsers, KeySpec.WholeStore)
 {
     public override string? Check(RequestArguments arguments)
