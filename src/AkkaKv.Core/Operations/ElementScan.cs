@@ -21,8 +21,10 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
     {
         if (!x.TryFind<T>(x[1], out var collection)) return;
         var options = ScanOptions.Read(x.Arguments, 2, extraOption);
+        var isSmall = collection.Elements.Count <= SingleCallMax;
+        if (isSmall && options.Cursor == 0 && TryWriteInOwnOrder(ref x, options, collection)) return;
         var names = new NameTree(collection.Elements);
-        var count = collection.Elements.Count <= SingleCallMax ? SingleCallMax : options.Count;
+        var count = isSmall ? SingleCallMax : options.Count;
 
         // The reply starts with the number of elements, so the range is traversed twice.
         var matching = 0;
@@ -50,6 +52,9 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
     }
 
     protected virtual bool HasValues => true;
+
+    /// <summary>Replies with a whole small collection in the order of its type. Returns false if it has no order.</summary>
+    protected virtual bool TryWriteInOwnOrder(ref Execution x, in ScanOptions options, T collection) => false;
 
     /// <summary>Returns false for an element that has expired.</summary>
     protected virtual bool IsLive(T collection, in TreeCursor position) => true;

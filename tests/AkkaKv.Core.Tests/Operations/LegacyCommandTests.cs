@@ -22,6 +22,19 @@ public sealed class LegacyCommandTests
         Assert.Equal(expected, log.Do("EVAL", "return redis.call('GETRANGE', 'k', 0, -5)", "0"));
     }
 
+    [Theory]
+    [InlineData(FeatureLevel.V2, 128, false)]
+    [InlineData(FeatureLevel.V3, 128, true)]
+    [InlineData(FeatureLevel.V3, 129, false)]
+    public void Small_sorted_set_is_scanned_in_score_order_from_level_3(int level, int members, bool isOrdered)
+    {
+        var log = TestLog.AtLevel(level);
+        for (var i = 0; i < members; i++) log.Do("ZADD", "z", $"{-i}", $"m{i}");
+        var matching = Enumerable.Range(0, members).Reverse().Where(static i => i % 10 == 1).Select(static i => $"m{i}, {-i}");
+
+        Assert.Equal(isOrdered, log.Do("ZSCAN", "z", "0", "MATCH", "*1", "COUNT", "1000") == $"[0, [{string.Join(", ", matching)}]]");
+    }
+
     [Fact]
     public void Read_outside_the_log_is_corrected_at_every_level()
     {

@@ -58,7 +58,7 @@ public sealed class IntrospectionTests : IDisposable
     [Theory]
     [InlineData("key [key ...] timeout", "key:key+ timeout:string")]
     [InlineData("score member [score member ...]", "block(score:double member:string)+")]
-    [InlineData("[NX|XX|IFEQ value]", "oneof(NX XX IFEQ=value:string)?")]
+    [InlineData("[NX|IFEQ value|IFNE value]", "oneof(NX IFEQ=value:string IFNE=value:string)?")]
     [InlineData("[AGGREGATE SUM|MIN]", "AGGREGATE=oneof(SUM MIN)?")]
     [InlineData("[MAXLEN|MINID [=|~] threshold]", "block(oneof(MAXLEN MINID) oneof(= ~)? threshold:string)?")]
     [InlineData("[WEIGHTS weight [weight ...]]", "WEIGHTS=weight:double+?")]

@@ -82,11 +82,35 @@ internal sealed class ZScan() : ElementScan<SortedSetValue>(
     209, "sorted-set", "ZSCAN key cursor [MATCH pattern] [COUNT count] [NOSCORES]", "Iterates over a sorted set with a cursor.",
     "NOSCORES")
 {
+    protected override bool TryWriteInOwnOrder(ref Execution x, in ScanOptions options, SortedSetValue collection)
+    {
+        if (x.IsLegacy) return false;
+        Span<bool> matches = stackalloc bool[(int)collection.Count];
+        var member = collection.ScoreIndex.Order.First;
+        for (var i = 0; i < matches.Length; i++, member.MoveNext()) matches[i] = options.Matches(ref x, ScoreIndex.NameAt(member));
+
+        x.Reply.Array(2);
+        x.Reply.Bulk("0"u8);
+        x.Reply.Array(matches.Count(true) * (options.IsWithoutValues ? 1 : 2));
+        member = collection.ScoreIndex.Order.First;
+        for (var i = 0; i < matches.Length && !x.IsOverBudget; i++, member.MoveNext())
+        {
+            if (!matches[i]) continue;
+            x.Reply.Bulk(ScoreIndex.NameAt(member));
+            if (!options.IsWithoutValues) WriteScore(ref x, SortedSetValue.ScoreAt(member));
+        }
+
+        return true;
+    }
+
+    protected override void WriteValue(ref Execution x, in TreeCursor position) =>
+        WriteScore(ref x, SortedSetValue.ScoreOfElement(position));
+
     /// <summary>Writes the score as a bulk string, in RESP3 as well as RESP2.</summary>
-    protected override void WriteValue(ref Execution x, in TreeCursor position)
+    private static void WriteScore(ref Execution x, double score)
     {
         Span<byte> text = stackalloc byte[RespDouble.CharsMax];
-        x.Reply.Bulk(DoubleText.Format(SortedSetValue.ScoreOfElement(position), x.RulesLevel, text));
+        x.Reply.Bulk(DoubleText.Format(score, x.RulesLevel, text));
     }
 }
 

@@ -40,9 +40,17 @@ internal static class CommandKeys
             return;
         }
 
+        // GETKEYS has always tolerated a key count that exceeds the arguments.
+        var count = ((last - first) / keys.Step) + 1;
+        if (withFlags && keys.CountAt > 0 && RespNumber.TryParse(request[keys.CountAt], out var declared) && declared > count)
+        {
+            replies.Error("ERR Invalid arguments specified for command");
+            return;
+        }
+
         var target = keys.DestinationIn(request);
         var (permissions, change) = (command.PermissionsIn(request), ChangeOf(command, request));
-        replies.Array(((last - first) / keys.Step) + (target > 0 ? 2 : 1));
+        replies.Array(count + (target > 0 ? 1 : 0));
         if (target > 0 && target < first) WriteKey(replies, request[target], withFlags ? Destination : null);
         for (var i = first; i <= last; i += keys.Step)
         {
