@@ -54,7 +54,7 @@ internal sealed class ItemLoader(Databases databases)
         var isValid = (header.Type, isAuxiliary) switch
         {
             (ItemType.List, _) => TryAddToList(fragment, ref elements, store.WriterFor(target)),
-            (ItemType.SortedSet, _) => TryAddScores(fragment, count, ref elements, ref index),
+            (ItemType.SortedSet, _) => TryAddScores(fragment, count, ref elements, ref index, store.WriterFor(target)),
             (ItemType.Hash, true) => TryAddFieldExpiries(fragment, count, elements, ref index),
             (ItemType.Stream, true) => StagedStream.TryAddMetadata(fragment, count, isLast, ref index),
             _ => TryAddElements(header, fragment, count, ref elements),
@@ -122,47 +122,39 @@ internal sealed class ItemLoader(Databases databases)
         return elements.Count == expected;
     }
 
-    private static bool TryAddScores(ReadOnlySpan<byte> fragment, int count, ref Tree elements, ref ICollectionIndex? index)
+    /// <summary>
+    /// Adds members in place. They arrive in hash order, so a batch edit would copy one page of the score index for nearly every member.
+    /// </summary>
+    private static bool TryAddScores(
+        ReadOnlySpan<byte> fragment, int count, ref Tree elements, ref ICollectionIndex? index, TreeWriter writer)
     {
-        for (var rest = fragment; RecordFormat.TryReadElement(ref rest, out _, out var score);)
+        var scoreIndex = SortedSetValue.Of(elements, index, timestamp: 0).ScoreIndex;
+        var expected = scoreIndex.Count + count;
+        while (RecordFormat.TryReadElement(ref fragment, out var key, out var score))
         {
-            if (!SortedSetValue.IsScore(score)) return false;
+            if (!IsNameKey(key) || !SortedSetValue.IsScore(score)) return false;
+            scoreIndex = scoreIndex.Put(NameTree.In(key), BinaryPrimitives.ReadUInt64BigEndian(score), writer);
         }
 
-        var scoreIndex = SortedSetValue.Of(elements, index, timestamp: 0).ScoreIndex;
-        if (!TryAddNumbers(fragment, count, ref scoreIndex)) return false;
         var set = new SortedSetValue(scoreIndex);
         (elements, index) = (set.Elements, set.Index);
-        return true;
+        return scoreIndex.Count == expected;
     }
 
     private static bool TryAddFieldExpiries(ReadOnlySpan<byte> fragment, int count, Tree fields, ref ICollectionIndex? index)
     {
-        for (var rest = fragment; RecordFormat.TryReadElement(ref rest, out var key, out var time);)
+        var times = (index as FieldExpiryIndex)?.Times ?? default;
+        using var edit = new ScoreIndexEdit(times, count);
+        while (RecordFormat.TryReadElement(ref fragment, out var key, out var time))
         {
             if (time.Length != sizeof(long) || BinaryPrimitives.ReadInt64BigEndian(time) is <= 0 or Item.NoExpiry) return false;
             if (!IsNameKey(key) || !fields.TryGet(key, out _)) return false;
+            edit.Put(NameTree.In(key), BinaryPrimitives.ReadUInt64BigEndian(time));
         }
 
-        var times = (index as FieldExpiryIndex)?.Times ?? default;
-        if (!TryAddNumbers(fragment, count, ref times)) return false;
-        index = new FieldExpiryIndex(times, fields.Count);
-        return true;
-    }
-
-    /// <summary>Adds names with 8-byte values. Returns false if a name is malformed or occurs twice.</summary>
-    private static bool TryAddNumbers(ReadOnlySpan<byte> fragment, int count, ref ScoreIndex scoreIndex)
-    {
-        using var edit = new ScoreIndexEdit(scoreIndex, count);
-        while (RecordFormat.TryReadElement(ref fragment, out var key, out var value))
-        {
-            if (!IsNameKey(key)) return false;
-            edit.Put(NameTree.In(key), BinaryPrimitives.ReadUInt64BigEndian(value));
-        }
-
-        var expected = scoreIndex.Count + count;
-        scoreIndex = edit.Complete();
-        return scoreIndex.Count == expected;
+        var edited = edit.Complete();
+        index = new FieldExpiryIndex(edited, fields.Count);
+        return edited.Count == times.Count + count;
     }
 
     /// <summary>Returns true for a name that is preceded by its hash.</summary>

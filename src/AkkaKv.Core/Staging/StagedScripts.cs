@@ -57,7 +57,7 @@ internal static class StagedScripts
         && header is { Type: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0, Elements: <= Limits.ScriptsMax };
 
     /// <summary>
-    /// Returns true for a source under its own SHA-1. Compiled scripts are cached by it, so a wrong one would make replicas diverge.
+    /// Returns true for a source under its own SHA-1. Otherwise EVALSHA would run another script than the client means.
     /// </summary>
     public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source) =>
         name.Length == ScriptId.Length && source.Length <= Limits.ScriptBytesMax && ScriptId.Of(source) == ScriptId.FromBytes(name);
