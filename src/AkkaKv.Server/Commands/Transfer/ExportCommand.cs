@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using AkkaKv.Cli;
 using AkkaKv.Core.State;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Server.Commands.Transfer;
 
@@ -68,12 +69,19 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
     private (long Keys, long Index) ExportToFile(FileStream snapshot, string file)
     {
         var unfinished = $"{file}.unfinished";
-        using var output = new FileStream(unfinished, FileMode.Create, FileAccess.Write, FileShare.Delete, bufferSize: 0);
+        var output = new FileStream(unfinished, FileMode.Create, FileAccess.Write, FileShare.Delete, bufferSize: 0);
         try
         {
-            var result = Export(snapshot, output);
-            output.Flush(flushToDisk: true);
+            (long Keys, long Index) result;
+            using (output)
+                result = Export(snapshot, output);
+
+            // FileStream does not report a failed fsync.
+            var files = LocalFiles.In(Path.GetDirectoryName(Path.GetFullPath(file))!);
+            using (var written = files.Open(Path.GetFileName(unfinished)))
+                written.Sync();
             File.Move(unfinished, file);
+            files.SyncDirectory();
             return result;
         }
         finally
