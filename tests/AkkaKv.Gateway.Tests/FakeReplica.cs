@@ -80,6 +80,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>The status of every server, as reported by the leader.</summary>
     public ImmutableArray<PeerStatus> Peers { get; set; } = [];
 
+    public bool HasLargeCommands { get; set; }
+
     public KeyValueState State { get; } = new(Cluster);
 
     public long UnixMicroseconds => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() * 1000;
@@ -115,6 +117,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         Snapshot = LogIndex.Zero,
         LeaseValid = HasLease,
         Ready = true,
+        HasLargeCommands = HasLargeCommands,
         IsOutOfMemory = State.MemoryBytes > MemoryBytesMax,
         Room = DiskRoom.Enough,
         RefusesGrowth = AreDisksFull,

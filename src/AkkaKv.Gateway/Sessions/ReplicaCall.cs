@@ -62,7 +62,14 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     /// <summary>Gives up if the reply is overdue. This is the gateway's only timer for the replica; the periodic sweep calls it.</summary>
     public void GiveUpIfOverdue(long now)
     {
-        if (now >= Volatile.Read(ref _giveUpAt))
+        var giveUpAt = Volatile.Read(ref _giveUpAt);
+        if (now < giveUpAt)
+            return;
+
+        // A working replica may take longer while large commands delay it (rule R27).
+        if (gateway.View.Status is { HasLargeCommands: true, Ready: true })
+            Interlocked.CompareExchange(ref _giveUpAt, Deadline.After(now, Timeout), giveUpAt);
+        else
             GiveUp();
     }
 

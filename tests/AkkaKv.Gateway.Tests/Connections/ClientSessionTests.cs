@@ -364,6 +364,19 @@ public class ClientSessionTests
     }
 
     [Fact]
+    public void Replica_timeout_is_extended_while_large_commands_run()
+    {
+        using var fixture = Open(settings => settings with { ReplicaReplyDeadline = TimeSpan.FromMilliseconds(200) });
+        fixture.Replica.HasLargeCommands = true;
+        fixture.Replica.Gate.Reset();
+        var client = fixture.Connect();
+        client.Send("SET a 1\r\n");
+        Thread.Sleep(TimeSpan.FromSeconds(2.5));
+        fixture.Replica.Gate.Set();
+        Assert.Equal("OK", client.Read().ToString());
+    }
+
+    [Fact]
     public void Commands_require_authentication_when_a_password_is_set()
     {
         using var fixture = Open(settings => settings with { Users = UserList.WithPassword("secret") });
