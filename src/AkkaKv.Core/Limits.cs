@@ -53,8 +53,8 @@ internal static class Limits
     public const int ElementBytes = 64;
 
     /// <summary>
-    /// The maximum number of elements that one command may visit: about 20 ms, or 128 MiB of strings. The first command of an entry always
-    /// runs, so a command whose cost multiplies (many long strings, LCS of two long texts) is rejected beyond this.
+    /// The number of elements that an ordinary command may visit: about 20 ms, or 128 MiB of strings. A command that needs more runs as a
+    /// large one (rule R27), and is rejected below level 3.
     /// </summary>
     public const int CommandElementsMax = 2 * 1024 * 1024;
 
@@ -63,6 +63,9 @@ internal static class Limits
     /// effect. This much work takes about 50 ms.
     /// </summary>
     public const int TransactionWorkBytesMax = 32 * 1024 * 1024;
+
+    /// <summary>The memory that an ordinary command may allocate for its result. A command that needs more runs as a large one.</summary>
+    public const int OrdinaryMemoryBytesMax = 64 * 1024 * 1024;
 
     /// <summary>The highest memory limit of a large command (rule R27). Its reply must fit into one array.</summary>
     public const int CommandMemoryBytesMax = 1024 * 1024 * 1024;
@@ -76,10 +79,7 @@ internal static class Limits
     /// <summary>The number of expired hash fields that one entry removes, a few milliseconds of work.</summary>
     public const int FieldsPerSweep = 1024;
 
-    /// <summary>
-    /// The maximum number of stream entries that one command delivers or claims, about 50 ms of work. Their bytes are limited by
-    /// <see cref="EntryWorkBytesMax"/>.
-    /// </summary>
+    /// <summary>The number of stream entries that an ordinary command delivers or claims, about 50 ms of work.</summary>
     public const int DeliveriesMax = 10_000;
 
     /// <summary>
@@ -109,17 +109,17 @@ internal static class Limits
     public const int CommandsPerRequestMax = 64 * 1024;
 
     /// <summary>
-    /// The maximum number of arguments of a command that modifies a collection. Each takes a microsecond or two, so other clients wait at
-    /// most about 50 ms. Larger loads need several commands.
+    /// The number of arguments of an ordinary command that modifies a collection. Each takes a microsecond or two, so other clients wait at
+    /// most about 50 ms.
     /// </summary>
     public const int CollectionArgumentsMax = 32 * 1024;
 
     /// <summary>
-    /// The maximum number of list elements that RESTORE accepts, about 50 ms of work. Members and fields each count as several elements.
+    /// The number of list elements that an ordinary RESTORE decodes, about 50 ms of work. Members and fields count as several elements.
     /// </summary>
     public const int RestoredElementsMax = 1024 * 1024;
 
-    /// <summary>The maximum number of arguments of a command that writes many keys, at up to half a microsecond each.</summary>
+    /// <summary>The number of arguments of any other ordinary command, at up to half a microsecond each.</summary>
     public const int KeyArgumentsMax = 128 * 1024;
 
     /// <summary>The maximum number of arguments of any command. It bounds the memory for the argument offsets.</summary>

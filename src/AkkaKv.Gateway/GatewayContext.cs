@@ -110,6 +110,12 @@ internal sealed class GatewayContext
     public ConcurrencyLimiter ExpensiveReads { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     /// <summary>
+    /// Admits reads that exceed the ordinary budget. Each may use <c>max-command-memory</c> and hold a pool thread for seconds, so they run
+    /// one at a time, as in Redis.
+    /// </summary>
+    public ConcurrencyLimiter LargeReads { get; } = new(1);
+
+    /// <summary>
     /// Limits the writes of more than 1 MiB that are in flight. Four keep the leader busy (rule R18); more would only be copied and then
     /// queued or rejected there.
     /// </summary>

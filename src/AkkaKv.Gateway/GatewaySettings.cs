@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Polling;
 using AkkaKv.Resp;
@@ -40,6 +41,10 @@ internal sealed record GatewaySettings
     /// value and its framing.
     /// </summary>
     public int ReplyBytesMax { get; init; } = Limits.ValueBytesMax + 1024;
+
+    /// <summary>The limits of a read that exceeds the ordinary ones: <c>max-command-time</c> and <c>max-command-memory</c>.</summary>
+    public LargeCommandLimits LargeReadLimits { get; init; } =
+        new(LargeCommandLimits.WorkOf(TimeSpan.FromSeconds(5)), Limits.CommandMemoryBytesMax);
 
     /// <summary>
     /// The maximum bytes held for all connections together: unsent replies, queued transaction commands and partial requests. Above the
@@ -110,4 +115,11 @@ internal sealed record GatewaySettings
     public RespLimits RespLimits => new(
         BulkBytesMax: Math.Max(ValueBytesMax, KeyBytesMax),
         RequestBytesMax: ValueBytesMax + KeyBytesMax + (1024 * 1024));
+
+    /// <summary>Returns these settings with buffers for the longest reply that <c>max-command-memory</c> allows.</summary>
+    public GatewaySettings WithCommandMemory(long bytes) => this with
+    {
+        ReplyBytesMax = Math.Max(ReplyBytesMax, (int)bytes + 1024),
+        OutputBytesMax = OutputBytesMax + bytes,
+    };
 }

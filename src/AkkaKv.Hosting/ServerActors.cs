@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Hosting;
 using AkkaKv.Actors;
+using AkkaKv.Core.Operations;
 using AkkaKv.Gateway;
 using AkkaKv.Hosting.Configuration;
 
@@ -67,6 +68,7 @@ internal static class ServerActors
             Threads = options.ClientThreads,
             KeyBytesMax = options.MaxKeySize,
             ValueBytesMax = options.MaxValueSize,
+            LargeReadLimits = new LargeCommandLimits(LargeCommandLimits.WorkOf(options.MaxCommandTime), options.CommandMemoryBytesMax),
             RequestTimeout = options.RequestTimeout,
             IdleTimeout = options.ClientIdleTimeout,
             Users = store.Users,
@@ -76,7 +78,7 @@ internal static class ServerActors
             NotifiedEvents = options.NotifyKeyspaceEvents,
             RequestDeadline = options.ClientRequestDeadline,
             Statistics = store.Gateway,
-        };
+        }.WithCommandMemory(options.CommandMemoryBytesMax);
     }
 
     /// <summary>

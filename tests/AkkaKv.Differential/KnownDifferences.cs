@@ -59,7 +59,7 @@ internal static class KnownDifferences
         ("decimal arithmetic", d => d.Step.Name is "INCRBYFLOAT" or "HINCRBYFLOAT" or "INCREX" && Succeeds(d) && !d.IsInContents
             && (d.Step.Name != "INCREX" || d.Step.Has("BYFLOAT")) && AreClose(d.Expected, d.Actual, tolerance: 1e-15)),
         ("surplus arguments of XPENDING are rejected", d => d.Step.Name == "XPENDING" && d.Step.Arguments.Count > 7 && Rejects(d, Syntax)),
-        ("commands have a work limit", d => Rejects(d, "ERR the transaction asks for more") || Rejects(d, "ERR too much work")),
+        ("commands have time and memory limits", d => Rejects(d, "ERR the command needs more")),
     ];
 
     /// <summary>Data commands that only one of the servers has.</summary>

@@ -17,13 +17,15 @@ internal static class TestCommands
         tokens.Length > 1 && ByName.TryGetValue($"{tokens[0]}|{tokens[1]}", out var subcommand) ? subcommand : ByName[tokens[0]];
 
     /// <summary>Returns the error with which a server rejects a command before executing it, or null if the command is valid.</summary>
-    public static string? Validate(params string[] tokens)
+    public static string? Validate(params string[] tokens) => ValidateAt(FeatureLevel.Current, tokens);
+
+    public static string? ValidateAt(int level, params string[] tokens)
     {
         var writer = new OperationWriter();
         writer.Add(tokens);
         var rest = writer.Written;
         return new OperationReader().TryRead(ref rest, out var command)
-            ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax)
+            ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level)
             : throw new ArgumentException(tokens[0]);
     }
 

@@ -23,6 +23,15 @@ internal static class ElementReplies
         else reply.Null();
     }
 
+    /// <summary>Checks that a write may reply with the elements that it removes, see <see cref="Execution.TryAdmit"/>.</summary>
+    /// <param name="bytes">The size of the elements in their tree.</param>
+    public static bool TryAdmitReply(this ref Execution x, long count, long bytes) =>
+        count <= 1 || x.TryAdmit(count, bytes + (FramingBytesMax * count));
+
+    /// <summary>Like the other overload, for <paramref name="count"/> elements of average size.</summary>
+    public static bool TryAdmitReply(this ref Execution x, long count, Tree of) =>
+        count <= 1 || x.TryAdmitReply(count, count * (of.Bytes / of.Count));
+
     /// <summary>Writes consecutive elements that have either a key or a value, and stops when the reply is too large.</summary>
     /// <param name="count">The number of elements; that many exist from the cursor on.</param>
     /// <param name="skip">The length of the internal prefix of each key.</param>
@@ -71,6 +80,7 @@ internal static class ElementReplies
         }
 
         var count = size == 0 ? 0 : x.Integer(2);
+        if (count > 0 && !x.TryAdmit(WorkOfLookup * Math.Min(count, size), sizeof(long) * Math.Min(count, size))) return;
         var chosen = count > 0 ? random.NextDistinct(Math.Min(count, size), size) : null;
         count = chosen?.Length ?? -count;
         var hasValues = x.Count == 4;

@@ -15,6 +15,9 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
 {
     private const int SingleCallMax = 128;
 
+    /// <summary>The cost of visiting one element twice and replying with it, in elements.</summary>
+    private const int WorkOfElement = 4;
+
     public sealed override string? Check(RequestArguments arguments) => ScanOptions.Read(arguments, 2, extraOption).Error;
 
     internal sealed override void Run(ref Execution x)
@@ -24,7 +27,8 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
         var isSmall = collection.Elements.Count <= SingleCallMax;
         if (isSmall && options.Cursor == 0 && TryWriteInOwnOrder(ref x, options, collection)) return;
         var names = new NameTree(collection.Elements);
-        var count = isSmall ? SingleCallMax : options.Count;
+        var count = isSmall ? SingleCallMax : options.CountIn(x);
+        if (!x.TryAdmit(WorkOfElement * Math.Min(count, collection.Elements.Count), memoryBytes: 0)) return;
 
         // The reply starts with the number of elements, so the range is traversed twice.
         var matching = 0;

@@ -24,12 +24,15 @@ internal ref partial struct Execution
     /// <summary>Buffers keyspace events; null if nothing listens, which is the usual case.</summary>
     private readonly ChangeNotifier? _events;
     private readonly long _replyEnd = long.MaxValue;
-    private readonly long _inlineWorkEnd = long.MaxValue;
+
+    /// <summary>The work limit of a read outside the log. The reply does not count toward it.</summary>
+    private readonly long _readWorkEnd = long.MaxValue;
 
     /// <summary>The seed of a command that a script calls.</summary>
     private readonly long? _scriptSeed;
     private long _charged;
     private long _workEnd = long.MaxValue;
+    private bool _isOutOfMemory;
     private Operation? _operation;
     private ItemStore? _store;
 
@@ -47,7 +50,7 @@ internal ref partial struct Execution
     {
         _read = context;
         _replyEnd = reply.Length + (long)context.Environment.ReplyBytesMax;
-        _inlineWorkEnd = context.Environment.WorkBytesMax;
+        _readWorkEnd = Math.Min(context.Environment.WorkBytesMax, Scaled(Limits.CommandElementsMax) * Limits.ElementWorkBytes);
         Database = context.Database;
         Arguments = arguments;
         Reply = reply;
@@ -106,7 +109,7 @@ internal ref partial struct Execution
 
     /// <summary>Returns true if this many more bytes of reply would exceed a limit.</summary>
     public readonly bool WouldExceedBudget(long bytes) =>
-        Reply.Length + bytes > _replyEnd || Work + bytes > _workEnd || _charged > _inlineWorkEnd || IsRefused
+        Reply.Length + bytes > _replyEnd || Work + bytes > _workEnd || _charged > _readWorkEnd || IsRefused
         || (_apply?.LargeBudget is { } large && large.WouldExceedMemory(Reply.Length + bytes));
 
     /// <summary>True if the command was too large for its budget, see <see cref="RefuseAsTooLarge"/>. It has no reply.</summary>
@@ -131,7 +134,7 @@ internal ref partial struct Execution
     public readonly bool IsInLog => _apply is not null;
 
     /// <summary>True in the log and on an event loop, where a long command would delay other clients.</summary>
-    public readonly bool BlocksOthers => IsInLog || _inlineWorkEnd < long.MaxValue;
+    public readonly bool BlocksOthers => IsInLog || _read.Environment.WorkBytesMax < long.MaxValue;
 
     /// <summary>The number of keys in the current database.</summary>
     public readonly long KeyCount => _store?.Table.Count ?? _read.State!.CountOf(Database).Keys;
@@ -295,8 +298,7 @@ internal ref partial struct Execution
     /// </summary>
     public bool TryChargeElements(long elements)
     {
-        // An inline read needs no error, because it is repeated on the thread pool.
-        if (elements > Scaled(Limits.CommandElementsMax) && _inlineWorkEnd == long.MaxValue)
+        if (elements > Scaled(Limits.CommandElementsMax))
         {
             RefuseAsTooLarge();
             return false;
@@ -306,19 +308,54 @@ internal ref partial struct Execution
         return !IsOverBudget;
     }
 
+    /// <summary>
+    /// Checks, without a charge, that the command may visit this many elements and allocate this many bytes. If not, it refuses the command
+    /// and returns false. Below level 3 it admits everything.
+    /// </summary>
+    public bool TryAdmit(long elements, long memoryBytes)
+    {
+        if (IsLegacy) return true;
+        if (memoryBytes > MemoryLeft) RefuseForMemory();
+        else if (elements > Scaled(Limits.CommandElementsMax)) RefuseAsTooLarge();
+        return !IsRefused;
+    }
+
+    /// <summary>True if the command runs under <c>max-command-time</c> and <c>max-command-memory</c>.</summary>
+    public readonly bool IsLarge => LargeLimits is not null;
+
+    /// <summary>The memory that the command may still allocate, for its result or temporarily.</summary>
+    public readonly long MemoryLeft =>
+        IsLegacy ? long.MaxValue
+        : _apply?.LargeBudget is { } large ? Math.Max(0, large.MemoryLeft - Reply.Length)
+        : LargeLimits?.MemoryBytes ?? Limits.OrdinaryMemoryBytesMax;
+
+    /// <summary>The error for a read outside the log that is over its budget.</summary>
+    public readonly string ExceededLimit =>
+        _isOutOfMemory || (!IsRefused && _charged <= _readWorkEnd) ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError;
+
+    private readonly LargeCommandLimits? LargeLimits => _apply?.LargeBudget?.Limits ?? _read.Environment.LargeLimits;
+
     /// <summary>Raises a limit of ordinary commands in proportion to the budget of this one.</summary>
     public readonly long Scaled(long ordinaryLimit) =>
-        _apply?.LargeBudget is { } large ? ordinaryLimit * LargeCommandLimits.ScaleOf(large.Limits.WorkBytes) : ordinaryLimit;
+        LargeLimits is { } limits ? ordinaryLimit * LargeCommandLimits.ScaleOf(limits.WorkBytes) : ordinaryLimit;
 
     /// <summary>
-    /// Ends a command that is too large for its budget. It must have had no effect, and must return without a reply. In the log it is then
-    /// retried as a large command, with the script or transaction that contains it (rule R27).
+    /// Ends a command that is too large for its budget. It must have had no effect, and must return without a reply. It is then retried as
+    /// a large command, with the script or transaction that contains it (rule R27).
     /// </summary>
-    /// <param name="error">The reply outside the log, and below level 3.</param>
+    /// <param name="error">The reply below level 3.</param>
     public void RefuseAsTooLarge(string error = Errors.TooMuchWork)
     {
-        if (IsInLog && !IsLegacy) IsRefused = true;
-        else Reply.Error(error);
+        if (IsLegacy) Reply.Error(error);
+        else IsRefused = true;
+    }
+
+    /// <summary>Like <see cref="RefuseAsTooLarge"/>, for a command that needs more than <see cref="MemoryLeft"/>.</summary>
+    public void RefuseForMemory()
+    {
+        _isOutOfMemory = true;
+        _apply?.LargeBudget?.IsOutOfMemory = true;
+        RefuseAsTooLarge();
     }
 
     /// <summary>Replies with the value of a string, or nil.</summary>

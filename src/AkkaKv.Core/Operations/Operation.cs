@@ -68,20 +68,24 @@ internal abstract class Operation : CommandSpec
     /// <param name="valueBytesMax">The size limit of other arguments.</param>
     /// <param name="level">The feature level whose rules apply.</param>
     public string? Validate(RequestArguments arguments, int keyBytesMax, int valueBytesMax, int level = FeatureLevel.Current) =>
-        ValidateShape(arguments, keyBytesMax, valueBytesMax) ?? CheckAt(level, arguments);
+        ValidateShape(arguments, keyBytesMax, valueBytesMax, level) ?? CheckAt(level, arguments);
 
     /// <summary>
     /// Validates arity and sizes. These errors abort a transaction while it is queued; the other errors of <see cref="Validate"/> become
     /// replies of EXEC.
     /// </summary>
-    public string? ValidateShape(RequestArguments arguments, int keyBytesMax, int valueBytesMax)
+    public string? ValidateShape(RequestArguments arguments, int keyBytesMax, int valueBytesMax, int level)
     {
         if (!Accepts(arguments.Count)) return Errors.WrongNumberOfArguments(Name);
-        if (arguments.Count > ArgumentsMax && WritesElements) return TooManyArguments(ArgumentsMax);
+
+        // An event loop registers the keys of a blocked client, so their number is limited at every level.
+        var isLegacy = level < FeatureLevel.V3;
+        if (arguments.Count > ArgumentsMax && WritesElements && (isLegacy || Is(CommandFlags.Blocking)))
+            return TooManyArguments(ArgumentsMax);
         var key = Keys.FirstIn(arguments);
         var last = Keys.LastIn(arguments);
         var destination = Keys.DestinationIn(arguments);
-        if (last > Limits.KeyArgumentsMax && Is(CommandFlags.Write) && !Is(CommandFlags.Composed))
+        if (isLegacy && last > Limits.KeyArgumentsMax && Is(CommandFlags.Write) && !Is(CommandFlags.Composed))
         {
             return TooManyArguments(Limits.KeyArgumentsMax);
         }
@@ -130,12 +134,12 @@ internal abstract class Operation : CommandSpec
     internal virtual ulong? ScoreIn(RequestArguments arguments) => null;
 
     /// <summary>Executes a single-key read. If the value changes meanwhile, the caller discards the reply and calls again.</summary>
-    /// <returns>The work done, see <see cref="Limits.ElementWorkBytes"/>.</returns>
+    /// <returns>The work done, see <see cref="Limits.ElementWorkBytes"/>; more than an inline read may do if it was refused.</returns>
     public long Read(RequestArguments arguments, Item? item, ReplyWriter reply, in ReadEnvironment environment)
     {
         var x = new Execution(new ReadContext(environment, item) { CountsAsAccess = CountsAsAccessIn(environment) }, arguments, reply);
         Run(ref x);
-        return x.Work - reply.Length;
+        return WorkOfRead(x);
     }
 
     /// <summary>
@@ -157,13 +161,27 @@ internal abstract class Operation : CommandSpec
     {
         var x = new Execution(new ReadContext(environment, readSet) { CountsAsAccess = CountsAsAccessIn(environment) }, arguments, reply);
         Run(ref x);
-        return x.IsDeferred ? ReadSet.InlineWorkMax + 1 : x.Work - reply.Length;
+        return WorkOfRead(x);
     }
+
+    /// <summary>Executes a read over pinned items. Returns false if it exceeds a limit; the reply is then an error that names it.</summary>
+    public bool TryReadPinned(RequestArguments arguments, ReadSet readSet, ReplyWriter reply, in ReadEnvironment environment)
+    {
+        var begin = reply.Length;
+        var x = new Execution(new ReadContext(environment, readSet) { CountsAsAccess = CountsAsAccessIn(environment) }, arguments, reply);
+        Run(ref x);
+        if (!x.IsOverBudget) return true;
+        reply.Truncate(begin);
+        reply.Error(x.ExceededLimit);
+        return false;
+    }
+
+    private static long WorkOfRead(in Execution x) => x.IsDeferred || x.IsRefused ? ReadSet.InlineWorkMax + 1 : x.Work - x.Reply.Length;
 
     /// <summary>TOUCH counts as an access even under CLIENT NO-TOUCH.</summary>
     private bool CountsAsAccessIn(in ReadEnvironment environment) => CountsAsAccess && (!environment.NoTouch || this is Touch);
 
-    /// <summary>The most arguments of a command that writes a collection.</summary>
+    /// <summary>The most arguments of an ordinary command that writes a collection.</summary>
     private protected virtual int ArgumentsMax => Limits.CollectionArgumentsMax;
 
     /// <summary>
@@ -195,8 +213,13 @@ internal abstract class Operation : CommandSpec
     internal void RunAt(int level, ref Execution x)
     {
         if (_legacy is not null && level < FeatureLevel.V3) _legacy.Run(this, ref x);
+        else if (x.Count > Limits.DeliveriesMax && level >= FeatureLevel.V3 && HasTooManyArguments(x)) x.RefuseAsTooLarge();
         else Run(ref x);
     }
+
+    /// <summary>The servers' own commands are never refused: their senders limit them, and cannot resubmit them as large ones.</summary>
+    private bool HasTooManyArguments(in Execution x) =>
+        !IsInternal && x.Count > x.Scaled(WritesElements ? ArgumentsMax : Limits.KeyArgumentsMax + 1);
 
     /// <summary>
     /// Runs a request of a log entry. It may have been validated before the level was raised, so a corrected command checks it again.

@@ -123,11 +123,15 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
         _length++;
     }
 
+    /// <summary>True if the batch contains a transaction with <see cref="TransactionQueue.HasSlowReply"/>.</summary>
+    public bool HasSlowTransaction { get; private set; }
+
     /// <summary>Adds a transaction.</summary>
     /// <param name="replies">Builds the reply if the transaction has local commands; otherwise null.</param>
     public void Add(TransactionQueue transaction, TransactionReply? replies, bool isSuppressed)
     {
         transaction.WriteTo(_commands);
+        HasSlowTransaction |= transaction.HasSlowReply;
         if (replies is not null || isSuppressed)
             _specials.Add(new SpecialReply(_length, null, replies, isSuppressed));
         _length++;
@@ -194,6 +198,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     private void RemoveReplied(int commands, int specials)
     {
         _length -= commands;
+        HasSlowTransaction &= !IsEmpty;
         _replied = IsEmpty ? 0 : _replied + commands;
         _specials.RemoveRange(0, specials);
         for (var i = 0; i < _specials.Count; i++)

@@ -8,7 +8,7 @@ namespace AkkaKv.Gateway.Replies;
 /// </summary>
 internal static class StatusErrors
 {
-    public const string ReplyTooLarge = "ERR the reply would be larger than this server allows; request less data at once";
+    public const string ReplyTooLarge = "ERR the reply would be larger than max-command-memory allows; request less data at once";
 
     /// <summary>
     /// Returns the error for a submission or read that failed or has an unknown outcome. A full queue uses TRYAGAIN, which several clients

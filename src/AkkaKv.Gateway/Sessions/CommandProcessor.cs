@@ -198,7 +198,7 @@ internal sealed class CommandProcessor : IDisposable
                 return Submit();
             case Continuation.AfterSubmission:
                 _writes.ReleasePermit();
-                if (_writes.HasLargeResults)
+                if (_writes.HasSlowReplies)
                     return RunOnThreadPool(Continuation.WriteReplies);
                 WriteReplies();
                 return ProcessorStep.Continue;
@@ -336,7 +336,7 @@ internal sealed class CommandProcessor : IDisposable
             case RouteKind.Multi:
                 return Follow(_writes.OpenTransaction());
             case RouteKind.Queued:
-                return Follow(_writes.Queue(command, arguments, Requests.Bytes));
+                return Follow(_writes.Queue(command, arguments, Requests.Bytes, isSlow: route.Rung != Rung.Inline));
             case RouteKind.NotQueueable:
                 return Follow(_writes.AbortTransaction("ERR Command not allowed inside a transaction"));
             case RouteKind.Exec when Client.Transaction!.Prepare(Client.User!, Client.ActiveTracker) is { } refusal:
@@ -382,6 +382,8 @@ internal sealed class CommandProcessor : IDisposable
             flags |= RoutingFlags.InTransaction | (transaction.OnlyReads ? RoutingFlags.TransactionOnlyReads : 0);
             if (command == CommandTable.Exec && transaction.Count > ReadSet.InlineKeysMax)
                 flags |= RoutingFlags.Slow;
+            if (_reads.IsLarge || transaction.Count > Limits.CommandsPerRequestMax)
+                flags |= RoutingFlags.Large;
         }
 
         if (!_writes.IsEmpty)

@@ -17,10 +17,12 @@ internal static class CommandRouter
         var rung = isSlow ? Rung.ThreadPool : Rung.Inline;
         if (client.HasAny(RoutingFlags.InTransaction))
         {
+            // A transaction reads the live state, which is unlikely to stay unchanged for as long as a large one takes.
+            var isRead = client.HasAny(RoutingFlags.TransactionOnlyReads) && !client.HasAny(RoutingFlags.Large);
             if (command == CommandTable.Exec)
-                return new(RouteKind.Exec, client.HasAny(RoutingFlags.TransactionOnlyReads) ? rung : Rung.Log);
+                return new(RouteKind.Exec, isRead ? rung : Rung.Log);
             if (!command.Is(CommandFlags.Immediate))
-                return new(IsQueueable(command, isSlow) ? RouteKind.Queued : RouteKind.NotQueueable);
+                return command.Is(CommandFlags.NoMulti) ? new(RouteKind.NotQueueable) : new(RouteKind.Queued, rung);
         }
 
         if (command is Operation operation)
@@ -59,10 +61,6 @@ internal static class CommandRouter
             ? new(RouteKind.ChangeLogRead, Rung.ThreadPool)
             : new(isSingleKey ? RouteKind.KeyRead : RouteKind.StoreRead, rung);
     }
-
-    /// <summary>A queued local command runs while the reply of EXEC is written, and cannot move to the thread pool from there.</summary>
-    private static bool IsQueueable(CommandSpec command, bool isSlow) =>
-        !command.Is(CommandFlags.NoMulti) && (command is Operation || !isSlow || command.Is(CommandFlags.PubSub));
 
     private static bool IsSingleKey(Operation operation, RequestArguments arguments)
     {

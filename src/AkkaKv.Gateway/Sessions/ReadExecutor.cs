@@ -28,10 +28,14 @@ internal enum ReadOutcome : byte
 /// </summary>
 internal sealed class ReadExecutor : IDisposable
 {
+    /// <summary>Room for the framing around the largest ordinary reply.</summary>
+    private const int FramingBytes = 1024;
+
     private readonly CommandContext _context;
     private readonly GatewayContext _gateway;
     private readonly RequestCursor _requests;
     private readonly Permit _permit;
+    private readonly Permit _largePermit;
     private readonly Action<Item?> _readKey;
 
     /// <summary>The kind of the read. <see cref="RouteKind.Blocking"/> reads only what resolves the arguments.</summary>
@@ -47,6 +51,7 @@ internal sealed class ReadExecutor : IDisposable
     {
         (_context, _gateway, _requests) = (context, context.Gateway, requests);
         _permit = new Permit(_gateway.ExpensiveReads, context.Client.Connection);
+        _largePermit = new Permit(_gateway.LargeReads, context.Client.Connection);
         _readKey = ReadKey;
         OnReplica = state =>
         {
@@ -68,6 +73,9 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>True once <see cref="TryResolve"/> has succeeded for the current command. Clear it to demand a newer state.</summary>
     public bool IsResolved { get; set; }
 
+    /// <summary>True once the current command has exceeded the ordinary budget on the thread pool or on the replica's thread.</summary>
+    public bool IsLarge { get; private set; }
+
     public bool IsKeyRead => _kind == RouteKind.KeyRead;
 
     /// <summary>What the replica must be up to date with for <see cref="OnReplica"/>.</summary>
@@ -78,12 +86,15 @@ internal sealed class ReadExecutor : IDisposable
 
     private ReadOnlySpan<byte> FirstKey => _requests.Arguments[Operation.Keys.FirstIn(_requests.Arguments)];
 
+    /// <summary>Many reads may build a reply of this size at the same time.</summary>
+    private int OrdinaryReplyBytesMax => Math.Min(_gateway.Settings.ReplyBytesMax, Limits.OrdinaryMemoryBytesMax + FramingBytes);
+
     private ReadEnvironment Environment => Operation.Is(CommandFlags.Nondeterministic)
         ? FullEnvironment
-        : new(_gateway.Settings.ReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch);
+        : new(OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch);
 
     private ReadEnvironment FullEnvironment => new(
-        _gateway.Settings.ReplyBytesMax, _gateway.View.UnixMicroseconds / 1000, Random.Shared.NextInt64(), _gateway.View.State.UsageClock,
+        OrdinaryReplyBytesMax, _gateway.View.UnixMicroseconds / 1000, Random.Shared.NextInt64(), _gateway.View.State.UsageClock,
         _context.Client.NoTouch, _gateway.View.Status.EvictionPolicy, _context.Client.ActiveTracker);
 
     /// <summary>Attempts the read on the calling thread, which must be the one that the route names.</summary>
@@ -94,13 +105,25 @@ internal sealed class ReadExecutor : IDisposable
             Outcome = ReadUnderLease();
         if (Outcome != ReadOutcome.Done)
             _context.DiscardReply();
-        if (_isInline || _pinned is not { } pinned || (pinned.IsSlow && !_permit.IsHeld))
+        if (_isInline || _pinned is not { } pinned || (pinned.IsSlow && !_permit.IsHeld && !IsLarge))
             return Outcome;
 
         _pinned = null;
+        var settings = _gateway.Settings;
+        var environment = IsLarge
+            ? Environment with { ReplyBytesMax = settings.ReplyBytesMax, LargeLimits = settings.LargeReadLimits }
+            : Environment;
         using (pinned)
-            Operation.Read(_requests.Arguments, pinned, _context.Replies, Environment);
-        return Outcome = ReadOutcome.Done;
+        {
+            if (Operation.TryReadPinned(_requests.Arguments, pinned, _context.Replies, environment) || IsLarge)
+                return Outcome = ReadOutcome.Done;
+        }
+
+        // The read starts over once it has the permit for large reads, so that it pins no old values while it waits.
+        IsLarge = true;
+        _permit.Release();
+        Escalate(null);
+        return Outcome;
     }
 
     /// <summary>
@@ -124,14 +147,18 @@ internal sealed class ReadExecutor : IDisposable
         var command = _requests.Command!;
         var isExpensive = _pinned?.IsSlow == true
             || (command is Operation operation ? operation.IsExpensiveRead(_requests.Arguments) : command.Is(CommandFlags.IteratesKeys));
-        if (!isExpensive || _permit.TryAcquire())
+        if (IsLarge ? _largePermit.TryAcquire() : !isExpensive || _permit.TryAcquire())
             return true;
         Unpin();
         return false;
     }
 
     /// <summary>Releases the permit, which a client must not hold while it waits for anything but its own work.</summary>
-    public void ReleasePermit() => _permit.Release();
+    public void ReleasePermit()
+    {
+        _permit.Release();
+        _largePermit.Release();
+    }
 
     /// <summary>Publishes <c>keymiss</c> notifications for the keys that the current command did not find.</summary>
     public void NotifyMisses()
@@ -151,7 +178,7 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Releases everything that belongs to the current command.</summary>
     public void EndCommand()
     {
-        (Keys, IsResolved) = (default, false);
+        (Keys, IsResolved, IsLarge) = (default, false, false);
         Unpin();
         ReleasePermit();
     }
@@ -208,7 +235,10 @@ internal sealed class ReadExecutor : IDisposable
                 break;
             case RouteKind.Exec:
                 var work = _context.Client.Transaction!.Read(state, _context.Replies, _isInline ? FullEnvironment.Inline : FullEnvironment);
-                if (_isInline && !ReadSet.FitsInlineBudget(work, _context.ReplyBytes))
+
+                // A transaction that exceeds its budget has no reply.
+                IsLarge = !_isInline && _context.ReplyBytes == 0;
+                if (IsLarge || (_isInline && !ReadSet.FitsInlineBudget(work, _context.ReplyBytes)))
                     Escalate(null);
                 break;
             default:
@@ -272,7 +302,7 @@ internal sealed class ReadExecutor : IDisposable
     private ReadOutcome ReadChangeLog()
     {
         var (log, blocking) = (new ChangeLog(_gateway.View.State, _gateway.Log), _context.Client.Blocking);
-        var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies, _gateway.Settings.ReplyBytesMax);
+        var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies, OrdinaryReplyBytesMax);
         _requests.Rewritten = rest ?? _requests.Rewritten;
         if (log.IsAwaitingDisk && blocking.IsBlocked)
             blocking.PollDisk(_context.Now);

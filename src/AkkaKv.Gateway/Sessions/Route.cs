@@ -31,7 +31,7 @@ internal enum RouteKind : byte
 
     Multi,
 
-    /// <summary>The command is queued until EXEC.</summary>
+    /// <summary>The command is queued until EXEC. The rung is where a local command then runs, while the reply is written.</summary>
     Queued,
 
     /// <summary>The command is not allowed inside a transaction, and aborts it.</summary>
@@ -84,4 +84,7 @@ internal enum RoutingFlags
 
     /// <summary>The command has exceeded the budget of an inline read.</summary>
     Escalated = 1 << 8,
+
+    /// <summary>The command has exceeded the budget of an ordinary read, or is certain to.</summary>
+    Large = 1 << 9,
 }

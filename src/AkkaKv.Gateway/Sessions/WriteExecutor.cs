@@ -66,8 +66,8 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     /// <inheritdoc cref="WriteBatch.Bytes"/>
     public int Bytes => _batch.Bytes;
 
-    /// <summary>True if the replica's results are too large to be copied on the loop's thread.</summary>
-    public bool HasLargeResults => call.Results.Length > InlineCopyBytesMax;
+    /// <summary>True if copying the replica's results, or running the local commands of a transaction, would stall the loop.</summary>
+    public bool HasSlowReplies => call.Results.Length > InlineCopyBytesMax || _batch.HasSlowTransaction;
 
     /// <inheritdoc cref="WriteBatch.CountGathered"/>
     public void CountGathered(int bytes) => _batch.CountGathered(bytes);
@@ -113,16 +113,16 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     }
 
     /// <summary>Queues a command in the open transaction, or aborts the transaction if the command exceeds a limit.</summary>
-    public WriteOutcome Queue(CommandSpec command, RequestArguments arguments, int requestBytes)
+    public WriteOutcome Queue(CommandSpec command, RequestArguments arguments, int requestBytes, bool isSlow)
     {
         var transaction = _client.Transaction!;
         if (_batch.IsFull(requestBytes))
             return WriteOutcome.BatchFull;
-        if (transaction.Validate(command, arguments, requestBytes) is { } error)
+        if (transaction.Validate(command, arguments, requestBytes, isSlow) is { } error)
             return AbortTransaction(error);
         if (command is Operation && Reserve(transaction, requestBytes, transaction.BytesMovedToFit(requestBytes)) is { } obstacle)
             return obstacle;
-        transaction.Add(command, arguments, requestBytes);
+        transaction.Add(command, arguments, requestBytes, isSlow);
         return AddReply(ImmediateReply.Queued);
     }
 

@@ -19,11 +19,17 @@ namespace AkkaKv.Gateway.Transactions;
 /// </summary>
 internal sealed class TransactionQueue(GatewayContext gateway)
 {
+    /// <summary>The most local commands of a transaction that run on the event loop. More run on the thread pool.</summary>
+    private const int InlineCommandsMax = 512;
+
     /// <summary>
-    /// The maximum number of local commands in one transaction. They run without yielding while the reply is written, which delays other
-    /// sessions.
+    /// The most commands in a transaction that list or search the server's clients or statistics. Each takes milliseconds of a pool thread,
+    /// without a permit.
     /// </summary>
-    private const int LocalCommandsMax = 512;
+    private const int ExpensiveCommandsMax = 512;
+
+    /// <summary>The memory of a <see cref="QueuedCommand"/>, apart from its arguments.</summary>
+    private const int LocalCommandBytes = 128;
 
     /// <summary>The size to which envelopes may grow a transaction: above the limit for queued bytes, below that of a log entry.</summary>
     public const int PreparedBytesMax = Limits.TransactionWorkBytesMax + (Limits.TransactionWorkBytesMax / 2);
@@ -35,6 +41,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     private readonly OperationWriter _commands = new();
     private long _localBytes;
+    private int _expensiveCommands;
     private bool _hasScripts;
 
     /// <summary>The commands with their scripts in envelopes, see <see cref="TryPrepare"/>; null if no script needs one.</summary>
@@ -60,6 +67,9 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     /// <summary>The queued connection and server commands; null if there are none.</summary>
     public List<QueuedCommand>? LocalCommands { get; private set; }
+
+    /// <summary>True if the local commands, which run while the reply of EXEC is written, need the thread pool.</summary>
+    public bool HasSlowReply { get; private set; }
 
     public int Count => _commands.Count + (LocalCommands?.Count ?? 0);
 
@@ -87,16 +97,17 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>
     /// Returns the error that prevents a command from being queued, or null. Later commands can still be queued after an error.
     /// </summary>
-    public string? Validate(CommandSpec command, RequestArguments arguments, int requestBytes)
+    public string? Validate(CommandSpec command, RequestArguments arguments, int requestBytes, bool isSlow)
     {
         if (Bytes + requestBytes > BytesMax)
             return $"ERR a transaction cannot have more than {BytesMax} bytes";
-        if (Count == Limits.CommandsPerRequestMax)
-            return $"ERR a transaction cannot have more than {Limits.CommandsPerRequestMax} commands";
+        var level = gateway.View.State.Level;
+        if (Count >= Transaction.CommandsMaxAt(level))
+            return $"ERR a transaction cannot have more than {Transaction.CommandsMaxAt(level)} commands";
         if (command is Operation operation)
-            return operation.ValidateShape(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax);
-        return LocalCommands?.Count == LocalCommandsMax
-            ? $"ERR a transaction cannot have more than {LocalCommandsMax} connection or server commands"
+            return operation.ValidateShape(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax, level);
+        return _expensiveCommands == ExpensiveCommandsMax && IsExpensive(command, isSlow)
+            ? $"ERR a transaction cannot have more than {ExpensiveCommandsMax} slow server commands such as CLIENT LIST"
             : null;
     }
 
@@ -104,7 +115,8 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <param name="command">The command.</param>
     /// <param name="arguments">The request's arguments, which are copied.</param>
     /// <param name="requestBytes">The size of the request.</param>
-    public void Add(CommandSpec command, RequestArguments arguments, int requestBytes)
+    /// <param name="isSlow">True if a local command must not run on the event loop.</param>
+    public void Add(CommandSpec command, RequestArguments arguments, int requestBytes, bool isSlow)
     {
         if (command is Operation operation)
         {
@@ -120,10 +132,14 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         if (command == CommandTable.Select && DatabaseIndex.Check(arguments, 1) is null)
             _database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
         LocalCommands.Add(new QueuedCommand(Count, (LocalCommand)command, arguments));
-        _localBytes += requestBytes;
+        _localBytes += requestBytes + LocalCommandBytes;
+        _expensiveCommands += IsExpensive(command, isSlow) ? 1 : 0;
+        HasSlowReply |= isSlow || LocalCommands.Count > InlineCommandsMax;
         OnlyReads = false;
         Writes |= ClientPause.IsWrite(command, arguments);
     }
+
+    private static bool IsExpensive(CommandSpec command, bool isSlow) => isSlow && !command.Is(CommandFlags.PubSub);
 
     /// <summary>Returns true if watching a key of this length stays within the limit of a transaction.</summary>
     public bool MayWatch(int keyBytes) => Bytes + keyBytes + WatchList.OverheadBytes <= BytesMax;

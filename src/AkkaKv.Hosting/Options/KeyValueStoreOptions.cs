@@ -181,12 +181,15 @@ public sealed record KeyValueStoreOptions
         RepairAcrossBuilds = RepairAcrossBuilds,
         RequestTimeout = RequestTimeout,
         CommandTimeMax = MaxCommandTime,
-        CommandMemoryBytesMax = MaxCommandMemory > 0
-            ? MaxCommandMemory
-            : Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 6, Limits.CommandMemoryBytesMax),
+        CommandMemoryBytesMax = CommandMemoryBytesMax,
         MemoryBytesMax = MaxMemory,
         EvictionPolicy = MaxMemoryPolicy,
     };
+
+    /// <summary><see cref="MaxCommandMemory"/>, with its default resolved.</summary>
+    internal long CommandMemoryBytesMax => MaxCommandMemory > 0
+        ? MaxCommandMemory
+        : Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 6, Limits.CommandMemoryBytesMax);
 
     /// <summary>The protocol version in the configuration hash. It changes only when two builds cannot interoperate.</summary>
     private static class WireFormat

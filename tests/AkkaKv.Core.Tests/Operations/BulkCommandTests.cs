@@ -53,11 +53,11 @@ public sealed class BulkCommandTests
     [InlineData("UNLINK", " k", 1)]
     [InlineData("MSET", " k v", 2)]
     [InlineData("MSETNX", " k v", 2)]
-    public void Too_many_keys_are_rejected(string command, string key, int step)
+    public void Too_many_keys_are_rejected_below_level_3(string command, string key, int step)
     {
         var keys = string.Concat(Enumerable.Repeat(key, Limits.KeyArgumentsMax / step));
-        Assert.Null(Transcript.Validate(command + keys));
-        Assert.StartsWith("ERR more than the 131072 arguments", Transcript.Validate(command + keys + key), StringComparison.Ordinal);
+        Assert.Null(Transcript.ValidateLegacy(command + keys));
+        Assert.StartsWith("ERR more than the 131072 arguments", Transcript.ValidateLegacy(command + keys + key), StringComparison.Ordinal);
     }
 
     private sealed class DiscardingSink : IResultSink

@@ -224,11 +224,12 @@ public sealed class DumpTests
     [InlineData(1, "\u00C3\u0005\u0041\u0009\0a\u00E0\u00FF\0", 255_000)]
     [InlineData(1, "\u0001a", Limits.RestoredElementsMax + 1)]
     [InlineData(2, "\u0001a", (Limits.RestoredElementsMax / 4) + 1)]
-    public void Oversized_collection_is_rejected_before_logging(byte type, string element, int count)
+    public void Oversized_collection_is_rejected_before_logging_below_level_3(byte type, string element, int count)
     {
         var header = $"{(char)type}\u0080\0{(char)(count >> 16)}{(char)((count >> 8) & 0xFF)}{(char)(count & 0xFF)}";
         var dump = WithChecksum(header + string.Concat(Enumerable.Repeat(element, count)));
-        Assert.StartsWith("ERR too much work", TestCommands.Validate("RESTORE", "k", "0", dump), StringComparison.Ordinal);
+        var error = TestCommands.ValidateAt(FeatureLevel.V2, "RESTORE", "k", "0", dump);
+        Assert.StartsWith("ERR too much work", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -18,11 +18,11 @@ public sealed class SetTests
     }
 
     [Fact]
-    public void Too_many_members_are_rejected()
+    public void Too_many_members_are_rejected_below_level_3()
     {
         var members = string.Concat(Enumerable.Repeat(" m", Limits.CollectionArgumentsMax - 2));
-        Assert.Null(Transcript.Validate($"SADD s{members}"));
-        Assert.StartsWith("ERR more than the 32768 arguments", Transcript.Validate($"SADD s{members} m"), StringComparison.Ordinal);
+        Assert.Null(Transcript.ValidateLegacy($"SADD s{members}"));
+        Assert.StartsWith("ERR more than the 32768 arguments", Transcript.ValidateLegacy($"SADD s{members} m"), StringComparison.Ordinal);
         Assert.Null(Transcript.Validate($"SMISMEMBER s{members} m"));
     }
 

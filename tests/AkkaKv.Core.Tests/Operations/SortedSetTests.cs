@@ -25,11 +25,11 @@ public sealed class SortedSetTests
     }
 
     [Fact]
-    public void Too_many_members_are_rejected()
+    public void Too_many_members_are_rejected_below_level_3()
     {
         var members = string.Concat(Enumerable.Repeat(" 1 m", (Limits.CollectionArgumentsMax / 2) - 1));
-        Assert.Null(Transcript.Validate($"ZADD z{members}"));
-        Assert.StartsWith("ERR more than the 32768 arguments", Transcript.Validate($"ZADD z{members} 1 m"), StringComparison.Ordinal);
+        Assert.Null(Transcript.ValidateLegacy($"ZADD z{members}"));
+        Assert.StartsWith("ERR more than the 32768 arguments", Transcript.ValidateLegacy($"ZADD z{members} 1 m"), StringComparison.Ordinal);
     }
 
     /// <summary>The bulk path must also handle a member that occurs twice, where the condition depends on its first score.</summary>

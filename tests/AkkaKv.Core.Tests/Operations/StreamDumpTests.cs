@@ -124,7 +124,7 @@ public sealed class StreamDumpTests
         dump.WriteString(new byte[16]);
         dump.WriteString(pack.Complete());
         foreach (var number in new[] { entries, entries, 0, 1, 0, 0, 0, entries, 0 }) dump.WriteNumber(number);
-        var found = TestCommands.Validate("RESTORE", "k", "0", Text(dump.Complete(10)));
+        var found = TestCommands.ValidateAt(FeatureLevel.V2, "RESTORE", "k", "0", Text(dump.Complete(10)));
         Assert.Equal(error, found?[..(error?.Length ?? 0)]);
     }
 
@@ -144,7 +144,7 @@ public sealed class StreamDumpTests
             dump.WriteNumber(0);
         }
 
-        var error = TestCommands.Validate("RESTORE", "k", "0", Text(dump.Complete(10)));
+        var error = TestCommands.ValidateAt(FeatureLevel.V2, "RESTORE", "k", "0", Text(dump.Complete(10)));
         Assert.StartsWith("ERR too much work", error, StringComparison.Ordinal);
     }
 

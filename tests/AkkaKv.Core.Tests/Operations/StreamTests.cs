@@ -256,7 +256,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public void Deliveries_per_command_are_limited()
+    public void Deliveries_per_command_are_limited_below_level_3()
     {
         const int Many = Limits.DeliveriesMax + 100;
         _log.Do("XGROUP", "CREATE", "s", "g", "0", "MKSTREAM");
@@ -274,8 +274,8 @@ public sealed class StreamTests
         Assert.Equal(1, Entries(_log.Do("XREADGROUP", "GROUP", "g", "a", "STREAMS", "large", ">")));
 
         var ids = string.Concat(Enumerable.Repeat(" 1", Limits.DeliveriesMax));
-        Assert.Null(Transcript.Validate($"XACK s g{ids}"));
-        Assert.StartsWith("ERR more than the 10003 arguments", Transcript.Validate($"XACK s g{ids} 1"), StringComparison.Ordinal);
+        Assert.Null(Transcript.ValidateLegacy($"XACK s g{ids}"));
+        Assert.StartsWith("ERR more than the 10003 arguments", Transcript.ValidateLegacy($"XACK s g{ids} 1"), StringComparison.Ordinal);
 
         static int Entries(string reply) => reply.Split("[f, ").Length - 1;
     }

@@ -22,14 +22,16 @@ internal static class Transcript
     }
 
     /// <summary>Returns the validation error of a command, or null if it is valid.</summary>
-    public static string? Validate(string command)
+    public static string? Validate(string command, int level = FeatureLevel.Current)
     {
         var writer = new OperationWriter();
         writer.Add(command.Split(' '));
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
-        return frame.Operation.Validate(frame.Arguments, keyBytesMax: 100, valueBytesMax: 100);
+        return frame.Operation.Validate(frame.Arguments, keyBytesMax: 100, valueBytesMax: 100, level);
     }
+
+    public static string? ValidateLegacy(string command) => Validate(command, FeatureLevel.V2);
 
     /// <summary>Returns the work, in bytes, that a single-key read is charged.</summary>
     public static long WorkOf(TestLog log, string command)

@@ -18,6 +18,9 @@ internal sealed class TestLog : IResultSink
     /// <summary>The result of a request whose script was deferred and must be submitted again.</summary>
     public const string Deferred = "(again)";
 
+    /// <summary>The result of a request whose command exceeded the ordinary budget and must be submitted as a large one.</summary>
+    public const string TooLarge = "(large)";
+
     private readonly OperationWriter _writer = new();
     private readonly OperationReader _reader = new();
     private readonly List<(long Session, long Sequence, RequestOutcome Outcome, string Results)> _decided = [];
@@ -58,6 +61,7 @@ internal sealed class TestLog : IResultSink
         while (!results.IsEmpty)
         {
             if (results.SequenceEqual(ScriptOnAnyKeys.Mark)) return Deferred;
+            if (results is [LargeCommand.Mark]) return TooLarge;
             writer.Clear();
             ReplyTranscoder.Copy(ref results, writer);
             Assert.Equal(OperationStatus.Done, reader.Read(writer.Written.Span, out var reply, out _));

@@ -51,7 +51,7 @@ public sealed class TransactionCommandTests : IDisposable
     [InlineData("FOO", "ERR unknown command 'FOO', with args beginning with: ")]
     [InlineData("MULTI", "ERR Command not allowed inside a transaction")]
     [InlineData("WATCH a", "ERR Command not allowed inside a transaction")]
-    [InlineData("CLIENT LIST", "ERR Command not allowed inside a transaction")]
+    [InlineData("SAVE", "ERR Command not allowed inside a transaction")]
     public void Error_while_queueing_aborts_the_transaction(string command, string error) => Run(
         "MULTI => OK",
         "SET a 1 => QUEUED",
@@ -234,10 +234,44 @@ public sealed class TransactionCommandTests : IDisposable
     }
 
     [Fact]
-    public void Queued_connection_commands_and_watched_keys_are_limited()
+    public void A_transaction_takes_many_commands_of_every_kind()
     {
-        Run(["MULTI => OK", .. Enumerable.Repeat("PING => QUEUED", 512)]);
-        Run("PING => -ERR a transaction cannot have more than 512 connection or server commands", "DISCARD => OK");
+        const int Rounds = 20_000;
+        _client.Send("MULTI\r\nCLIENT LIST\r\n");
+        _client.Expect("+OK\r\n+QUEUED\r\n");
+        for (var sent = 0; sent < Rounds; sent += 1000)
+        {
+            _client.Send(string.Concat(Enumerable.Repeat("PUBLISH c m\r\nSELECT 1\r\nGET none\r\nINCR n\r\n", 1000)));
+            _client.Expect(string.Concat(Enumerable.Repeat("+QUEUED\r\n", 4000)));
+        }
+
+        var replies = _client.Request("EXEC").Items;
+        Assert.Equal(1 + (4 * Rounds), replies.Count);
+        Assert.StartsWith("id=", replies[0].Text, StringComparison.Ordinal);
+        Assert.Equal($"0 OK nil {Rounds}", string.Join(' ', replies.TakeLast(4)));
+    }
+
+    [Fact]
+    public void Below_level_3_the_number_of_commands_is_limited()
+    {
+        using var fixture = new GatewayFixture(level: FeatureLevel.V2);
+        var client = fixture.Connect();
+        client.Do("MULTI");
+        for (var sent = 0; sent < Limits.CommandsPerRequestMax; sent += 4096)
+        {
+            client.Send(string.Concat(Enumerable.Repeat("DEL k\r\n", 4096)));
+            client.Expect(string.Concat(Enumerable.Repeat("+QUEUED\r\n", 4096)));
+        }
+
+        Assert.Equal("-ERR a transaction cannot have more than 65536 commands", client.Do("DEL", "k"));
+    }
+
+    [Fact]
+    public void Queued_slow_server_commands_and_watched_keys_are_limited()
+    {
+        var slow = "COMMAND INFO" + string.Concat(Enumerable.Repeat(" get", 100));
+        Run(["MULTI => OK", .. Enumerable.Repeat($"{slow} => QUEUED", 512)]);
+        Run($"{slow} => -ERR a transaction cannot have more than 512 slow server commands such as CLIENT LIST", "DISCARD => OK");
         string[] watch = ["WATCH", .. Enumerable.Range(0, 100_000).Select(i => $"{i}")];
         Assert.Equal("OK", _client.Do(watch));
         Assert.Equal("-ERR too many keys are watched; release them with UNWATCH", _client.Do(watch));

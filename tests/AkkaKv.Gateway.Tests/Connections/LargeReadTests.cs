@@ -1,6 +1,10 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Sessions;
+
 namespace AkkaKv.Gateway.Tests.Connections;
 
-/// <summary>Read-only transactions and scripts may read as much as those that write.</summary>
+/// <summary>Reads, read-only transactions and scripts may do as much as commands that write.</summary>
 public sealed class LargeReadTests : IDisposable
 {
     private const string ReadAll = "local all = {} for i = 1, ARGV[1] do all[i] = redis.call('get', 'k') end return all";
@@ -41,12 +45,69 @@ public sealed class LargeReadTests : IDisposable
         Assert.Equal("30000", client.Do("EVAL_RO", "return #redis.call('lrange', 'k', 0, -1)", "0"));
     }
 
-    [Fact]
-    public void A_transaction_beyond_the_limit_is_refused()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_transaction_beyond_the_ordinary_budget_runs_in_the_log(bool hasLease)
     {
         var client = _fixture.Connect();
         client.Do("SET", "k", new string('v', 1_000_000));
+        _fixture.Replica.HasLease = hasLease;
+        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40)]);
+        Assert.Equal(Enumerable.Repeat(1_000_000, 40), client.Request("EXEC").Items.Select(static item => item.Bytes.Length));
+        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 70)]);
+        Assert.Equal("-" + LargeCommandBudget.MemoryError, client.Do("EXEC"));
+    }
+
+    [Fact]
+    public void A_transaction_beyond_the_limit_is_refused_below_level_3()
+    {
+        using var fixture = new GatewayFixture(level: FeatureLevel.V2);
+        var client = fixture.Connect();
+        client.Do("SET", "k", new string('v', 1_000_000));
         client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40)]);
         Assert.StartsWith("-ERR the transaction asks for more", client.Do("EXEC"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Large_reads_wait_for_each_other_but_ordinary_ones_do_not(bool hasLease)
+    {
+        var client = ConnectWithTexts(_fixture);
+        _fixture.Replica.HasLease = hasLease;
+        var held = new LinkedListNode<IClientConnection>(null!);
+        Assert.True(_fixture.Context.LargeReads.TryAcquire(held));
+        var readers = Enumerable.Range(0, 4).Select(_ => _fixture.Connect()).ToList();
+        readers.ForEach(static reader => reader.Send("LCS long long LEN\r\n"));
+        Assert.Equal("100", client.Do("LCS", "long", "short", "LEN"));
+        Assert.All(readers, static reader => Assert.Equal(0, reader.Socket.Available));
+
+        _fixture.Context.LargeReads.Release(held);
+        readers.ForEach(static reader => reader.Expect(":12000\r\n"));
+    }
+
+    [Fact]
+    public void A_read_only_script_may_call_a_large_read() =>
+        Assert.Equal("12000", ConnectWithTexts(_fixture).Do("EVAL_RO", "return redis.call('lcs', 'long', 'long', 'len')", "0"));
+
+    [Theory]
+    [InlineData(50, 1 << 30, "max-command-time")]
+    [InlineData(5000, 1 << 20, "max-command-memory")]
+    public void A_read_beyond_a_setting_gets_an_error_that_names_it(int milliseconds, int memoryBytes, string setting)
+    {
+        var limits = new LargeCommandLimits(LargeCommandLimits.WorkOf(TimeSpan.FromMilliseconds(milliseconds)), memoryBytes);
+        using var fixture = new GatewayFixture(settings => settings with { LargeReadLimits = limits });
+        var client = ConnectWithTexts(fixture);
+        Assert.Contains(setting, client.Do("LCS", "long", "long"), StringComparison.Ordinal);
+        Assert.Equal("12000", client.Do("STRLEN", "long"));
+    }
+
+    /// <summary>Comparing the long text with itself just exceeds the ordinary budget.</summary>
+    private static RawClient ConnectWithTexts(GatewayFixture fixture)
+    {
+        var client = fixture.Connect();
+        client.Do("MSET", "long", new string('t', 12_000), "short", new string('t', 100));
+        return client;
     }
 }

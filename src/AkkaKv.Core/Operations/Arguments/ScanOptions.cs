@@ -7,15 +7,12 @@ namespace AkkaKv.Core.Operations;
 /// <summary>The cursor and options of SCAN, HSCAN, SSCAN and ZSCAN.</summary>
 internal struct ScanOptions
 {
-    /// <summary>The most elements that one call visits whatever COUNT is, so that it does not delay other clients.</summary>
-    private const int CountMax = 10_000;
+    /// <summary>The most elements that one call visits below level 3, whatever COUNT is.</summary>
+    private const int LegacyCountMax = 10_000;
 
     private long _count;
 
     public long Cursor { get; private set; }
-
-    /// <summary>The number of elements to visit.</summary>
-    public readonly int Count => (int)Math.Min(_count, CountMax);
 
     /// <summary>The index of the MATCH pattern; 0 if there is none.</summary>
     public int Pattern { get; private set; }
@@ -43,6 +40,9 @@ internal struct ScanOptions
     public static string? CheckPattern(ReadOnlySpan<byte> pattern) => pattern.Length <= Glob.PatternBytesMax
         ? null
         : string.Create(CultureInfo.InvariantCulture, $"ERR pattern is longer than the {Glob.PatternBytesMax} bytes allowed");
+
+    /// <summary>Returns the number of elements to visit.</summary>
+    public readonly int CountIn(in Execution x) => (int)Math.Min(_count, x.IsLegacy ? LegacyCountMax : int.MaxValue);
 
     /// <summary>Returns true if the name matches the pattern, or if there is no pattern.</summary>
     public readonly bool Matches(ref Execution x, scoped ReadOnlySpan<byte> name) => Pattern == 0 || x.Matches(x[Pattern], name);

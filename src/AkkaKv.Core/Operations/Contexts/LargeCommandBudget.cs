@@ -44,7 +44,9 @@ internal sealed class LargeCommandBudget(LargeCommandLimits limits, UndoLog undo
     /// <summary>Counts memory that the undo log does not see, such as messages that a script publishes.</summary>
     public void Reserve(long bytes) => _reserved += bytes;
 
+    /// <summary>The memory that is left for replies and further writes; negative if the limit is exceeded.</summary>
+    public long MemoryLeft => limits.MemoryBytes - undoLog.AllocatedBytes - _reserved;
+
     /// <summary>Returns true if the memory limit is exceeded with replies of this length.</summary>
-    public bool WouldExceedMemory(long replyBytes) =>
-        IsOutOfMemory || undoLog.AllocatedBytes + _reserved + replyBytes > limits.MemoryBytes;
+    public bool WouldExceedMemory(long replyBytes) => IsOutOfMemory || replyBytes > MemoryLeft;
 }

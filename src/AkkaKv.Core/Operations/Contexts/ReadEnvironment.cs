@@ -22,6 +22,9 @@ internal readonly record struct ReadEnvironment(
     /// </summary>
     public long WorkBytesMax { get; init; } = long.MaxValue;
 
+    /// <summary>The limits of a large read, from <c>max-command-time</c> and <c>max-command-memory</c>; null for an ordinary one.</summary>
+    public LargeCommandLimits? LargeLimits { get; init; }
+
     /// <summary>The same environment with the small budgets of an inline read, see <see cref="ReadSet.FitsInlineBudget"/>.</summary>
     public ReadEnvironment Inline => this with { ReplyBytesMax = ReadSet.InlineBytesMax, WorkBytesMax = ReadSet.InlineWorkMax };
 }

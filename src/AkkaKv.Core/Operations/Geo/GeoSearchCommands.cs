@@ -115,6 +115,9 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
     private static void StoreMatches(ref Execution x, in GeoSearchOptions options, SortedSetValue set, List<GeoMatch> matches)
     {
         if (!x.TryChargeElements(RankRange.WriteCost * (long)matches.Count)) return;
+
+        // The edit holds each member twice in buffers that double, and then the new set holds it twice.
+        if (!x.TryAdmit(elements: 0, matches.Count == 0 ? 0 : 6L * matches.Count * (set.Elements.Bytes / set.Count))) return;
         using var edit = new ScoreIndexEdit(default, matches.Count);
         foreach (var (distance, rank) in matches)
         {

@@ -34,13 +34,19 @@ internal sealed class Scan() : Operation(
     52, "generic", "SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]", "Iterates over the keys with a cursor.",
     CommandFlags.ReadOnly | CommandFlags.Slow, KeySpec.WholeStore)
 {
+    /// <summary>The memory for one key in two lists that double.</summary>
+    private const int BytesPerKey = 32;
+
     public override string? Check(RequestArguments arguments) => ScanOptions.Read(arguments, 1, "TYPE").Error;
 
     internal override void Run(ref Execution x)
     {
         var options = ScanOptions.Read(x.Arguments, 1, "TYPE");
+        var count = options.CountIn(x);
+        var visited = Math.Min(count, x.KeyCount);
+        if (!x.TryAdmit(ElementReplies.WorkOfLookup * visited, BytesPerKey * visited)) return;
         var items = new List<Item>();
-        var next = x.Scan(options.Cursor, options.Count, items);
+        var next = x.Scan(options.Cursor, count, items);
         var matching = new List<Item>();
         foreach (var item in items)
         {
@@ -48,6 +54,7 @@ internal sealed class Scan() : Operation(
             if (isOfType && options.Matches(ref x, item.Key)) matching.Add(item);
         }
 
+        if (!x.TryAdmit(elements: 0, matching.Sum(static item => (long)item.Key.Length))) return;
         x.Reply.Array(2);
         x.Reply.Bulk(next.ToString(CultureInfo.InvariantCulture));
         x.Reply.Array(matching.Count);

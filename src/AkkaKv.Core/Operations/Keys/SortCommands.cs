@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -21,6 +22,9 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
 {
     protected const string Options = " key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC|DESC] [ALPHA]";
 
+    /// <summary>The cost of sorting one element, in elements.</summary>
+    private const int WorkOfSorting = 16;
+
     internal sealed override bool CountsAsAccess => true;
 
     private protected sealed override string EventName => "sortstore";
@@ -40,14 +44,16 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         if (!TryOpen(ref x, out var type, out var elements)) return;
         var options = Read(x.Arguments);
         var (start, end) = options.Limit((int)elements.Count);
-        var work = !options.Sorts ? end - start : WorkOfSorting(x) * elements.Count;
+        var work = !options.Sorts ? end - start : WorkOfSorting * elements.Count;
         if (options.Sorts && options.By > 0) work += elements.Count * SortPattern.WorkOf(x[options.By]);
         foreach (var get in options.Gets) work += (end - start) * SortPattern.WorkOf(x[get]);
-        if (!x.TryChargeElements(work)) return;
+        var count = options.Sorts ? elements.Count : end - start;
+        var memoryBytes = (count * Unsafe.SizeOf<SortedElement>()) + ((long)(end - start) * options.Gets.Count * sizeof(int));
+        if (!x.TryChargeElements(work) || !x.TryAdmit(elements: 0, memoryBytes)) return;
 
         // Without sorting, the collection's own order applies and only the requested range is read.
         var isBackward = !options.Sorts && options.IsReversed;
-        var sorted = new SortedElement[options.Sorts ? elements.Count : end - start];
+        var sorted = new SortedElement[count];
         var cursor = elements.At(options.Sorts ? 0 : isBackward ? elements.Count - 1 - start : start);
         foreach (ref var element in sorted.AsSpan())
         {
@@ -61,9 +67,6 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
     }
 
     private SortOptions Read(RequestArguments arguments) => SortOptions.Read(arguments, mayStore: Is(CommandFlags.Write));
-
-    /// <summary>Returns the cost of sorting one element, in elements. The cost is 1 when no other client waits for the command.</summary>
-    private static long WorkOfSorting(in Execution x) => x.BlocksOthers ? 16 : 1;
 
     /// <summary>Gets the elements of the key, in score order for a sorted set. Returns false after writing an error reply.</summary>
     private static bool TryOpen(ref Execution x, out ItemType type, out Tree elements)
@@ -98,7 +101,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
             return false;
         }
 
-        return x.TryChargeElements(WorkOfSorting(x) * comparisonWork);
+        return x.TryChargeElements(WorkOfSorting * comparisonWork);
     }
 
     private static SortedElement[] Sorted(SortedElement[] elements, in SortOptions options)
@@ -113,6 +116,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
     {
         var gets = Math.Max(1, options.Gets.Count);
         var (begin, bytes) = (x.Reply.Length, 0L);
+        var bytesMax = x.IsLegacy ? Limits.OrdinaryMemoryBytesMax : x.MemoryLeft;
         var list = options.Store > 0 ? new TreeBuilder() : null;
         if (list is null) x.Reply.Array(elements.Length * gets);
         for (var i = 0; i < elements.Length * gets && !x.IsOverBudget; i++)
@@ -120,10 +124,10 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
             var value = elements[i / gets].Text;
             var isFound = options.Gets.Count == 0 || SortPattern.TryResolve(ref x, x[options.Gets[i % gets]], value, out value);
             bytes += value.Length;
-            if (x.IsInLog && i > 0 && bytes > Limits.ValueBytesMax)
+            if (x.IsInLog && i > 0 && bytes > bytesMax)
             {
                 x.Reply.Truncate(begin);
-                x.Reply.Error(Errors.TooMuchWork);
+                x.RefuseForMemory();
                 return;
             }
 

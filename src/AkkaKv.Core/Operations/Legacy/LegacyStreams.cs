@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Legacy;
 
-/// <summary>How stream commands below level 3 treat entries that are pending but have been deleted.</summary>
+/// <summary>How stream commands below level 3 treat pending entries.</summary>
 internal static class LegacyStreams
 {
     /// <summary>DELREF of XTRIM and XADD removes everything pending before the first entry that remains.</summary>
@@ -16,6 +16,23 @@ internal static class LegacyStreams
         return stream.WithGroups(groups);
     }
 
+    /// <summary>ACKED of XTRIM and XADD examines a limited number of entries, and keeps the rest.</summary>
+    public static long RemoveUnreferenced(ref Execution x, ref StreamValue stream, long count, long scansMax)
+    {
+        var scansLeft = Math.Min(scansMax, Limits.DeliveriesMax / (1 + StreamGroup.CountIn(stream.Metadata.Groups)));
+        x.ChargeElements(ElementReplies.WorkOfLookup * scansLeft);
+        var removed = 0;
+        for (var cursor = stream.Elements.First; cursor.IsFound && removed < count && scansLeft-- > 0; cursor.MoveNext())
+        {
+            var id = StreamValue.IdAt(cursor);
+            if (stream.IsNeeded(id)) continue;
+            stream = stream with { Elements = stream.Find(id).Remove() };
+            removed++;
+        }
+
+        return removed;
+    }
+
     /// <summary>ACKED of XDELEX and XACKDEL ignores references to an entry that does not exist.</summary>
     public static bool IsReferenced(StreamValue stream, StreamId id) => stream.Find(id).IsFound && stream.IsNeeded(id);
 
@@ -24,7 +41,7 @@ internal static class LegacyStreams
         Delivery delivery, StreamValue stream, ref StreamGroup group, long idleMin, long countMax, long now, ref DeliveryBudget budget)
     {
         var cursor = default(TreeCursor);
-        using var edit = Delivery.EditOf(group, group.PendingCount);
+        using var edit = budget.EditOf(group, group.PendingCount);
         foreach (var (id, entry) in group.ListPending(StreamId.Zero))
         {
             if (delivery.Count == countMax || !budget.TryScan()) break;

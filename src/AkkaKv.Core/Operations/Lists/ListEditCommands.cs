@@ -36,7 +36,7 @@ internal sealed class LInsert() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
-        var search = new ListSearch(list, x[3], isBackward: false, Limits.CommandElementsMax);
+        var search = new ListSearch(list, x[3], isBackward: false, x.Scaled(Limits.CommandElementsMax));
         if (search.MoveNext(ref x))
         {
             var cursor = list.Elements.At(search.Index + (x.Arguments.Is(2, "AFTER"u8) ? 1 : 0));
@@ -45,7 +45,7 @@ internal sealed class LInsert() : Operation(
         }
         else if (search.IsOverBudget)
         {
-            x.Reply.Error(Errors.TooMuchWork);
+            x.RefuseAsTooLarge();
         }
         else
         {
@@ -68,12 +68,12 @@ internal sealed class LRem() : Operation(
     {
         if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
         var count = x.Integer(2);
-        var search = new ListSearch(list, x[3], isBackward: count < 0, Limits.CommandElementsMax);
+        var search = new ListSearch(list, x[3], isBackward: count < 0, x.Scaled(Limits.CommandElementsMax));
         var found = new List<long>();
         while ((count == 0 || found.Count < Math.Abs(count)) && search.MoveNext(ref x)) found.Add(search.Index);
         if (search.IsOverBudget)
         {
-            x.Reply.Error(Errors.TooMuchWork);
+            x.RefuseAsTooLarge();
             return;
         }
 

@@ -32,7 +32,7 @@ internal abstract class ListPopOperation(int code, string name, string summary, 
         if (!x.TryTake(list, count, isLeft, out var remaining)) return;
         if (x.Count == 3) x.Reply.Array((int)count);
         x.WriteElements(list, count, isLeft);
-        x.Write(target, remaining, count);
+        x.WriteRemaining(target, remaining, count);
     }
 }
 
@@ -71,7 +71,7 @@ internal abstract class ListMultiPopOperation(int code, string syntax, string su
             x.Reply.Array((int)count);
             x.WriteElements(list, count, isLeft);
             x.Event = isLeft ? "lpop" : "rpop";
-            x.Write(target, remaining, count);
+            x.WriteRemaining(target, remaining, count);
             return;
         }
 
@@ -134,8 +134,12 @@ internal static class ListEnds
     {
         remaining = list.Without(count, isLeft);
         var bytes = list.Elements.Bytes - remaining.Elements.Bytes;
-        return count <= 1 || x.TryChargeElements(count + (bytes / Limits.ElementWorkBytes));
+        return count <= 1 || (x.TryAdmitReply(count, bytes) && x.TryChargeElements(count + (bytes / Limits.ElementWorkBytes)));
     }
+
+    /// <summary>Stores a list after a pop, which is one cut however many elements it removes. Below level 3 each is charged.</summary>
+    public static void WriteRemaining(this ref Execution x, scoped in WriteTarget target, ListValue remaining, long count) =>
+        x.Write(target, remaining, x.IsLegacy ? count : Math.Min(count, 1));
 
     /// <summary>Replies with <paramref name="count"/> elements, starting from one end.</summary>
     public static void WriteElements(this ref Execution x, ListValue list, long count, bool isLeft)

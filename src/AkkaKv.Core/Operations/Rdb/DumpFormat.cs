@@ -43,21 +43,18 @@ internal static class DumpFormat
         x.Reply.Bulk(writer.Complete(version));
     }
 
-    /// <summary>Validates a payload sent by a client. Returns the error reply, or null if it is well formed.</summary>
+    /// <summary>
+    /// Validates a payload sent by a client, and returns the error reply or null. From level 3, a collection is validated only as far as
+    /// an ordinary command may decode it; <see cref="Restore"/> reports errors in the rest.
+    /// </summary>
     public static string? Check(ReadOnlySpan<byte> dump, int level = FeatureLevel.Current)
     {
         if (dump.Length < 1 + FooterBytes || !HasValidChecksum(dump))
             return "ERR DUMP payload version or checksum are wrong";
         if (TypeOf(dump) is { } type)
         {
-            var rules = DumpRules.Restore(level, Limits.ValueBytesMax);
-            if (type == ItemType.Stream) return new DumpedStream((DumpType)dump[0], ContentOf(dump), rules).Read(out _);
-            var elements = new DumpedElements((DumpType)dump[0], type, ContentOf(dump), rules);
-            while (elements.MoveNext())
-            {
-            }
-
-            return elements.Error;
+            var error = CheckCollection(dump, type, DumpRules.Restore(level, Limits.ValueBytesMax));
+            return error == Errors.TooMuchWork && level >= FeatureLevel.V3 ? null : error;
         }
 
         var content = ContentOf(dump);
@@ -66,7 +63,7 @@ internal static class DumpFormat
             : DumpedElements.BadFormat;
     }
 
-    /// <summary>Stores the value of a validated payload. Returns the error reply if that still fails, otherwise null.</summary>
+    /// <summary>Stores the value of a validated payload. Returns the error reply, or null after success or a refusal.</summary>
     public static string? Restore(ref Execution x, scoped in WriteTarget target, scoped ReadOnlySpan<byte> dump, long expireAt)
     {
         if (TypeOf(dump) is not { } type)
@@ -78,9 +75,16 @@ internal static class DumpFormat
             return null;
         }
 
-        var rules = DumpRules.Restore(x.RulesLevel, x.ValueBytesMax);
+        var rules = DumpRules.Restore(x);
         var decoded = DecodedCollection.Decode((DumpType)dump[0], type, ContentOf(dump), rules, x.ExpiryTime);
         x.ChargeElements(decoded.Work);
+        if (decoded.Error == Errors.TooMuchWork && !x.IsLegacy)
+        {
+            if (rules.WorkMax < x.Scaled(Limits.RestoredElementsMax)) x.RefuseForMemory();
+            else x.RefuseAsTooLarge();
+            return null;
+        }
+
         if (decoded.Error is not null) return decoded.Error;
         var (elements, index) = (decoded.Elements, decoded.Index);
         if (type == ItemType.List) x.Replace(target, ListValue.Of(elements, index, x.ExpiryTime), expireAt);
@@ -98,6 +102,17 @@ internal static class DumpFormat
     public static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> dump, bool hasType = true) => dump[(hasType ? 1 : 0)..^FooterBytes];
 
     public static ushort VersionOf(ReadOnlySpan<byte> dump) => BinaryPrimitives.ReadUInt16LittleEndian(dump[^FooterBytes..]);
+
+    private static string? CheckCollection(ReadOnlySpan<byte> dump, ItemType type, DumpRules rules)
+    {
+        if (type == ItemType.Stream) return new DumpedStream((DumpType)dump[0], ContentOf(dump), rules).Read(out _);
+        var elements = new DumpedElements((DumpType)dump[0], type, ContentOf(dump), rules);
+        while (elements.MoveNext())
+        {
+        }
+
+        return elements.Error;
+    }
 
     private static DumpWriter NewWriter(DumpType type)
     {

@@ -7,10 +7,18 @@ namespace AkkaKv.Core.Operations.Rdb;
 /// <param name="ValueBytesMax">The longest element, field, value or stream entry.</param>
 internal readonly record struct DumpRules(int Level, long WorkMax, long UnpackedBytesMax, int ValueBytesMax)
 {
+    /// <summary>The memory that decoding takes for each unit of work, if elements are short.</summary>
+    private const int BytesPerWork = 16;
+
     /// <summary>An import decodes in its own process, so no client waits for it.</summary>
     public static DumpRules Import => new(FeatureLevel.Current, long.MaxValue, long.MaxValue, Limits.ValueBytesMax);
 
-    /// <summary>RESTORE decodes while an entry is applied, and every other write waits for it.</summary>
+    /// <summary>The limits of an ordinary RESTORE, which also bound the validation of a payload before it is logged.</summary>
     public static DumpRules Restore(int level, int valueBytesMax) =>
-        new(level, Limits.RestoredElementsMax, Limits.ValueBytesMax, valueBytesMax);
+        new(level, Limits.RestoredElementsMax, Limits.OrdinaryMemoryBytesMax, valueBytesMax);
+
+    /// <summary>The limits of the RESTORE that is being applied.</summary>
+    public static DumpRules Restore(in Execution x) => !x.IsLarge
+        ? Restore(x.RulesLevel, x.ValueBytesMax)
+        : new(x.RulesLevel, Math.Min(x.Scaled(Limits.RestoredElementsMax), x.MemoryLeft / BytesPerWork), x.MemoryLeft / 2, x.ValueBytesMax);
 }

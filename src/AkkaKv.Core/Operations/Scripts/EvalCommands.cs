@@ -57,6 +57,9 @@ internal abstract class ScriptOperation : Operation
 
     protected const CommandFlags WritesData = CommandFlags.Write | CommandFlags.GrowsValue;
 
+    /// <summary>The bytes of arguments whose conversion to Lua strings costs as much as visiting one element.</summary>
+    private const int ArgumentBytesPerElement = Limits.TransactionWorkBytesMax / Limits.CommandElementsMax;
+
     /// <summary>The index of the first argument after the script and the number of keys.</summary>
     public const int FirstKey = 3;
 
@@ -83,6 +86,9 @@ internal abstract class ScriptOperation : Operation
 
     internal sealed override void Run(ref Execution x)
     {
+        // The arguments become Lua strings before the script's own limits apply.
+        var bytes = LengthOf(x.Arguments);
+        if (!x.TryAdmit(bytes / ArgumentBytesPerElement, bytes)) return;
         if (x.IsInLog)
         {
             Run(ref x, x.Scripts);
@@ -96,11 +102,17 @@ internal abstract class ScriptOperation : Operation
 
     private protected abstract void Run(ref Execution x, ScriptEngine engine);
 
-    public override string? Check(RequestArguments arguments) =>
+    public override string? Check(RequestArguments arguments) => CheckKeyCount(arguments);
+
+    internal sealed override string? CheckAt(int level, RequestArguments arguments) =>
+        level < FeatureLevel.V3 && LengthOf(arguments) > Limits.TransactionWorkBytesMax
+            ? CheckKeyCount(arguments) ?? Errors.TooMuchWork
+            : Check(arguments);
+
+    private string? CheckKeyCount(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var keys) ? InvalidKeyCount
         : keys < 0 ? "ERR Number of keys can't be negative"
         : keys > arguments.Count - FirstKey ? "ERR Number of keys can't be greater than number of args"
-        : LengthOf(arguments) > Limits.TransactionWorkBytesMax ? Errors.TooMuchWork
         : null;
 
     private static long LengthOf(RequestArguments arguments)

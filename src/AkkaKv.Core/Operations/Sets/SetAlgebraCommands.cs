@@ -76,8 +76,8 @@ internal sealed class SInterCard() : Operation(
 file static class SetCombiner
 {
     /// <summary>
-    /// Combines the sets named by the arguments from <paramref name="start"/> up to <paramref name="end"/>. Returns false after writing an
-    /// error reply.
+    /// Combines the sets named by the arguments from <paramref name="start"/> up to <paramref name="end"/>. Returns false after an error
+    /// reply or a refusal.
     /// </summary>
     public static bool TryCombine(
         this ref Execution x, int start, int end, SetOperator operation, out SetValue result, long limit = long.MaxValue)
@@ -96,8 +96,8 @@ file static class SetCombiner
         if (operation == SetOperator.Union) work *= BitOperations.Log2((uint)Math.Max(1, sets.Length - 1)) + 1; // Sets merge in pairs.
         if (!x.TryChargeElements(work)) return false;
         result = operation == SetOperator.Union
-            ? SetAlgebra.Union(sets)
-            : SetAlgebra.Choose(sets[0], sets.AsSpan(1), areInOthers: operation == SetOperator.Intersection, limit);
-        return true;
+            ? SetAlgebra.Union(sets, x.MemoryLeft)
+            : SetAlgebra.Choose(sets[0], sets.AsSpan(1), areInOthers: operation == SetOperator.Intersection, x.MemoryLeft, limit);
+        return x.TryAdmit(elements: 0, result.Elements.Bytes);
     }
 }

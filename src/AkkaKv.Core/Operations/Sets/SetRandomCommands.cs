@@ -37,6 +37,7 @@ internal sealed class SPop() : Operation(
         if (!x.TryLookupForWrite<SetValue>(x[1], out var target, out var set)) return;
         var size = set.Count;
         var count = x.Count == 2 ? Math.Min(1, size) : Math.Min(x.Integer(2), size);
+        if (!x.TryAdmitReply(count, set.Elements)) return;
         if (x.Count == 3 && count == size)
         {
             x.WriteMembers(set);

@@ -86,10 +86,13 @@ file static class SortedSetCombiner
     /// <summary>The cost of inserting one member into the score index, in elements.</summary>
     private const int WorkOfOrder = 16;
 
+    /// <summary>The temporary memory for sorting one member by its score.</summary>
+    private const int SortBytesPerMember = 24;
+
     /// <summary>The fixed cost of each input set, in elements.</summary>
     private const int WorkOfSet = 64;
 
-    /// <summary>Combines the sets of a validated request. Returns false after writing an error reply.</summary>
+    /// <summary>Combines the sets of a validated request. Returns false after an error reply or a refusal.</summary>
     public static bool TryCombine(this ref Execution x, in SortedSetAlgebraOptions options, SortedSetOperator combination, out Tree result)
     {
         result = default;
@@ -114,14 +117,24 @@ file static class SortedSetCombiner
         if (combination != SortedSetOperator.Difference) sets = [.. sets.OrderBy(static set => set.Elements.Count)];
         var (first, others) = (new SetValue(sets[0].Elements), sets.Skip(1).Select(static set => new SetValue(set.Elements)).ToArray());
         if (!x.TryChargeElements(WorkOf(sets, first, others, combination))) return false;
+        var bytesMax = x.MemoryLeft;
         result = combination switch
         {
-            SortedSetOperator.Union => ScoreAlgebra.Union(sets, options.Aggregate),
-            SortedSetOperator.Intersection => ScoreAlgebra.Intersection(sets, options.Aggregate),
-            SortedSetOperator.Count => SetAlgebra.Choose(first, others, areInOthers: true, options.Limit).Elements,
-            _ => ScoreAlgebra.Union([new WeightedSet(SetAlgebra.Choose(first, others, areInOthers: false).Elements, 1)], Aggregate.Sum),
+            SortedSetOperator.Union => ScoreAlgebra.Union(sets, options.Aggregate, bytesMax),
+            SortedSetOperator.Intersection => ScoreAlgebra.Intersection(sets, options.Aggregate, bytesMax),
+            SortedSetOperator.Count => SetAlgebra.Choose(first, others, areInOthers: true, bytesMax, options.Limit).Elements,
+            _ => Difference(first, others, bytesMax),
         };
-        return true;
+
+        // The score index is as large as the members again.
+        var indexBytes = combination == SortedSetOperator.Count ? 0 : result.Bytes + (SortBytesPerMember * result.Count);
+        return x.TryAdmit(elements: 0, result.Bytes + indexBytes);
+    }
+
+    private static Tree Difference(SetValue first, SetValue[] others, long bytesMax)
+    {
+        var members = SetAlgebra.Choose(first, others, areInOthers: false, bytesMax).Elements;
+        return ScoreAlgebra.Union([new WeightedSet(members, 1)], Aggregate.Sum, bytesMax);
     }
 
     private static long WorkOf(WeightedSet[] sets, SetValue first, SetValue[] others, SortedSetOperator combination)

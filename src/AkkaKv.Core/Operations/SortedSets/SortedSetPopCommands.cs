@@ -22,7 +22,7 @@ internal abstract class SortedSetPopOperation(int code, string name, string summ
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set)) return;
         var range = new RankRange(0, set.Count).Limit(0, x.Count == 2 ? 1 : x.Integer(2), isMax);
-        if (!x.TryRemove(target, set, range)) return;
+        if (!x.TryPop(target, set, range)) return;
         if (x.Count == 2 && range.Count == 1)
         {
             var cursor = set.ScoreIndex.Order.At(range.Start);
@@ -70,7 +70,7 @@ internal abstract class SortedSetMultiPopOperation(int code, string syntax, stri
             if (set.IsEmpty) continue;
             var range = new RankRange(0, set.Count).Limit(0, x.Count == end + 1 ? 1 : x.Integer(end + 2), isMax);
             x.Event = isMax ? "zpopmax" : "zpopmin";
-            if (!x.TryRemove(target, set, range)) return;
+            if (!x.TryPop(target, set, range)) return;
             x.Reply.Array(2);
             x.Reply.Bulk(x[i]);
             x.WriteMembers(set, range, isMax, hasScores: true, isNested: true);
@@ -83,9 +83,15 @@ internal abstract class SortedSetMultiPopOperation(int code, string syntax, stri
 
 internal static class RankRangeRemoval
 {
-    /// <summary>
-    /// Removes a rank range from a sorted set. Returns false after writing an error reply if that exceeds the command's budget.
-    /// </summary>
+    /// <summary>The cost of replying with a member and its score, in elements.</summary>
+    private const int WorkOfReply = 8;
+
+    /// <summary>Removes a rank range whose members the command returns, see <see cref="TryRemove"/>.</summary>
+    public static bool TryPop(this ref Execution x, scoped in WriteTarget target, SortedSetValue set, RankRange range) =>
+        x.TryAdmit(WorkOfReply * range.Count, memoryBytes: 0) && x.TryAdmitReply(range.Count, set.Elements)
+        && x.TryRemove(target, set, range);
+
+    /// <summary>Removes a rank range from a sorted set. Returns false if that exceeds the command's budget.</summary>
     public static bool TryRemove(this ref Execution x, scoped in WriteTarget target, SortedSetValue set, RankRange range)
     {
         if (!x.TryChargeElements(range.SplitCost(set.Count))) return false;

@@ -18,7 +18,7 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
         var unread = stream.CountAfter(group.Last);
         var cursor = stream.Elements.At(stream.Count - unread);
         var last = group.Last;
-        using var edit = EditOf(group, Math.Min(unread, countMax));
+        using var edit = budget.EditOf(group, Math.Min(unread, countMax));
         for (; cursor.IsFound && Count < countMax && budget.TryTake(cursor); cursor.MoveNext())
         {
             last = StreamValue.IdAt(cursor);
@@ -33,7 +33,7 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
     public void Redeliver(ref StreamGroup group, StreamId after, long countMax, long now, ref DeliveryBudget budget)
     {
         if (after == StreamId.Max) return;
-        using var edit = EditOf(group, Math.Min(group.CountOf(consumer.Number), countMax));
+        using var edit = budget.EditOf(group, Math.Min(group.CountOf(consumer.Number), countMax));
         var cursor = default(TreeCursor);
         foreach (var (id, entry) in group.ListPending(after.Next, consumer.Number))
         {
@@ -67,7 +67,7 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
     {
         var idle = FindIdle(group, idleMin, now, ref budget);
         var cursor = default(TreeCursor);
-        using var edit = EditOf(group, Math.Min(idle.Count, countMax));
+        using var edit = budget.EditOf(group, Math.Min(idle.Count, countMax));
         foreach (var (id, entry) in idle)
         {
             stream.Find(id, ref cursor);
@@ -86,8 +86,6 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
         edit.Put(id, new PendingEntry(consumer.Number, now, entry.Deliveries + 1));
     }
 
-    public static PendingEdit EditOf(in StreamGroup group, long entriesMax) => new(group, Math.Min(entriesMax, Limits.DeliveriesMax));
-
     public void WriteTo(ReplyWriter reply)
     {
         reply.Array(Count);
@@ -102,39 +100,5 @@ internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool
             reply.Integer(idle);
             reply.Integer(deliveries);
         }
-    }
-}
-
-/// <summary>Limits how much one command may deliver, claim and scan.</summary>
-internal struct DeliveryBudget
-{
-    /// <summary>The maximum number of pending entries examined in the search for idle ones, which takes about 10 ms.</summary>
-    private const int ScansMax = 100_000;
-
-    private int _entries;
-    private long _bytes;
-
-    /// <summary>The number of pending entries examined so far.</summary>
-    public int Scans { get; private set; }
-
-    public static DeliveryBudget Full => new() { _entries = Limits.DeliveriesMax, _bytes = Limits.EntryWorkBytesMax };
-
-    /// <summary>Charges for examining one pending entry. Returns false if the limit has been reached.</summary>
-    public bool TryScan()
-    {
-        if (Scans == ScansMax) return false;
-        Scans++;
-        return true;
-    }
-
-    /// <summary>
-    /// Charges for delivering one entry, which may overdraw the byte limit. Returns false if the budget is already exhausted.
-    /// </summary>
-    public bool TryTake(in TreeCursor cursor)
-    {
-        if (_entries <= 0 || _bytes <= 0) return false;
-        _entries--;
-        _bytes -= cursor.IsFound ? cursor.Value.Length : 0;
-        return true;
     }
 }

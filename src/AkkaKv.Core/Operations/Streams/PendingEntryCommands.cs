@@ -8,9 +8,7 @@ internal sealed class XAck() : Operation(
     324, "stream", "XACK key group id [id ...]", "Acknowledges pending entries.",
     CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
-    /// <summary>
-    /// Allows as many ids as one command can deliver. The limit is low because each pending entry is stored in two indexes.
-    /// </summary>
+    /// <summary>An ordinary command acknowledges as many ids as it can deliver. Each pending entry is stored in two indexes.</summary>
     private protected override int ArgumentsMax => Limits.DeliveriesMax + 3;
 
     /// <summary>Redis sends no keyspace notification for XACK.</summary>

@@ -4,10 +4,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Streams;
 
-/// <summary>
-/// Transfers pending entries to a consumer and replies with those transferred. One command claims at most
-/// <see cref="Limits.DeliveriesMax"/>.
-/// </summary>
+/// <summary>Transfers pending entries to a consumer and replies with those transferred.</summary>
 internal sealed class XClaim() : ClaimOperation(
     326,
     "XCLAIM key group consumer min-idle-time id [id ...] [IDLE milliseconds] [TIME unix-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] "
@@ -24,7 +21,7 @@ internal sealed class XClaim() : ClaimOperation(
         var time = options.Time ?? (x.Now - (options.Idle ?? 0));
         if (time < 0 || time > x.Now) time = x.Now;
         var consumer = x.GetOrAddConsumer(ref group, 3, out var isNew);
-        var (claimed, budget, written) = (new List<StreamId>(), DeliveryBudget.Full, 1);
+        var (claimed, budget, written) = (new List<StreamId>(), new DeliveryBudget(x), 1);
         for (var i = 5; i < options.End; i++)
         {
             var (id, cursor) = (x.Id(i), stream.Find(x.Id(i)));
@@ -43,6 +40,14 @@ internal sealed class XClaim() : ClaimOperation(
             group = group.Put(id, new PendingEntry(consumer.Number, time, deliveries));
             claimed.Add(id);
             written += 3;
+        }
+
+        // The reply has no cursor from which the client could continue, so a large command must not stop early either.
+        if (budget.IsExhausted && !x.IsLegacy)
+        {
+            if (claimed.Count < x.Scaled(Limits.DeliveriesMax)) x.RefuseForMemory();
+            else x.RefuseAsTooLarge();
+            return;
         }
 
         if (claimed.Count > 0) consumer = consumer with { Active = x.Now };
@@ -151,15 +156,15 @@ internal sealed class XAutoClaim() : ClaimOperation(
         XAutoClaimOptions.Read(x.Arguments, out var options);
         if (!x.TryLookupGroupForWrite(1, 2, out var target, out var stream, out var group)) return;
         var consumer = x.GetOrAddConsumer(ref group, 3, out var isNew);
-        var (claimed, deleted, budget) = (new List<StreamId>(), new List<StreamId>(), DeliveryBudget.Full);
-        var (next, scansLeft) = (StreamId.Zero, ScansPerClaim * Math.Min(options.Count, Limits.DeliveriesMax));
-        using var edit = new PendingEdit(group, Math.Min(group.PendingCount, Math.Min(options.Count, Limits.DeliveriesMax)));
+        var (claimed, deleted, budget) = (new List<StreamId>(), new List<StreamId>(), new DeliveryBudget(x));
+        var (next, scansLeft) = (StreamId.Zero, ScansPerClaim * options.Count);
+        using var edit = budget.EditOf(group, Math.Min(group.PendingCount, options.Count));
         var cursor = default(TreeCursor);
         foreach (var (id, entry) in group.ListPending(options.First))
         {
             stream.Find(id, ref cursor);
             var isIdle = options.IdleMin <= 0 || x.Now - entry.Time >= options.IdleMin;
-            if (claimed.Count + deleted.Count >= options.Count || scansLeft-- == 0
+            if (claimed.Count + deleted.Count >= options.Count || scansLeft-- == 0 || !budget.TryScan()
                 || ((isIdle || !cursor.IsFound) && !budget.TryTake(cursor)))
             {
                 next = id;
@@ -177,6 +182,12 @@ internal sealed class XAutoClaim() : ClaimOperation(
                 edit.Put(id, new PendingEntry(consumer.Number, x.Now, entry.Deliveries + (options.IsJustId ? 0 : 1)));
                 claimed.Add(id);
             }
+        }
+
+        if (budget.NeedsLargeCommand)
+        {
+            x.RefuseAsTooLarge();
+            return;
         }
 
         if (claimed.Count > 0) consumer = consumer with { Active = x.Now };

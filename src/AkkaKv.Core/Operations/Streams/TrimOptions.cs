@@ -13,6 +13,9 @@ internal struct TrimOptions
 
     /// <summary>The number of trimmed entries that cost one element, because trimming removes whole pages.</summary>
     private const int EntriesPerElement = 16;
+
+    /// <summary>The cost of adding or removing a single entry, in elements.</summary>
+    private const int WorkOfChange = 64;
     private const string ConflictingStrategies = "ERR syntax error, MAXLEN and MINID options at the same time are not compatible";
 
     private long? _lengthMax;
@@ -25,7 +28,7 @@ internal struct TrimOptions
     public bool NeedsStream { get; private set; }
 
     /// <summary>True if <see cref="TryTrim"/> may fail. The stream must then not be modified in place beforehand.</summary>
-    public readonly bool MayFail => _references == ReferencePolicy.Delete;
+    public readonly bool MayFail => _references is ReferencePolicy.Delete or ReferencePolicy.Acked;
 
     /// <summary>The error reply, or null if the options are valid.</summary>
     public string? Error { get; private set; }
@@ -62,7 +65,7 @@ internal struct TrimOptions
         return options;
     }
 
-    /// <summary>Trims the stream. Returns false after writing an error reply if that exceeds the command's budget.</summary>
+    /// <summary>Trims the stream. Returns false if that exceeds the command's budget.</summary>
     public readonly bool TryTrim(ref Execution x, ref StreamValue stream, out long removed)
     {
         removed = _lengthMax is { } length ? stream.Count - length : _first is { } first ? stream.CountBefore(first) : 0;
@@ -70,8 +73,10 @@ internal struct TrimOptions
         if (removed == 0) return true;
         if (_references == ReferencePolicy.Acked)
         {
-            removed = RemoveUnreferenced(ref x, ref stream, removed);
-            return true;
+            removed = x.IsLegacy
+                ? LegacyStreams.RemoveUnreferenced(ref x, ref stream, removed, scansMax: _first is null ? stream.Count : removed)
+                : RemoveUnreferenced(ref x, ref stream, removed);
+            return !x.IsRefused;
         }
 
         if (_references == ReferencePolicy.Delete && !x.TryChargeElements(ElementReplies.WorkOfLookup * stream.ConsumerCount)) return false;
@@ -79,14 +84,14 @@ internal struct TrimOptions
         if (_references == ReferencePolicy.Delete)
             stream = x.IsLegacy ? LegacyStreams.RemoveReferences(stream, removed) : RemoveReferences(ref x, stream, removed);
         stream = stream.Trim(removed);
-        return true;
+        return !x.IsRefused;
     }
 
     /// <summary>Removes the first entries of a stream from all pending lists. Entries that were deleted earlier stay pending.</summary>
     private static StreamValue RemoveReferences(ref Execution x, StreamValue stream, long count)
     {
         var (first, last) = (stream.FirstId, StreamValue.IdAt(stream.Elements.At(count - 1)));
-        var groups = stream.Metadata.Groups;
+        var (groups, work) = (stream.Metadata.Groups, 0L);
         foreach (var group in StreamGroup.In(groups))
         {
             // One range removal is much cheaper than many single ones, and few of the entries in the range have been deleted.
@@ -97,31 +102,45 @@ internal struct TrimOptions
             {
                 if (id >= last) break;
                 stream.Find(id, ref cursor);
-                x.ChargeElements(cursor.IsFound ? 1 : ElementReplies.WorkOfLookup);
+                work += cursor.IsFound ? 1 : WorkOfChange;
+                if (!x.TryAdmit(work, memoryBytes: 0)) return stream;
                 if (!cursor.IsFound) remaining = remaining.Put(id, entry);
             }
 
             groups = remaining.All;
         }
 
+        x.ChargeElements(work);
         return stream.WithGroups(groups);
     }
 
-    /// <summary>Removes up to <paramref name="count"/> of the oldest entries that no group references.</summary>
+    /// <summary>
+    /// Removes up to <paramref name="count"/> of the oldest entries that no group references. With <c>~</c> it stops at the end of its
+    /// budget, and is never refused.
+    /// </summary>
     private readonly long RemoveUnreferenced(ref Execution x, ref StreamValue stream, long count)
     {
-        var scansLeft = _first is null ? stream.Count : count;
-        scansLeft = Math.Min(scansLeft, Limits.DeliveriesMax / (1 + StreamGroup.CountIn(stream.Metadata.Groups)));
-        x.ChargeElements(ElementReplies.WorkOfLookup * scansLeft);
-        var removed = 0;
-        for (var cursor = stream.Elements.First; cursor.IsFound && removed < count && scansLeft-- > 0; cursor.MoveNext())
+        // A group references every entry that it has not read yet.
+        var (scans, workOfScan) = (_first is null ? stream.Count : count, 1L);
+        foreach (var group in StreamGroup.In(stream.Metadata.Groups))
         {
+            scans = Math.Min(scans, stream.Count - stream.CountAfter(group.Last));
+            workOfScan += ElementReplies.WorkOfLookup;
+        }
+
+        var (removed, work) = (0L, workOfScan);
+        for (var cursor = stream.Elements.First; removed < count && scans-- > 0; cursor.MoveNext())
+        {
+            if (_isApproximate ? work > x.Scaled(Limits.CommandElementsMax) : !x.TryAdmit(work, memoryBytes: 0)) break;
             var id = StreamValue.IdAt(cursor);
+            work += workOfScan;
             if (stream.IsNeeded(id)) continue;
             stream = stream with { Elements = stream.Find(id).Remove() };
+            work += WorkOfChange;
             removed++;
         }
 
+        x.ChargeElements(work);
         return removed;
     }
 

@@ -6,8 +6,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Streams;
 
 /// <summary>
-/// Delivers new entries to a consumer (<c>&gt;</c>), or redelivers its pending entries. One call delivers at most
-/// <see cref="Limits.DeliveriesMax"/> regardless of COUNT; the rest remain for the next call.
+/// Delivers new entries to a consumer (<c>&gt;</c>), or redelivers its pending entries, within a <see cref="DeliveryBudget"/>.
 /// </summary>
 internal sealed class XReadGroup() : Operation(
     318, "stream",
@@ -64,7 +63,21 @@ internal sealed class XReadGroup() : Operation(
             if (!x.TryLookupGroupForWrite(i, options.Group, out _, out _, out _, " in XREADGROUP with GROUP option")) return;
         }
 
-        var (deliveries, budget) = (new List<(int Key, Delivery Delivery)>(), DeliveryBudget.Full);
+        if (options.Streams == 1 || x.IsLegacy)
+        {
+            Deliver(ref x, options);
+            return;
+        }
+
+        // The budget may run out after earlier streams have been written.
+        var scope = x.BeginAtomic();
+        Deliver(ref x, options);
+        if (!x.EndAtomic(scope)) x.RefuseAsTooLarge();
+    }
+
+    private static void Deliver(ref Execution x, in StreamReadOptions options)
+    {
+        var (deliveries, budget) = (new List<(int Key, Delivery Delivery)>(), new DeliveryBudget(x));
         for (var i = options.First; i < options.First + options.Streams; i++)
         {
             if (!x.TryLookupGroupForWrite(i, options.Group, out var target, out var stream, out var group)) return;
@@ -79,6 +92,11 @@ internal sealed class XReadGroup() : Operation(
             }
 
             if (isNew) delivery.DeliverNew(ref group, options.Count, options.IsAcknowledged, x.Now, ref budget);
+            if (budget.NeedsLargeCommand)
+            {
+                x.RefuseAsTooLarge();
+                return;
+            }
 
             // Blocked clients retry often. An empty retry must not modify the key, which would wake the others.
             if (options.BlockTimeout is not null && isNew && delivery.Count == 0 && !isFirst) continue;

@@ -24,13 +24,16 @@ internal sealed class Lcs() : Operation(
 
         var first = firstItem is null ? default : firstItem.Value;
         var second = secondItem is null ? default : secondItem.Value;
-        if (!x.TryChargeElements(CommonSubsequence.WorkOf(first.Length, second.Length))) return;
+        var words = CommonSubsequence.WorkOf(first.Length, second.Length);
+        if (!x.TryChargeElements(words)) return;
         if (options.WantsLength)
         {
             x.Reply.Integer(CommonSubsequence.Measure(first, second));
             return;
         }
 
+        // The pool rounds the table up to a power of two.
+        if (!x.TryAdmit(elements: 0, 2 * sizeof(ulong) * words)) return;
         var runs = CommonSubsequence.Find(first, second);
         var length = 0;
         foreach (var run in runs) length += run.Length;

@@ -15,6 +15,9 @@ internal sealed class Transaction() : Operation(
     private const string BudgetExceeded =
         "ERR the transaction asks for more than can be done at one moment; nothing of it was executed, do less at once";
 
+    /// <summary>The least cost of one command, in elements. It limits commands such as SET, whose own charge is only their bytes.</summary>
+    private const int WorkOfCommand = Limits.CommandElementsMax / Limits.CommandsPerRequestMax;
+
     /// <summary>The version of a key that is absent.</summary>
     public const long Absent = 0;
 
@@ -55,16 +58,22 @@ internal sealed class Transaction() : Operation(
         return level;
     }
 
-    public override string? Check(RequestArguments arguments)
+    /// <summary>Returns the most commands of a transaction. From level 3 only its size and its budget limit them.</summary>
+    public static int CommandsMaxAt(int level) => level < FeatureLevel.V3 ? Limits.CommandsPerRequestMax : int.MaxValue;
+
+    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments)
     {
-        if (!RespNumber.TryParse(arguments[1], out var count) || count is < 0 or > Limits.CommandsPerRequestMax) return Malformed;
+        if (!RespNumber.TryParse(arguments[1], out var count) || count < 0 || count > CommandsMaxAt(level)) return Malformed;
         var reader = new OperationReader();
         var commands = CommandsOf(arguments);
         for (; count > 0; count--)
         {
             if (!reader.TryRead(ref commands, out var command)) return Malformed;
             if (command.Operation.Is(CommandFlags.Internal | CommandFlags.Staging) || command.Operation is Transaction) return Malformed;
-            if (command.Operation.ValidateShape(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax) is not null) return Malformed;
+            if (command.Operation.ValidateShape(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level) is not null)
+                return Malformed;
         }
 
         for (var i = 3; i < arguments.Count; i += 3)
@@ -87,6 +96,7 @@ internal sealed class Transaction() : Operation(
         }
 
         var count = (int)x.Integer(1);
+        if (!x.TryAdmit((long)WorkOfCommand * count, memoryBytes: 0)) return;
         var commands = CommandsOf(x.Arguments);
         var reader = new OperationReader();
         var scope = x.BeginAtomic();

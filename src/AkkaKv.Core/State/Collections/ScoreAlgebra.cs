@@ -31,12 +31,12 @@ internal readonly record struct WeightedSet(Tree Elements, double Weight)
 
 /// <summary>
 /// Computes unions and intersections of weighted sets as trees of members. Scores are combined in the order of the input sets, so that
-/// floating-point sums are identical on all replicas.
+/// floating-point sums are identical on all replicas. <c>bytesMax</c> works as in <see cref="SetAlgebra"/>.
 /// </summary>
 internal static class ScoreAlgebra
 {
     /// <summary>Returns the members that are in any of the sets.</summary>
-    public static Tree Union(ReadOnlySpan<WeightedSet> sets, Aggregate aggregate)
+    public static Tree Union(ReadOnlySpan<WeightedSet> sets, Aggregate aggregate, long bytesMax)
     {
         var cursors = new TreeCursor[sets.Length];
         var next = new PriorityQueue<int, int>(sets.Length, Comparer<int>.Create((left, right) => Compare(cursors, left, right)));
@@ -47,7 +47,7 @@ internal static class ScoreAlgebra
         }
 
         var union = new TreeBuilder();
-        while (next.TryDequeue(out var i, out _))
+        while (union.Bytes <= bytesMax && next.TryDequeue(out var i, out _))
         {
             var key = cursors[i].Key;
             var score = sets[i].ScoreAt(cursors[i]);
@@ -66,13 +66,13 @@ internal static class ScoreAlgebra
     }
 
     /// <summary>Returns the members that are in all of the sets. It is fastest if the smallest set is first.</summary>
-    public static Tree Intersection(ReadOnlySpan<WeightedSet> sets, Aggregate aggregate)
+    public static Tree Intersection(ReadOnlySpan<WeightedSet> sets, Aggregate aggregate, long bytesMax)
     {
         var first = sets[0];
         var finders = new SetAlgebra.MemberFinder[sets.Length];
         for (var i = 1; i < sets.Length; i++) finders[i] = new SetAlgebra.MemberFinder(sets[i].Elements, first.Elements.Count);
         var intersection = new TreeBuilder();
-        for (var cursor = first.Elements.First; cursor.IsFound; cursor.MoveNext())
+        for (var cursor = first.Elements.First; cursor.IsFound && intersection.Bytes <= bytesMax; cursor.MoveNext())
         {
             var (score, i) = (first.ScoreAt(cursor), 1);
             for (; i < sets.Length && finders[i].Has(cursor.Key); i++) score = Combine(score, sets[i].ScoreAt(finders[i].Found), aggregate);

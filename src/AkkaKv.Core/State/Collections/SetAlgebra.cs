@@ -4,7 +4,8 @@ namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
 /// Computes unions, intersections and differences of sets. All sets have the same order, so they are merged, or probed by lookups if that
-/// is cheaper. The result is produced in order too.
+/// is cheaper. The result is produced in order too. A computation stops as soon as its result exceeds <c>bytesMax</c>; the caller must
+/// then discard that result.
 /// </summary>
 internal static class SetAlgebra
 {
@@ -25,22 +26,25 @@ internal static class SetAlgebra
     }
 
     /// <summary>Returns the members that are in any of the sets.</summary>
-    public static SetValue Union(ReadOnlySpan<SetValue> sets)
+    public static SetValue Union(ReadOnlySpan<SetValue> sets, long bytesMax)
     {
-        var queue = new Queue<Tree>();
-        foreach (var set in sets) queue.Enqueue(set.Elements);
-        while (queue.Count > 1) queue.Enqueue(Merge(queue.Dequeue(), queue.Dequeue()));
-        return new SetValue(queue.Count == 0 ? default : queue.Dequeue());
+        if (sets.Length <= 1) return sets.IsEmpty ? default : sets[0];
+
+        // Depth first, so that only one intermediate result of each level is in memory.
+        var left = Union(sets[..(sets.Length / 2)], bytesMax);
+        if (left.Elements.Bytes > bytesMax) return left;
+        return new SetValue(Merge(left.Elements, Union(sets[(sets.Length / 2)..], bytesMax).Elements, bytesMax));
     }
 
     /// <summary>Returns the members of a set that are in all of the others, or in none of them.</summary>
     /// <param name="limit">The maximum number of members to return.</param>
-    public static SetValue Choose(SetValue first, ReadOnlySpan<SetValue> others, bool areInOthers, long limit = long.MaxValue)
+    public static SetValue Choose(
+        SetValue first, ReadOnlySpan<SetValue> others, bool areInOthers, long bytesMax, long limit = long.MaxValue)
     {
         var chosen = new TreeBuilder();
         var finders = new MemberFinder[others.Length];
         for (var i = 0; i < others.Length; i++) finders[i] = new MemberFinder(others[i].Elements, first.Count);
-        for (var cursor = first.Elements.First; cursor.IsFound && chosen.Count < limit; cursor.MoveNext())
+        for (var cursor = first.Elements.First; cursor.IsFound && chosen.Count < limit && chosen.Bytes <= bytesMax; cursor.MoveNext())
         {
             var isChosen = true;
             for (var i = 0; i < finders.Length && isChosen; i++) isChosen = finders[i].Has(cursor.Key) == areInOthers;
@@ -50,12 +54,12 @@ internal static class SetAlgebra
         return new SetValue(chosen.Complete());
     }
 
-    private static Tree Merge(Tree one, Tree other)
+    private static Tree Merge(Tree one, Tree other, long bytesMax)
     {
         if (one.IsEmpty || other.IsEmpty) return one.IsEmpty ? other : one;
         var merged = new TreeBuilder();
         var (left, right) = (one.First, other.First);
-        while (left.IsFound || right.IsFound)
+        while ((left.IsFound || right.IsFound) && merged.Bytes <= bytesMax)
         {
             var order = !left.IsFound ? 1 : !right.IsFound ? -1 : left.Key.SequenceCompareTo(right.Key);
             merged.TryAdd(order <= 0 ? left.Key : right.Key, [], isOrdered: true);

@@ -6,12 +6,14 @@ internal sealed class TreeBuilder
     private readonly byte[] _page = new byte[Page.BytesMax];
     private readonly List<Child> _pages = [];
     private int _length;
-    private long _bytes;
 
     /// <summary>The offset of the last element in the current page; -1 before the first element.</summary>
     private int _last = -1;
 
     public long Count { get; private set; }
+
+    /// <summary>The <see cref="Tree.Bytes"/> of the elements so far.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>Builds a tree without the elements at the given ascending indexes. Unaffected pages are shared.</summary>
     public static Tree Without(Tree tree, ReadOnlySpan<long> indexes)
@@ -42,7 +44,7 @@ internal sealed class TreeBuilder
             _length += length;
         }
 
-        _bytes += length;
+        Bytes += length;
         Count++;
         return true;
     }
@@ -60,7 +62,7 @@ internal sealed class TreeBuilder
             level = above;
         }
 
-        return new Tree(level.Count == 0 ? null : level[0].Node, _bytes);
+        return new Tree(level.Count == 0 ? null : level[0].Node, Bytes);
     }
 
     private ReadOnlySpan<byte> LastKey => _length > 0 ? Page.KeyAt(_page, _last) : Page.LastKeyOf((byte[])_pages[^1].Node);
@@ -78,7 +80,7 @@ internal sealed class TreeBuilder
         {
             ClosePage();
             _pages.Add(Next(child));
-            (_bytes, Count, index) = (_bytes + page.Length, Count + child.Count, index + child.Count);
+            (Bytes, Count, index) = (Bytes + page.Length, Count + child.Count, index + child.Count);
             return;
         }
 
@@ -106,7 +108,7 @@ internal sealed class TreeBuilder
             _length += element.Length;
         }
 
-        _bytes += element.Length;
+        Bytes += element.Length;
         Count++;
     }
 

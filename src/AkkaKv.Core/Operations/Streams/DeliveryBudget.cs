@@ -1,0 +1,71 @@
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Operations.Streams;
+
+/// <summary>
+/// Limits how much one command delivers, claims and scans. An ordinary command that exhausts it runs again as a large one. A large command,
+/// and any command below level 3, returns what it has so far, so that a consumer without COUNT still works off any backlog.
+/// </summary>
+internal struct DeliveryBudget
+{
+    /// <summary>The number of pending entries that an ordinary command examines in the search for idle ones, about 10 ms.</summary>
+    private const int ScansMax = 100_000;
+
+    /// <summary>The memory for delivering one entry, apart from its fields: the edit, the pending entries list and the reply.</summary>
+    private const int BytesPerEntry = 512;
+
+    /// <summary>The memory for one idle entry in a list that doubles.</summary>
+    private const int BytesPerScan = 128;
+
+    private readonly long _scansMax;
+    private readonly bool _mayStopEarly;
+    private long _entries;
+    private long _bytes;
+
+    /// <summary>Half of the command's memory is for the entries' bookkeeping, and a quarter for their fields.</summary>
+    public DeliveryBudget(in Execution x)
+    {
+        var memory = x.MemoryLeft / 2;
+        _entries = Math.Clamp(memory / BytesPerEntry, 1, x.Scaled(Limits.DeliveriesMax));
+        _scansMax = Math.Clamp(memory / BytesPerScan, 1, x.Scaled(ScansMax));
+        _bytes = x.IsLegacy ? Limits.EntryWorkBytesMax : Math.Max(1, memory / 2);
+        _mayStopEarly = x.IsLegacy || x.IsLarge;
+    }
+
+    /// <summary>The number of pending entries examined so far.</summary>
+    public long Scans { get; private set; }
+
+    /// <summary>True if the budget has refused an entry or a scan.</summary>
+    public bool IsExhausted { get; private set; }
+
+    /// <summary>True if the command must be refused, so that it runs again as a large one.</summary>
+    public readonly bool NeedsLargeCommand => IsExhausted && !_mayStopEarly;
+
+    /// <summary>Creates an edit for this many entries, or for as many as the budget still allows.</summary>
+    public readonly PendingEdit EditOf(in StreamGroup group, long entriesMax) => new(group, Math.Min(entriesMax, _entries));
+
+    /// <summary>Charges for examining one pending entry. Returns false if the limit has been reached.</summary>
+    public bool TryScan()
+    {
+        if (Scans == _scansMax) return Exhaust();
+        Scans++;
+        return true;
+    }
+
+    /// <summary>
+    /// Charges for delivering one entry, which may overdraw the byte limit. Returns false if the budget is already exhausted.
+    /// </summary>
+    public bool TryTake(in TreeCursor cursor)
+    {
+        if (_entries <= 0 || _bytes <= 0) return Exhaust();
+        _entries--;
+        _bytes -= cursor.IsFound ? cursor.Value.Length : 0;
+        return true;
+    }
+
+    private bool Exhaust()
+    {
+        IsExhausted = true;
+        return false;
+    }
+}
