@@ -413,7 +413,7 @@ internal sealed class Replica : IReplicaView
         _leases.Reset();
         _follower.OnEpoch();
         _leader.OnEpoch(Applied);
-        _reads.OnEpoch();
+        _reads.Unpark();
         _snapshots.Sender.CloseAll();
     }
 
@@ -642,7 +642,7 @@ internal sealed class Replica : IReplicaView
         state.Feed = Changes;
         _localReads.State = state;
         _divergence.OnState(state);
-        _reads.OnEpoch();
+        _reads.Unpark();
         Changes?.NotifyReplaced();
     }
 

@@ -96,6 +96,23 @@ public sealed class LargeCommandTests
         Assert.Equal(epoch, cluster.Servers[1].Replica!.Status.Epoch);
     }
 
+    [Fact]
+    public void A_read_of_another_key_during_a_gap_in_the_lease_does_not_wait_for_it()
+    {
+        var cluster = TestCluster.Running();
+        cluster.Put(1, "other", "v");
+        cluster.Run(100);
+        BeginHeld(cluster);
+        cluster.Drops = static (_, outgoing) => outgoing is { To.Slot: 2, Message: Message.Heartbeat };
+        cluster.Run(600);
+        Assert.Null(cluster.LocalGet(2, "other"));
+        var (other, written) = (cluster.Get(2, "other"), cluster.Get(2, "count"));
+        cluster.Heal();
+        cluster.Run(3000);
+
+        Assert.Equal(("v", null), (other.Value, written.Value));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

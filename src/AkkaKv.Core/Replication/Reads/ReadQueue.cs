@@ -15,13 +15,16 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
 
     private long _requestId = rules.FirstReadId(nonce);
     private int _covered;
+
+    /// <summary>Whether a read may be parked at the leader's read index, which covers all keys.</summary>
+    private bool _hasLeaderIndexes;
     private Instant _requestedAt;
     private Instant _commitRequestedAt;
 
     /// <summary>The number of unanswered reads.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The last entry whose execution has begun. A read waits for it, because it would otherwise see a part of it (R27).</summary>
+    /// <summary>The last large entry whose execution has begun (R27).</summary>
     public LogIndex Executing { get; set; }
 
     /// <summary>Returns the time at which <see cref="Expire"/> or, if a leader is known, <see cref="SendRequests"/> is due.</summary>
@@ -53,6 +56,9 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     /// <summary>Takes the read index of all waiting reads from the local log, because the replica holds a lease (R7).</summary>
     public void OnLease(KeyValueState state, Instant now)
     {
+        // A read that arrived during a gap in the lease need not wait for a large command on other keys.
+        if (_hasLeaderIndexes && Executing > state.AppliedIndex) Unpark();
+        _hasLeaderIndexes &= _parked.Count > 0;
         if (_waiting.Count == 0) return;
         foreach (var read in _waiting) ServeOrPark(read, IndexOf(read.Read, state), state, now);
         _waiting.Clear();
@@ -65,6 +71,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         if (requestId != _requestId || _covered == 0) return; // The request was superseded.
         for (var i = 0; i < _covered; i++) ServeOrPark(_waiting[i], index, state, now);
         _waiting.RemoveRange(0, _covered);
+        _hasLeaderIndexes = true;
         _covered = 0;
     }
 
@@ -78,8 +85,8 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
         }
     }
 
-    /// <summary>Returns all parked reads to the waiting state, because a new epoch may replace the entries that they wait for.</summary>
-    public void OnEpoch()
+    /// <summary>Returns all parked reads to the waiting state. A new epoch requires it, because it may replace their entries.</summary>
+    public void Unpark()
     {
         while (_parked.TryDequeue(out var read, out _))
         {
@@ -140,16 +147,20 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     private LogIndex IndexOf(ClientRead read, KeyValueState state) =>
         rules.ReadIndexOf(read.Scope == ReadScope.Key ? state.PendingOf(read.Key.Span) : state.LastLogIndex);
 
+    /// <summary>Returns the large entry that is being executed if a read could see a part of it; otherwise an applied index.</summary>
+    private LogIndex ExecutingFor(ClientRead read, KeyValueState state) =>
+        Executing > state.AppliedIndex && read.Scope == ReadScope.Key ? LogIndex.Min(Executing, state.PendingOf(read.Key.Span)) : Executing;
+
     private void ServeOrPark(PendingRead read, LogIndex index, KeyValueState state, Instant now)
     {
-        index = LogIndex.Max(index, Executing);
+        index = LogIndex.Max(index, ExecutingFor(read.Read, state));
         if (index <= state.AppliedIndex) Serve(read, state);
         else Park(read, index, now);
     }
 
     private bool TryServe(PendingRead read, LogIndex index, KeyValueState state, Instant now)
     {
-        index = LogIndex.Max(index, Executing);
+        index = LogIndex.Max(index, ExecutingFor(read.Read, state));
         if (index > state.AppliedIndex)
         {
             Park(read, index, now);
