@@ -84,7 +84,10 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
     public KeyValueState State { get; } = new(Cluster);
 
-    public long UnixMicroseconds => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() * 1000;
+    /// <summary>Stops the clock at this time; null to use the real one.</summary>
+    public long? FixedUnixMilliseconds { get; set; }
+
+    public long UnixMicroseconds => (FixedUnixMilliseconds ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) * 1000;
 
     public ILocalReads Reads => this;
 
@@ -273,7 +276,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             var index = new LogIndex(_replica.State.AppliedIndex.Value + 1);
             var entry = new Entry(
                 new LogPosition(new Epoch(1, 0, 1), index),
-                Math.Max(_replica.State.Timestamp, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()),
+                Math.Max(_replica.State.Timestamp, _replica.UnixMicroseconds / 1000),
                 EntryKind.Requests,
                 payload.WrittenMemory);
             lock (_replica.Entries)

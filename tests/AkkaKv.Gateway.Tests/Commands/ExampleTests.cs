@@ -12,7 +12,7 @@ namespace AkkaKv.Gateway.Tests.Commands;
 /// </summary>
 public sealed class ExampleTests
 {
-    private static readonly (string Command, string[] Lines)[] Examples =
+    internal static readonly (string Command, string[] Lines)[] Examples =
     [
         .. from file in Directory.EnumerateFiles(Path.Combine(AppContext.BaseDirectory, "Examples")).Order(StringComparer.Ordinal)
            from example in ("\n" + File.ReadAllText(file).TrimEnd()).Split("\n# ").Skip(1)

@@ -1,0 +1,127 @@
+using System.Buffers;
+using System.Text;
+using AkkaKv.Gateway.Pipelining;
+using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Statistics;
+using AkkaKv.Polling;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Tests.Routing;
+
+/// <summary>Drives a <see cref="CommandProcessor"/> on the test's thread, without a socket or an event loop. Waits take no time.</summary>
+internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisposable
+{
+    private readonly CommandProcessor _processor;
+    private readonly SemaphoreSlim _resumed = new(0);
+    private readonly ReplyReader _reader = new();
+    private long _skippedMilliseconds;
+
+    public ProcessorClient(GatewayContext gateway) =>
+        _processor = new CommandProcessor(gateway, new ClientState(gateway, this, gateway.NextClientId(), null, null), this);
+
+    public ClientState State => _processor.Client;
+
+    /// <summary>How often the processor has asked for the thread pool.</summary>
+    public int ThreadPoolSteps { get; private set; }
+
+    public bool IsDisconnected => false;
+
+    public ConnectionStatus Status => default;
+
+    public long Now => EventLoop.Clock + _skippedMilliseconds;
+
+    public LoopStatistics Statistics { get; } = new();
+
+    public ReplyPool Replies { get; } = new();
+
+    public Lookahead Lookahead { get; } = new();
+
+    public void Signal(ClientSignals signals)
+    {
+        if (signals == ClientSignals.Resume)
+            _resumed.Release();
+    }
+
+    /// <summary>Executes requests as one pipeline and returns all replies. Arguments are Latin-1 text.</summary>
+    public List<RespValue> Execute(params IEnumerable<string[]> requests)
+    {
+        var wire = new ArrayBufferWriter<byte>();
+        foreach (var request in requests)
+            RequestWriter.Write(wire, [.. request.Select(static argument => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(argument))]);
+        for (var rest = wire.WrittenSpan; !rest.IsEmpty;)
+        {
+            var free = _processor.Requests.Input.GetSpan();
+            var bytes = Math.Min(free.Length, rest.Length);
+            rest[..bytes].CopyTo(free);
+            _processor.Requests.Input.Advance(bytes);
+            rest = rest[bytes..];
+        }
+
+        _processor.OnReceived();
+        return Parse(Run().WrittenSpan);
+    }
+
+    public void Dispose()
+    {
+        State.StopMessages();
+        State.Transaction = null;
+        _processor.Dispose();
+        Replies.Dispose();
+        _resumed.Dispose();
+    }
+
+    private ArrayBufferWriter<byte> Run()
+    {
+        var output = new ArrayBufferWriter<byte>();
+        while (true)
+        {
+            _processor.BeginTimeSlice();
+            switch (_processor.Advance())
+            {
+                case ProcessorStep.Gather:
+                    _processor.OnGathered(0);
+                    break;
+                case ProcessorStep.Suspend:
+                    Assert.True(_resumed.Wait(RawClient.Timeout));
+                    break;
+                case ProcessorStep.RunOnThreadPool:
+                    ThreadPoolSteps++;
+                    _processor.RunSlowWork();
+                    break;
+                case ProcessorStep.Wait:
+                    Assert.NotEqual(Deadline.Never, _processor.Wait.Until);
+                    _skippedMilliseconds += Math.Max(0, _processor.Wait.Until - Now);
+                    break;
+                case ProcessorStep.Send:
+                    Send(output);
+                    break;
+                default:
+                    Send(output);
+                    return output;
+            }
+        }
+    }
+
+    private void Send(ArrayBufferWriter<byte> output)
+    {
+        var (replies, start) = (_processor.Replies, output.WrittenCount);
+        while (output.WrittenCount - start < replies.Length)
+            output.Write(replies.From(output.WrittenCount - start).Span);
+        replies.Clear();
+        _processor.Pushes.Release();
+    }
+
+    private List<RespValue> Parse(ReadOnlySpan<byte> output)
+    {
+        var replies = new List<RespValue>();
+        while (!output.IsEmpty)
+        {
+            Assert.Equal(OperationStatus.Done, _reader.Read(output, out var reply, out var consumed));
+            replies.Add(reply!);
+            output = output[consumed..];
+        }
+
+        return replies;
+    }
+}
