@@ -9,7 +9,7 @@ namespace AkkaKv.Benchmarks.NoisyNeighbor;
 internal static class NoisyNeighborCommand
 {
     public const string Help = """
-        worst [--only TEXT,...] [--alone] [--seconds 5] [--port 21000] [--update FILE ...]
+        worst [--only TEXT,...] [--alone] [--seconds 5] [--max-command-time 50ms] [--port 21000] [--update FILE ...]
           Noisy-neighbor test. Starts three servers and floods one with each kind of expensive request in turn, while probe clients read
           and write small values on every server. Prints the probes' latency and the peak server memory; the first row is the baseline.
           --only selects the scenarios whose name contains one of the texts. --alone runs a single server instead of three.
@@ -68,9 +68,10 @@ internal static class NoisyNeighborCommand
         var (only, duration, port) = (flags.List("--only"), flags.Seconds("--seconds", 5), flags.Number("--port", 21_000));
         var documents = new Documents(flags.Texts("--update"));
         var isSingleServer = flags.Has("--alone");
+        var settings = $"max-command-time = {flags.Texts("--max-command-time").LastOrDefault("50ms")}";
         flags.RejectUnknown();
 
-        await using var cluster = await LocalCluster.StartAsync(port, count: isSingleServer ? 1 : 3).ConfigureAwait(false);
+        await using var cluster = await LocalCluster.StartAsync(port, settings, count: isSingleServer ? 1 : 3).ConfigureAwait(false);
         await FillAsync(cluster).ConfigureAwait(false);
         using var probes = new ProbeClients(cluster);
         var rows = new List<(string Name, double MaxLatency, string Text)>();
