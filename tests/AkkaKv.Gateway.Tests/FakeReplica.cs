@@ -5,6 +5,7 @@ using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Gateway.Tests;
@@ -27,6 +28,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
     /// <summary>The memory limit. While the data exceeds it, commands that need memory are rejected.</summary>
     public long MemoryBytesMax { get; set; } = long.MaxValue;
+
+    public MemoryLimit ConfiguredMemoryLimit { get; set; }
 
     /// <summary>If set, every request is rejected with this status instead of being executed.</summary>
     public ReplyStatus? RejectWith { get; set; }
@@ -121,6 +124,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         LeaseValid = HasLease,
         Ready = true,
         HasLargeCommands = HasLargeCommands,
+        ConfiguredMemoryLimit = ConfiguredMemoryLimit,
         IsOutOfMemory = State.MemoryBytes > MemoryBytesMax,
         Room = DiskRoom.Enough,
         RefusesGrowth = AreDisksFull,

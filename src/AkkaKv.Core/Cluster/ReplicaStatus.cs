@@ -103,6 +103,9 @@ public sealed record ReplicaStatus
     /// <summary>The policy that selects keys to evict at the memory limit.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }
 
+    /// <summary>The limit and policy of the configuration files, without what CONFIG SET has changed.</summary>
+    internal MemoryLimit ConfiguredMemoryLimit { get; init; }
+
     /// <summary>The leader's last report on every replica, in slot order; empty while no leader is known.</summary>
     public required ImmutableArray<PeerStatus> Peers { get; init; }
 }

@@ -34,7 +34,8 @@ internal ref partial struct Execution
     public AtomicScope BeginAtomic()
     {
         var scope = new AtomicScope(
-            Reply.Length, _workEnd, _apply?.Databases.Notifier.Position ?? default, _store?.UndoLog.Begin() ?? default, _apply?.Users);
+            Reply.Length, _workEnd, _apply?.Databases.Notifier.Position ?? default, _store?.UndoLog.Begin() ?? default, _apply?.Users,
+            _apply?.Settings);
         _workEnd = Math.Min(_workEnd, Work + AtomicWorkMax);
         return scope;
     }
@@ -52,6 +53,7 @@ internal ref partial struct Execution
         _store?.UndoLog.End(scope.Undo, rollsBack: rollsBack);
         if (!rollsBack) return true;
         _apply?.Users = scope.Users;
+        _apply?.Settings = scope.Settings!;
         _apply?.Databases.Notifier.RollBack(scope.Events);
         Reply.Truncate(scope.Begin);
         return false;
@@ -116,5 +118,7 @@ internal ref partial struct Execution
 /// <param name="Events">The position in the buffered events and messages.</param>
 /// <param name="Undo">The position in the undo log.</param>
 /// <param name="Users">The users and their permissions.</param>
+/// <param name="Settings">The cluster's settings; null outside the log.</param>
 internal readonly record struct AtomicScope(
-    int Begin, long OuterWorkEnd, ChangeNotifier.NotificationOffset Events, UndoLog.UndoScope Undo, UserList? Users);
+    int Begin, long OuterWorkEnd, ChangeNotifier.NotificationOffset Events, UndoLog.UndoScope Undo, UserList? Users,
+    ClusterSettings? Settings);

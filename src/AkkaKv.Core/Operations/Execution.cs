@@ -81,6 +81,10 @@ internal ref partial struct Execution
     /// <summary>True if the command must behave as it was released, see <c>Operations/Legacy</c>.</summary>
     public readonly bool IsLegacy => RulesLevel < FeatureLevel.V3;
 
+    /// <summary>The settings that CONFIG SET replicates.</summary>
+    public readonly ClusterSettings Settings =>
+        _apply?.Settings ?? _read.State?.Settings ?? _read.Environment.Settings ?? ClusterSettings.Default;
+
     /// <summary>The user whose permissions limit the commands of a script; null for no limit.</summary>
     public User? Caller { get; set; }
 

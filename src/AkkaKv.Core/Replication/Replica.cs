@@ -508,7 +508,7 @@ internal sealed class Replica : IReplicaView
             CommandMemoryBytesMax = _settings.CommandMemoryBytesMax,
         });
         if ((_applier.IsFarBehind || IsDiverged) && !_leases.IsValid(now)) ToLeader(new Message.DeclineLease(_acceptor.Promised));
-        if (_memory.MaxAt(now) > 0) ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State)));
+        if (_memory.ConfiguredAt(now).Max > 0) ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State)));
         if (_statusDue <= now) Publish(now);
     }
 
@@ -735,10 +735,11 @@ internal sealed class Replica : IReplicaView
             RefusesGrowth = RefusesGrowth,
             PendingRequests = _forwarder.Count,
             ParkedReads = _reads.Count,
-            Memory = _memory.Measure(State) with { Max = _memory.MaxAt(now) },
+            Memory = _memory.Measure(State) with { Max = _memory.LimitAt(State, now).Max },
             IsOutOfMemory = IsOutOfMemory(),
             MemoryPeak = _memory.Peak,
-            EvictionPolicy = _settings.EvictionPolicy,
+            EvictionPolicy = _memory.LimitAt(State, now).Policy,
+            ConfiguredMemoryLimit = _memory.ConfiguredAt(now),
             Peers = isLeaderActive ? _leader.Peers : ImmutableArray<PeerStatus>.Empty,
         };
     }

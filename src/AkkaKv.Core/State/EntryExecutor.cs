@@ -115,6 +115,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
 
         if (!commands.IsEmpty) Skip(commands);
         if (context.Users != users) state.PublishUsers(context.Users);
+        if (context.Settings != state.Settings) state.PublishSettings(context.Settings);
         _work += x.Work;
         WorkDone += x.Work;
         return RecordedReplies.Take(_replies);

@@ -242,6 +242,7 @@ public sealed partial class KeyValueState
             Checksum = _executor.Checksum,
             Removals = only is null ? Removals.Encode() : default,
             ExpiryTime = ExpiryTime,
+            Settings = _settings,
             Staging = only is null ? _staging.ToImage() : null,
         };
         _databases.Attach(view, only, only is null ? _staging.Area?.Databases : null);
@@ -280,6 +281,11 @@ public sealed partial class KeyValueState
 
     /// <summary>Makes a change of users visible to other threads, before the request that made it is answered.</summary>
     internal void PublishUsers(UserList? users) => Volatile.Write(ref _users, users);
+
+    internal void Restore(ClusterSettings settings) => _settings = _executor.Context.Settings = settings;
+
+    /// <summary>Makes a change of settings visible to other threads, before the request that made it is answered.</summary>
+    internal void PublishSettings(ClusterSettings settings) => Volatile.Write(ref _settings, settings);
 
     internal void Restore(StateChecksum checksum) => _executor.Checksum = checksum;
 

@@ -63,6 +63,7 @@ public sealed partial class KeyValueState
     private long _lastLogTimestamp;
     private uint _usageClock;
     private UserList? _users;
+    private ClusterSettings _settings = ClusterSettings.Default;
 
     /// <summary>The index of the last logged entry that changes ACL users.</summary>
     private long _usersPending;
@@ -120,6 +121,9 @@ public sealed partial class KeyValueState
 
     /// <summary>The ACL users as of the last applied entry; null until an entry changes them.</summary>
     public UserList? Users => Volatile.Read(ref _users);
+
+    /// <summary>The settings that CONFIG SET replicates, as of the last applied request.</summary>
+    internal ClusterSettings Settings => Volatile.Read(ref _settings);
 
     /// <summary>True if the log holds an unapplied change to the users, which may already be in effect on other servers.</summary>
     public bool AreUsersChanging => Volatile.Read(ref _usersPending) > Volatile.Read(ref _applied);

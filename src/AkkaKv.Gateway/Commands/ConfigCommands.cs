@@ -9,7 +9,8 @@ namespace AkkaKv.Gateway.Commands;
 
 /// <summary>
 /// The CONFIG subcommands, for the Redis parameters that clients and tools use. CONFIG SET applies to this server until it stops, except
-/// notify-keyspace-events and requirepass, which apply to all servers. Other settings are changed in the configuration file.
+/// notify-keyspace-events, requirepass and the <see cref="ClusterConfig"/>, which apply to all servers. Other settings are changed in the
+/// configuration file.
 /// </summary>
 internal static class ConfigCommands
 {
@@ -19,15 +20,17 @@ internal static class ConfigCommands
     [
         new("server", "CONFIG|GET parameter [parameter ...]", "Returns the values of parameters whose names match patterns.", Flags, Get),
         new("server", "CONFIG|SET parameter value [parameter value ...]", "Sets parameters at run time, either all or none.",
-            Flags, Set) { Compose = SetPassword },
+            Flags, Set) { Compose = ComposeSet },
         new("server", "CONFIG|RESETSTAT", "Resets the statistics that INFO reports.", Flags, Reset),
         new("server", "CONFIG|REWRITE", "Not supported: edit the configuration file instead.", Flags,
             static (session, _) => session.Replies.Error("ERR The server is running without a config file that it may write")),
     ];
 
-    /// <summary>Sends <c>requirepass</c> through the log, because the default user's password is shared by all servers.</summary>
-    private static ComposedRequest? SetPassword(CommandContext session, RequestArguments arguments) =>
-        arguments.Count == 4 && arguments.Is(2, "REQUIREPASS"u8) ? AccessCommands.SetPassword(session, arguments[3]) : null;
+    /// <summary>Sends the default user's password and the cluster settings through the log, because all servers share them.</summary>
+    private static ComposedRequest? ComposeSet(CommandContext session, RequestArguments arguments) =>
+        arguments.Count == 4 && arguments.Is(2, "REQUIREPASS"u8)
+            ? AccessCommands.SetPassword(session, arguments[3])
+            : ClusterConfig.Compose(session.Gateway.View, arguments);
 
     private static void Get(CommandContext session, RequestArguments arguments)
     {
@@ -47,20 +50,27 @@ internal static class ConfigCommands
     private static void Set(CommandContext session, RequestArguments arguments)
     {
         var changes = new Dictionary<string, Action?>(StringComparer.Ordinal);
+        string? clusterChange = null;
         var error = arguments.Count % 2 != 0 ? Errors.WrongNumberOfArguments("config|set") : null;
         for (var i = 2; i < arguments.Count && error is null; i += 2)
         {
             var (name, value) = (ArgumentText.Decode(arguments[i]).ToLowerInvariant(), ArgumentText.Decode(arguments[i + 1]));
             var parameter = Array.Find(ConfigParameter.All, parameter => parameter.Name == name);
             var change = parameter?.Set?.Invoke(session.Gateway, value);
+            var changesCluster = parameter?.Setting is { } setting && ClusterConfig.IsChange(session.Gateway.View, setting, value);
+            clusterChange ??= changesCluster ? name : null;
             error = parameter is null ? $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'"
-                : parameter.Set is null && parameter.Get(session.Gateway) != value
+                : changesCluster && ClusterConfig.Validate(session.Gateway.View, parameter.Setting!, value) is { } reason
+                    ? Failed(name, reason)
+                : parameter is { Set: null, Setting: null } && parameter.Get(session.Gateway) != value
                     ? Failed(name, "can't set immutable config; change the server's configuration file")
                 : parameter.Set is not null && change is null ? Failed(name, parameter.Rule)
                 : !changes.TryAdd(name, change) ? Failed(name, "duplicate parameter")
                 : null;
         }
 
+        if (error is null && clusterChange is not null)
+            error = Failed(clusterChange, "it applies to all servers; set it in a CONFIG SET without other kinds of parameters");
         if (error is null)
         {
             foreach (var change in changes.Values)

@@ -1,6 +1,6 @@
 using System.Globalization;
 using AkkaKv.Core;
-using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
@@ -33,8 +33,6 @@ internal sealed record ConfigParameter(
         Fixed("lfu-decay-time", "0"),
         Number("maxclients", int.MaxValue, static gateway => gateway.MaxClients, static (gateway, value) => gateway.MaxClients = (int)value,
             min: 1),
-        new("maxmemory", static gateway => Text(gateway.View.Status.Memory.Max)),
-        new("maxmemory-policy", static gateway => gateway.View.Status.EvictionPolicy.Name()),
         new("notify-keyspace-events", static gateway => gateway.NotifiedEvents.Text, SetEvents,
             "Invalid event class character. Use 'Ag$lshzxeKEtmdnoc'."),
         new("port", static gateway => Text(gateway.Port)),
@@ -53,7 +51,11 @@ internal sealed record ConfigParameter(
         Number("timeout", int.MaxValue, static gateway => gateway.IdleTimeoutMilliseconds / 1000,
             static (gateway, value) => gateway.IdleTimeoutMilliseconds = value * 1000),
         Fixed("tracking-table-max-keys", Text(TrackedKeys.KeysMax)),
+        .. ClusterConfig.Parameters,
     ];
+
+    /// <summary>The replicated setting that the parameter stands for; null for a parameter of one server.</summary>
+    public ClusterSetting? Setting { get; init; }
 
     private static ConfigParameter Fixed(string name, string value) => new(name, _ => value);
 

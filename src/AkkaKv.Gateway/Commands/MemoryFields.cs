@@ -14,6 +14,7 @@ internal static class MemoryFields
         var status = gateway.View.Status;
         var used = gateway.View.State.MemoryBytes;
         var peak = Math.Max(used, status.MemoryPeak);
+        var limit = ClusterConfig.MemoryLimitOf(gateway.View);
         var resident = Environment.WorkingSet;
         var allocated = GC.GetTotalMemory(forceFullCollection: false);
         var heap = GC.GetGCMemoryInfo();
@@ -39,8 +40,8 @@ internal static class MemoryFields
             ("allocator_rss_ratio", Ratio(resident, committed)),
             ("allocator_rss_bytes", Number(resident - committed)),
             .. WithHumanForm("total_system_memory", heap.TotalAvailableMemoryBytes),
-            .. WithHumanForm("maxmemory", status.Memory.Max),
-            ("maxmemory_policy", status.EvictionPolicy.Name()),
+            .. WithHumanForm("maxmemory", limit.Max),
+            ("maxmemory_policy", limit.Policy.Name()),
             ("mem_fragmentation_ratio", Ratio(resident, used)),
             ("mem_fragmentation_bytes", Number(resident - used)),
             ("mem_clients_normal", Number(gateway.HeldBytes)),

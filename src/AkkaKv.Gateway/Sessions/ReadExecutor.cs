@@ -3,6 +3,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Transactions;
 
 namespace AkkaKv.Gateway.Sessions;
@@ -95,7 +96,10 @@ internal sealed class ReadExecutor : IDisposable
 
     private ReadEnvironment FullEnvironment => new(
         OrdinaryReplyBytesMax, _gateway.View.UnixMicroseconds / 1000, Random.Shared.NextInt64(), _gateway.View.State.UsageClock,
-        _context.Client.NoTouch, _gateway.View.Status.EvictionPolicy, _context.Client.ActiveTracker);
+        _context.Client.NoTouch, ClusterConfig.MemoryLimitOf(_gateway.View).Policy, _context.Client.ActiveTracker)
+    {
+        Settings = _gateway.View.State.Settings,
+    };
 
     /// <summary>Attempts the read on the calling thread, which must be the one that the route names.</summary>
     public ReadOutcome Read(Route route)

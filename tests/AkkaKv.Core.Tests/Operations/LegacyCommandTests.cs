@@ -35,6 +35,17 @@ public sealed class LegacyCommandTests
         Assert.Equal(isOrdered, log.Do("ZSCAN", "z", "0", "MATCH", "*1", "COUNT", "1000") == $"[0, [{string.Join(", ", matching)}]]");
     }
 
+    [Theory]
+    [InlineData(FeatureLevel.V2, "\"listpack\"")]
+    [InlineData(FeatureLevel.V3, "\"intset\"")]
+    public void Set_of_integers_is_an_intset_from_level_3(int level, string encoding)
+    {
+        var log = TestLog.AtLevel(level);
+        log.Do("SADD", "s", "1", "2");
+
+        Assert.Equal(encoding, log.Do("OBJECT", "ENCODING", "s"));
+    }
+
     [Fact]
     public void Read_outside_the_log_is_corrected_at_every_level()
     {
@@ -53,6 +64,7 @@ public sealed class LegacyCommandTests
     [InlineData("HEXPIRE h 100 FIELDS 1 a NX")]
     [InlineData("ZUNIONSTORE to 1 z AGGREGATE COUNT")]
     [InlineData("INCREX k")]
+    [InlineData("CONFIG SET maxmemory 1gb")]
     public void Leader_refuses_new_syntax_below_level_3(string command)
     {
         var request = new TestLog().RequestBytes(session: 1, sequence: 1, low: 1, writer => writer.Add(command.Split(' ')));

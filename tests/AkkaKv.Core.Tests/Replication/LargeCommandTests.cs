@@ -1,5 +1,4 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Replication;
 using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Replication;

@@ -218,7 +218,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         if (known.State != state) known = (state, before);
         if (known.Before != before)
             throw new SafetyViolationException($"R18: up to {state.Applied} {server.Id} charged {known.Before - before} extra bytes");
-        if (cluster.Plan.Scripters == 0 || state.IsMetadataOnly || state.Applied != Visible) return;
+        if (cluster.Plan is { Scripters: 0, ChangesSettings: false } || state.IsMetadataOnly || state.Applied != Visible) return;
         if (state.AppliedIndex.Value % EntriesPerComparison != 0) return;
         if (ReferenceState.Difference(state, Reference.State!) is { } difference)
             throw new SafetyViolationException($"R24: {server.Id} and the visible log disagree: {difference}");

@@ -92,6 +92,7 @@ internal sealed record Mutant(string Name)
         ["one replica reuses memory that a snapshot has borrowed"] = 479,
         ["pairs iterates in reverse on one replica"] = 1,
         ["snapshot is activated before it is synced"] = 3,
+        ["snapshots do not store the cluster settings"] = 7,
         ["snapshots do not store the staging area"] = 1,
         ["staged data is visible before the commit"] = 1,
         ["transactions are split"] = 1,

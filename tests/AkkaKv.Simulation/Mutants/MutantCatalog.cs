@@ -170,6 +170,11 @@ internal static class MutantCatalog
             AfterReplicaStep = StagingMutants.ForgetAreaAtStart,
             AdjustPlan = static plan => Intensify(plan, Faults.Kill | Faults.CrashInside) with { Restores = true },
         },
+        new("snapshots do not store the cluster settings")
+        {
+            AfterReplicaStep = LocalStateMutations.ForgetSettingsAtStart,
+            AdjustPlan = static plan => Intensify(plan, Faults.Kill | Faults.CrashInside) with { ChangesSettings = true },
+        },
         new("staged data is visible before the commit")
         {
             AfterReplicaStep = StagingMutants.PublishEarly,
@@ -265,6 +270,12 @@ internal static class MutantCatalog
             var items = new List<Item>();
             state.Scan(0, int.MaxValue, items);
             foreach (var item in items.OfType<CollectionItem>()) item.Ownership = new TreeOwnership(isPinned: false);
+        }
+
+        /// <summary>Resets the settings of a state that has just been loaded from a snapshot.</summary>
+        public static void ForgetSettingsAtStart(SimulatedServer server)
+        {
+            if (server.Replica?.State is { WorkDone: 0 } state) state.Restore(ClusterSettings.Default);
         }
 
         /// <summary>Evicts a key after every 20th entry.</summary>

@@ -67,6 +67,9 @@ internal sealed record Plan
     /// <summary>Whether a client repeatedly restores all data, instead of the ordinary clients.</summary>
     public bool Restores { get; init; }
 
+    /// <summary>Whether a client keeps changing the cluster's memory limit and eviction policy.</summary>
+    public bool ChangesSettings { get; init; }
+
     public required int Keys { get; init; }
 
     public required double ThinkMilliseconds { get; init; }

@@ -39,6 +39,7 @@ internal sealed class SimulatedCluster
         Plan = _mutant.AdjustPlan(Plan);
         if (change is not null) Plan = change(Plan);
         if (Plan.Restores) Plan = SimulatedRestorer.AdjustPlan(Plan);
+        if (Plan.ChangesSettings) Plan = SimulatedOperator.AdjustPlan(Plan);
         if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
         Timeline = new Timeline();
         Trace = new Trace(Timeline, recordsLines);
@@ -59,6 +60,7 @@ internal sealed class SimulatedCluster
         var watchers = new Prng(seed + 7);
         Watchers = [.. Enumerable.Range(0, Plan.Watchers).Select(_ => new SimulatedWatcher(this, watchers.Fork()))];
         Restorer = new SimulatedRestorer(this, new Prng(seed + 11));
+        Operator = new SimulatedOperator(this, new Prng(seed + 17));
         _nemesis = new Nemesis(this, _random.Fork());
         _leaderSelector = new LeaderSelector(this, _random.Fork());
         _fileNemesis = new FileNemesis(this, files);
@@ -88,6 +90,8 @@ internal sealed class SimulatedCluster
     public SimulatedScripter[] Scripters { get; }
 
     public SimulatedRestorer Restorer { get; }
+
+    public SimulatedOperator Operator { get; }
 
     public Upgrades Upgrades { get; }
 
@@ -201,6 +205,7 @@ internal sealed class SimulatedCluster
         foreach (var client in Watchers) client.Begin();
         foreach (var client in Scripters) client.Begin();
         Restorer.Begin();
+        Operator.Begin();
         _nemesis.Begin();
         _fileNemesis.Begin();
         Upgrades.Begin();

@@ -29,6 +29,9 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <summary>The users and their permissions; null until a command has changed them.</summary>
     public UserList? Users { get; set; }
 
+    /// <summary>The settings that CONFIG SET replicates.</summary>
+    public ClusterSettings Settings { get; set; } = ClusterSettings.Default;
+
     /// <summary>The budget of the current command if it is a large one (rule R27); otherwise null.</summary>
     public LargeCommandBudget? LargeBudget { get; set; }
 

@@ -25,6 +25,9 @@ internal readonly record struct ReadEnvironment(
     /// <summary>The limits of a large read, from <c>max-command-time</c> and <c>max-command-memory</c>; null for an ordinary one.</summary>
     public LargeCommandLimits? LargeLimits { get; init; }
 
+    /// <summary>The cluster's settings. Set only for commands with <see cref="CommandFlags.Nondeterministic"/>.</summary>
+    public ClusterSettings? Settings { get; init; }
+
     /// <summary>The same environment with the small budgets of an inline read, see <see cref="ReadSet.FitsInlineBudget"/>.</summary>
     public ReadEnvironment Inline => this with { ReplyBytesMax = ReadSet.InlineBytesMax, WorkBytesMax = ReadSet.InlineWorkMax };
 }

@@ -55,7 +55,7 @@ internal sealed class ObjectDetails() : Operation(
         }
 
         if (x.Find(x[2]) is not { } item) x.Reply.Null();
-        else if (x.Arguments.Is(1, "ENCODING"u8)) x.Reply.Bulk(EncodingOf(item));
+        else if (x.Arguments.Is(1, "ENCODING"u8)) WriteEncoding(ref x, item);
         else if (x.Arguments.Is(1, "REFCOUNT"u8)) x.Reply.Integer(1);
         else WriteUsage(ref x, item, wantsFrequency: x.Arguments.Is(1, "FREQ"u8));
     }
@@ -70,17 +70,9 @@ internal sealed class ObjectDetails() : Operation(
         else x.Reply.Integer((long)item.Usage.IdleAt(x.Environment.UsageClock).TotalSeconds);
     }
 
-    /// <summary>The largest list that Redis stores as a single listpack.</summary>
-    private const int ListpackBytesMax = 8192;
-
-    /// <summary>Returns the encoding that Redis would use for the item.</summary>
-    private static ReadOnlySpan<byte> EncodingOf(Item item) => item.Type switch
+    private static void WriteEncoding(ref Execution x, Item item)
     {
-        ItemType.String => RespNumber.TryParse(item.Value, out _) ? "int"u8 : item.Value.Length <= 44 ? "embstr"u8 : "raw"u8,
-        ItemType.List => ((CollectionItem)item).Elements.Bytes <= ListpackBytesMax ? "listpack"u8 : "quicklist"u8,
-        ItemType.Stream => "stream"u8,
-        _ when ((CollectionItem)item).Elements.IsSmall => "listpack"u8,
-        ItemType.SortedSet => "skiplist"u8,
-        _ => "hashtable"u8,
-    };
+        if (item is CollectionItem collection) x.ChargeElements(Math.Min(collection.Elements.Count, RedisEncoding.InspectedMax));
+        x.Reply.Bulk(RedisEncoding.Of(item, x.Settings));
+    }
 }

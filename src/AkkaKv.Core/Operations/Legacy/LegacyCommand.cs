@@ -24,6 +24,7 @@ internal abstract class LegacyCommand
         "zunion" or "zinter" or "zunionstore" or "zinterstore" => new LegacyAggregate(),
         "xreadgroup" => new LegacyXReadGroup(),
         "xautoclaim" => new LegacyXAutoClaim(),
+        "object" => new LegacyObject(),
         "restore" => new LegacyRestore(),
         _ => null,
     };

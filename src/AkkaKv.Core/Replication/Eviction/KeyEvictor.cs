@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Replication;
 /// Chooses keys to evict (rule R23) from samples, as Redis does, because an exact order would add a cost to every access. Only the leader's
 /// server chooses, and it proposes the removals through the log.
 /// </summary>
-internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
+internal sealed class KeyEvictor(long seed)
 {
     /// <summary>The average number of keys sampled for each key to evict.</summary>
     private const int SamplesPerKey = 8;
@@ -25,16 +25,16 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
 
     /// <summary>Appends keys that together occupy <paramref name="bytes"/>, or fewer if one sample is not enough.</summary>
     /// <returns>The database of the keys.</returns>
-    public int Choose(KeyValueState state, long bytes, List<Item> into)
+    public int Choose(KeyValueState state, EvictionPolicy policy, long bytes, List<Item> into)
     {
-        var database = ChooseDatabase(state);
+        var database = ChooseDatabase(state, policy);
         var average = state.MemoryBytes / Math.Max(1, state.Count);
-        Sample(state, database, (int)Math.Clamp(SamplesPerKey * bytes / average, SampleMin, SampleMax));
+        Sample(state, policy, database, (int)Math.Clamp(SamplesPerKey * bytes / average, SampleMin, SampleMax));
 
         // Other threads update usage concurrently, so the scores are copied before sorting.
         var clock = state.UsageClock;
         var scores = new ulong[_sample.Count];
-        for (var i = 0; i < scores.Length; i++) scores[i] = ScoreOf(_sample[i], clock);
+        for (var i = 0; i < scores.Length; i++) scores[i] = ScoreOf(_sample[i], policy, clock);
         var items = CollectionsMarshal.AsSpan(_sample);
         scores.AsSpan().Sort(items);
         for (var i = 0; i <= items.Length / SamplesPerKeyMin && i < items.Length && bytes > 0; i++)
@@ -48,30 +48,30 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
     }
 
     /// <summary>Returns the number of keys that the policy may evict.</summary>
-    public long CandidatesIn(KeyValueState state)
+    public static long CandidatesIn(KeyValueState state, EvictionPolicy policy)
     {
         var all = 0L;
-        for (var database = 0; database < Limits.DatabasesMax; database++) all += CandidatesIn(state, database);
+        for (var database = 0; database < Limits.DatabasesMax; database++) all += CandidatesIn(state, policy, database);
         return all;
     }
 
-    private long CandidatesIn(KeyValueState state, int database)
+    private static long CandidatesIn(KeyValueState state, EvictionPolicy policy, int database)
     {
         var (keys, expiring) = state.CountOf(database);
         return policy.IsVolatile() ? expiring : keys;
     }
 
     /// <summary>Returns a random database, weighted by its number of candidates.</summary>
-    private int ChooseDatabase(KeyValueState state)
+    private int ChooseDatabase(KeyValueState state, EvictionPolicy policy)
     {
-        var position = (long)NextRandom() % CandidatesIn(state);
+        var position = (long)NextRandom() % CandidatesIn(state, policy);
         var database = 0;
-        while ((position -= CandidatesIn(state, database)) >= 0) database++;
+        while ((position -= CandidatesIn(state, policy, database)) >= 0) database++;
         return database;
     }
 
     /// <summary>Samples consecutive keys. Keys are ordered by hash, so neighbours are as good as a random choice.</summary>
-    private void Sample(KeyValueState state, int database, int count)
+    private void Sample(KeyValueState state, EvictionPolicy policy, int database, int count)
     {
         if (policy == EvictionPolicy.VolatileTtl)
         {
@@ -90,7 +90,7 @@ internal sealed class KeyEvictor(EvictionPolicy policy, long seed)
     }
 
     /// <summary>Returns an item's score; the lowest is evicted first. Items with equal recency are ordered by their last write.</summary>
-    private ulong ScoreOf(Item item, uint clock)
+    private ulong ScoreOf(Item item, EvictionPolicy policy, uint clock)
     {
         var usage = item.Usage;
         var recency = ((ulong)usage.RecencyAt(clock) << 32) | (uint)item.Version.Value;

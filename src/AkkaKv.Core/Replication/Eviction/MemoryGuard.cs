@@ -4,14 +4,14 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Enforces the memory limit at one replica (rule R23). All replicas compute the same size for the same data, so each can check its own
-/// clients' requests against the limit that the leader announces.
+/// clients' requests against the limit that the leader announces and the cluster's replicated setting.
 /// </summary>
 internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
 {
     /// <summary>How far eviction may lag behind writes before they are refused. An eighth of the limit applies if that is larger.</summary>
     private const long EvictionLagBytesMax = 64 * 1024 * 1024;
 
-    private readonly KeyEvictor _evictor = new(settings.EvictionPolicy, seed);
+    private readonly KeyEvictor _evictor = new(seed);
     private MemoryFigures _announced;
     private Instant _announcedUntil = new(long.MinValue);
 
@@ -22,8 +22,12 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         _announcedUntil = now + (settings.Lease * 2);
     }
 
-    /// <summary>Returns the smallest limit of this server and of the servers that respond to the leader; 0 for none.</summary>
-    public long MaxAt(Instant now) => MemoryFigures.SmallerMax(settings.MemoryBytesMax, now < _announcedUntil ? _announced.Max : 0);
+    /// <summary>Returns this server's policy, with the smallest limit of it and of the servers that respond to the leader.</summary>
+    public MemoryLimit ConfiguredAt(Instant now) =>
+        new(MemoryFigures.SmallerMax(settings.MemoryBytesMax, now < _announcedUntil ? _announced.Max : 0), settings.EvictionPolicy);
+
+    /// <summary>Returns the limit in effect, which includes what CONFIG SET has changed.</summary>
+    public MemoryLimit LimitAt(KeyValueState state, Instant now) => state.Settings.Override(ConfiguredAt(now));
 
     /// <summary>The largest size measured, in bytes.</summary>
     public long Peak { get; private set; }
@@ -44,14 +48,14 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <returns>The database of the keys.</returns>
     public int ChooseEvictions(KeyValueState state, long logged, Instant now, List<Item> into)
     {
-        var max = MaxAt(now);
+        var (max, policy) = LimitAt(state, now);
         if (max == 0 || !Evicts(state)) return 0;
 
         // Staging never causes eviction (rule R26), and while it is open most of the unapplied log is its chunks.
         var excess = (state.Staging.Area is null ? state.MemoryBytes + logged : state.MemoryBytes - state.StagedBytes) - max;
 
         // A little more than necessary is evicted, so that not every entry has to remove something.
-        return excess > 0 ? _evictor.Choose(state, excess + (max / 1024), into) : 0;
+        return excess > 0 ? _evictor.Choose(state, policy, excess + (max / 1024), into) : 0;
     }
 
     /// <summary>Returns true if a request that needs memory must be refused.</summary>
@@ -61,7 +65,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <param name="now">The current time.</param>
     public bool IsExhausted(KeyValueState state, long logged, long waiting, Instant now)
     {
-        var max = MaxAt(now);
+        var max = LimitAt(state, now).Max;
         if (max == 0) return false;
 
         // A replica that lags learns the current size from the leader.
@@ -70,7 +74,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
 
         // Other servers' clients may be writing as much concurrently. A single request may always exceed what is left.
         var left = max - used - logged;
-        var evicts = isAnnounced ? _announced.Evicts : Evicts(state);
+        var evicts = isAnnounced && !state.Settings.HasPolicy ? _announced.Evicts : Evicts(state);
         return evicts
             ? left + Math.Max(EvictionLagBytesMax, max / 8) <= 0
             : left <= 0 || waiting > left / settings.ReplicaCount;
@@ -78,7 +82,9 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
 
     /// <summary>Returns true if an open staging area may not grow. Nothing is evicted for it, whatever the policy.</summary>
     public bool IsFullForStaging(KeyValueState state, Instant now) =>
-        state.Staging.Area is not null && MaxAt(now) is > 0 and var max && state.MemoryBytes >= max;
+        state.Staging.Area is not null && LimitAt(state, now).Max is > 0 and var max && state.MemoryBytes >= max;
 
-    private bool Evicts(KeyValueState state) => settings.EvictionPolicy != EvictionPolicy.NoEviction && _evictor.CandidatesIn(state) > 0;
+    private bool Evicts(KeyValueState state) =>
+        state.Settings.Override(new(0, settings.EvictionPolicy)).Policy is not EvictionPolicy.NoEviction and var policy
+        && KeyEvictor.CandidatesIn(state, policy) > 0;
 }

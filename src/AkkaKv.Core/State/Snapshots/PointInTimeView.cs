@@ -57,6 +57,9 @@ internal sealed class PointInTimeView : IDisposable
     /// <summary>See <see cref="KeyValueState.Users"/>.</summary>
     public UserList? Users { get; }
 
+    /// <summary>See <see cref="KeyValueState.Settings"/>.</summary>
+    internal ClusterSettings Settings { get; init; } = ClusterSettings.Default;
+
     /// <summary>See <see cref="KeyValueState.Checksum"/>. It has no meaning below feature level 3.</summary>
     public StateChecksum Checksum { get; internal init; }
 

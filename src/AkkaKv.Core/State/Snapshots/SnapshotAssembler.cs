@@ -69,6 +69,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
             case SnapshotBlock.Checksum: ReadChecksum(payload); break;
             case SnapshotBlock.Removals: ReadRemovals(payload); break;
             case SnapshotBlock.Users: ReadUsers(payload); break;
+            case SnapshotBlock.Settings: ReadSettings(payload); break;
             case SnapshotBlock.Staging: ReadStaging(payload); break;
             case SnapshotBlock.Pending: ReadPending(payload); break;
             case SnapshotBlock.Outcomes: ReadOutcomes(payload); break;
@@ -128,6 +129,13 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
         if (State.Users is not null || _sessions.Count > 0 || _sessionsRestored) throw Damaged("users are out of order");
         if (UserList.Read(Encoding.Latin1.GetString(payload), out var users) is { } problem) throw Damaged(problem);
         State.Restore(users);
+    }
+
+    private void ReadSettings(ReadOnlySpan<byte> payload)
+    {
+        if (State.Settings != ClusterSettings.Default || _sessionsRestored || State.Level < FeatureLevel.V3)
+            throw Damaged("the cluster settings are out of order");
+        State.Restore(ClusterSettings.Parse(Encoding.ASCII.GetString(payload)) ?? throw Damaged("the cluster settings are malformed"));
     }
 
     private void ReadStaging(ReadOnlySpan<byte> payload)

@@ -14,6 +14,7 @@ namespace AkkaKv.Core.State;
 /// Checksum   <see cref="StateChecksum"/> u64                                 third, from level 3 on
 /// Removals   <see cref="RemovalHistory"/>                                    fourth, if it is not empty
 /// Users      the lines of ACL LIST, Latin-1                                  before the sessions, if users were ever changed
+/// Settings   <see cref="ClusterSettings"/>, ASCII                            before the sessions, if any is not at its default (level 3)
 /// Staging    <see cref="Staging.StagingImage"/>                              before the sessions, if staging was ever used (level 3)
 /// Pending    the bytes of an incomplete staged record                        after Staging, in order
 /// Outcomes   <see cref="Outcomes"/>: first i64, last change (index i64, number i32), epochs i32, the first entry of each epoch
@@ -84,4 +85,5 @@ internal enum SnapshotBlock : byte
     Staging = 12,
     Pending = 13,
     Removals = 14,
+    Settings = 17,
 }

@@ -82,6 +82,12 @@ internal sealed class SnapshotWriter(PointInTimeView view)
                     WriteBlock(output, SnapshotBlock.Users);
                 }
 
+                if (view.Settings.ToString() is { Length: > 0 } settings)
+                {
+                    _block.Write(Encoding.ASCII.GetBytes(settings));
+                    WriteBlock(output, SnapshotBlock.Settings);
+                }
+
                 if (view.Staging is { } staging)
                 {
                     staging.WriteTo(_block);

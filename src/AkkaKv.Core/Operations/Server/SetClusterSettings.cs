@@ -1,0 +1,38 @@
+using System.Text;
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Operations.Server;
+
+/// <summary>The logged form of CONFIG SET, for <see cref="ClusterSetting"/>s. It needs no memory, so a full cluster accepts it.</summary>
+internal sealed class SetClusterSettings() : Operation(
+    465, "server", "CONFIG|SET parameter value [parameter value ...]", "Changes settings of the whole cluster.",
+    CommandFlags.Write | CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.Composed, KeySpec.None)
+{
+    /// <summary>The longest name or value. It bounds the work of a request.</summary>
+    private const int TextBytesMax = 64;
+
+    public override int Level => FeatureLevel.V3;
+
+    public override string? Check(RequestArguments arguments) =>
+        Change(ClusterSettings.Default, arguments) is null ? "ERR CONFIG SET names an unknown cluster setting or an invalid value" : null;
+
+    internal override void Run(ref Execution x)
+    {
+        x.ChargeElements(x.Count);
+        x.Log.Settings = Change(x.Settings, x.Arguments)!;
+        x.Reply.Ok();
+    }
+
+    private static ClusterSettings? Change(ClusterSettings? settings, RequestArguments arguments)
+    {
+        if (arguments.Count % 2 != 0 || arguments.Count > 2 + (2 * ClusterSetting.All.Length)) return null;
+        for (var i = 2; i < arguments.Count; i += 2)
+        {
+            if (arguments[i].Length > TextBytesMax || arguments[i + 1].Length > TextBytesMax) return null;
+            settings = settings?.With(Encoding.ASCII.GetString(arguments[i]), Encoding.ASCII.GetString(arguments[i + 1]));
+        }
+
+        return settings;
+    }
+}

@@ -1,0 +1,28 @@
+using AkkaKv.Simulation.World;
+
+namespace AkkaKv.Simulation;
+
+/// <summary>Tests the cluster's replicated settings (rule R23) under all faults.</summary>
+public sealed class SettingsScheduleTests
+{
+    [Fact]
+    public void Replicas_agree_on_settings_and_evictions_in_every_schedule()
+    {
+        var (changes, evicted, snapshots) = (0, 0L, 0);
+        for (var seed = 950_001UL; seed <= 950_030; seed++)
+        {
+            var cluster = new SimulatedCluster(seed, change: static plan => plan with { ChangesSettings = true });
+
+            var failure = Schedules.Run(cluster);
+
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+            changes += cluster.Operator.Committed;
+            evicted += cluster.Checks.Reference.State!.EvictedCount;
+            snapshots += cluster.Snapshots;
+        }
+
+        Assert.True(
+            changes > 50 && evicted > 5 && snapshots > 50,
+            $"Too little coverage: {changes} changes, {evicted} evictions, {snapshots} snapshots");
+    }
+}

@@ -1,0 +1,53 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+using AkkaKv.Simulation.Checks;
+
+namespace AkkaKv.Simulation.World;
+
+/// <summary>
+/// A client that keeps changing the cluster's memory limit and eviction policy at random servers (rule R23). The policies are volatile,
+/// because the checkers do not expect other keys to disappear.
+/// </summary>
+internal sealed class SimulatedOperator(SimulatedCluster cluster, Prng random) : IClientReplySink
+{
+    public int Committed { get; private set; }
+
+    public static Plan AdjustPlan(Plan plan) => plan with
+    {
+        IsCurrentLevel = true,
+        Upgrades = false,
+        EvictionPolicy = default,
+        EntriesPerSnapshot = Math.Min(plan.EntriesPerSnapshot, 15),
+    };
+
+    public void Begin()
+    {
+        if (cluster.Plan.ChangesSettings) Schedule();
+    }
+
+    public void OnReply(ClientReply reply)
+    {
+        if (reply.Status == ReplyStatus.OutOfMemory) throw new SafetyViolationException("R23: the memory limit prevented its own change");
+        if (reply.Results.Span.StartsWith("+OK"u8)) Committed++;
+    }
+
+    private void Schedule() => cluster.Timeline.After(Timeline.Milliseconds(50 + random.Next(300)), Send);
+
+    private void Send()
+    {
+        if (cluster.ClientsStop) return;
+        Schedule();
+        var server = cluster.Servers[random.Next(cluster.Servers.Length)];
+        if (!server.IsUp || server.IsPaused || server.Replica!.State.Level < FeatureLevel.V3) return;
+        var policy = (EvictionPolicy)((int)EvictionPolicy.VolatileLru + random.Next(4));
+        var command = new OperationWriter();
+
+        // Each threshold is rarely overwritten, so a replica that loses one stays different.
+        var threshold = ClusterSetting.All[2 + random.Next(ClusterSetting.All.Length - 2)].Name;
+        command.Add(["CONFIG", "SET", "maxmemory", random.Chance(0.3) ? "1" : "1gb", "maxmemory-policy", policy.Name(), threshold, "7"]);
+        var (replica, request) = (server.Replica, new ClientRequest(command.Take(), 1, this));
+        server.PostToReplica(() => replica.Submit(request));
+    }
+}
