@@ -34,7 +34,7 @@ internal sealed class GatewayContext
     private long _nextClientId;
     private long _heldBytes;
 
-    /// <summary>The part of <see cref="_heldBytes"/> that belongs to evicted sessions.</summary>
+    /// <summary>The part of <see cref="_heldBytes"/> that belongs to evicted clients.</summary>
     private long _evictedBytes;
     private int _maxClients;
     private long _idleTimeoutMilliseconds;
@@ -200,7 +200,7 @@ internal sealed class GatewayContext
     public long HeldBytes => Volatile.Read(ref _heldBytes);
 
     /// <summary>
-    /// True if sessions may read ahead. Unprocessed requests may use half of the memory limit; the other half is reserved for replies.
+    /// True if connections may read ahead. Unprocessed requests may use half of the memory limit; the other half is reserved for replies.
     /// </summary>
     public bool CanReadAhead => HeldBytes < Settings.OutputBytesMax / 2;
 

@@ -65,7 +65,7 @@ internal sealed record GatewaySettings
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long a session waits for its replica before it closes the connection. Null selects a default well above
+    /// How long a client waits for the replica before it is disconnected. Null selects a default well above
     /// <see cref="RequestTimeout"/>, within which a working replica always replies.
     /// </summary>
     public TimeSpan? ReplicaReplyDeadline { get; init; }

@@ -28,31 +28,31 @@ internal static class AccessCommands
     public static readonly LocalCommand[] Commands =
     [
         new("server", "ACL|SETUSER username [rule ...]", "Creates or modifies a user.", AdminFlags,
-            static (session, arguments) => session.Replies.Error(UnknownCommand(arguments) ?? Errors.Syntax))
+            static (context, arguments) => context.Replies.Error(UnknownCommand(arguments) ?? Errors.Syntax))
         { Compose = SetUser },
         new("server", "ACL|DELUSER username [username ...]", "Deletes users and disconnects their clients.", AdminFlags,
             static (_, _) => { })
-        { Compose = static (session, arguments) => new("acl|deluser", [session.Gateway.Settings.Users.ToString(), .. From(arguments, 2)]) },
+        { Compose = static (context, arguments) => new("acl|deluser", [context.Gateway.Settings.Users.ToString(), .. From(arguments, 2)]) },
         new("server", "ACL|LOAD", "Replaces all users with those in this server's ACL file.", AdminFlags,
             ReportLoadError) { Compose = Load },
         new("server", "ACL|SAVE", "Writes all users to this server's ACL file.", AdminFlags, Save, static (_, _) => true),
         new("server", "ACL|GETUSER username", "Returns the rules of a user.", AdminFlags, GetUser),
         new("server", "ACL|LIST", "Returns the rules of all users.", AdminFlags,
-            static (session, _) => WriteLines(session, session.Gateway.Users.Users.Select(static user => user.ToString()))),
+            static (context, _) => WriteLines(context, context.Gateway.Users.Users.Select(static user => user.ToString()))),
         new("server", "ACL|USERS", "Returns the names of all users.", AdminFlags,
-            static (session, _) => WriteLines(session, session.Gateway.Users.Users.Select(static user => user.Name))),
+            static (context, _) => WriteLines(context, context.Gateway.Users.Users.Select(static user => user.Name))),
         new("server", "ACL|LOG [count|RESET]", "Returns this server's recent access denials.", AdminFlags, Log),
         new("server", "ACL|DRYRUN username command [arg ...]", "Checks whether a user may run a command.", AdminFlags, DryRun),
         new("server", "ACL|WHOAMI", "Returns the user name of this connection.", BaseFlags | CommandFlags.NoScript,
-            static (session, _) => session.Replies.Bulk(Encoding.Latin1.GetBytes(session.Client.User!.Name))),
+            static (context, _) => context.Replies.Bulk(Encoding.Latin1.GetBytes(context.Client.User!.Name))),
         new("server", "ACL|CAT [category]", "Lists the ACL categories, or the commands in one.", BaseFlags | CommandFlags.NoScript,
             ListCategories),
         new("server", "ACL|GENPASS [bits]", "Generates a random password.", BaseFlags | CommandFlags.NoScript, GeneratePassword),
     ];
 
     /// <summary>Translates CONFIG SET requirepass into ACL SETUSER for the default user.</summary>
-    public static ComposedRequest SetPassword(CommandContext session, ReadOnlySpan<byte> password) => new(
-        "acl|setuser", session.Gateway.Settings.Users.ToString(), User.DefaultName, "resetpass",
+    public static ComposedRequest SetPassword(CommandContext context, ReadOnlySpan<byte> password) => new(
+        "acl|setuser", context.Gateway.Settings.Users.ToString(), User.DefaultName, "resetpass",
         password.IsEmpty ? "nopass" : "#" + User.HashOf(password));
 
     private static string[] From(RequestArguments arguments, int index)
@@ -63,9 +63,9 @@ internal static class AccessCommands
         return texts;
     }
 
-    private static ComposedRequest? SetUser(CommandContext session, RequestArguments arguments) => UnknownCommand(arguments) is not null
+    private static ComposedRequest? SetUser(CommandContext context, RequestArguments arguments) => UnknownCommand(arguments) is not null
         ? null
-        : new("acl|setuser", [session.Gateway.Settings.Users.ToString(), .. From(arguments, 2).Select(User.WithoutPassword)]);
+        : new("acl|setuser", [context.Gateway.Settings.Users.ToString(), .. From(arguments, 2).Select(User.WithoutPassword)]);
 
     /// <summary>Returns an error if a rule names an unknown command. A misspelled rule could leave a command allowed by accident.</summary>
     private static string? UnknownCommand(RequestArguments arguments)
@@ -84,16 +84,16 @@ internal static class AccessCommands
         return null;
     }
 
-    private static ComposedRequest? Load(CommandContext session, RequestArguments arguments) =>
-        ReadFile(session, out var users) is null ? new("acl|load", users.ToString()) : null;
+    private static ComposedRequest? Load(CommandContext context, RequestArguments arguments) =>
+        ReadFile(context, out var users) is null ? new("acl|load", users.ToString()) : null;
 
-    private static void ReportLoadError(CommandContext session, RequestArguments arguments) =>
-        session.Replies.Error(ReadFile(session, out _) ?? Errors.Syntax);
+    private static void ReportLoadError(CommandContext context, RequestArguments arguments) =>
+        context.Replies.Error(ReadFile(context, out _) ?? Errors.Syntax);
 
-    private static string? ReadFile(CommandContext session, out UserList users)
+    private static string? ReadFile(CommandContext context, out UserList users)
     {
         users = UserList.Open;
-        if (session.Gateway.Settings.UsersFile is not { } file)
+        if (context.Gateway.Settings.UsersFile is not { } file)
             return NoFile;
         try
         {
@@ -106,31 +106,31 @@ internal static class AccessCommands
         }
     }
 
-    private static void Save(CommandContext session, RequestArguments arguments)
+    private static void Save(CommandContext context, RequestArguments arguments)
     {
-        if (session.Gateway.Settings.UsersFile is not { } file)
+        if (context.Gateway.Settings.UsersFile is not { } file)
         {
-            session.Replies.Error(NoFile);
+            context.Replies.Error(NoFile);
             return;
         }
 
         try
         {
             var next = file + ".new";
-            File.WriteAllText(next, session.Gateway.Users.ToString(), Encoding.Latin1);
+            File.WriteAllText(next, context.Gateway.Users.ToString(), Encoding.Latin1);
             File.Move(next, file, overwrite: true);
-            session.Replies.Ok();
+            context.Replies.Ok();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            session.Replies.Error($"ERR {failure.Message}");
+            context.Replies.Error($"ERR {failure.Message}");
         }
     }
 
-    private static void GetUser(CommandContext session, RequestArguments arguments)
+    private static void GetUser(CommandContext context, RequestArguments arguments)
     {
-        var replies = session.Replies;
-        if (session.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
+        var replies = context.Replies;
+        if (context.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
         {
             replies.Null();
             return;
@@ -143,7 +143,7 @@ internal static class AccessCommands
         if (user.NeedsNoPassword)
             replies.Bulk("nopass"u8);
         replies.Bulk("passwords"u8);
-        WriteLines(session, user.Passwords);
+        WriteLines(context, user.Passwords);
         Describe(replies, user.Selectors[0]);
         replies.Bulk("selectors"u8);
         replies.Array(user.Selectors.Length - 1);
@@ -164,40 +164,40 @@ internal static class AccessCommands
         replies.Bulk(Encoding.Latin1.GetBytes(selector.ChannelsText));
     }
 
-    private static void WriteLines(CommandContext session, IEnumerable<string> lines)
+    private static void WriteLines(CommandContext context, IEnumerable<string> lines)
     {
         var all = lines.ToArray();
-        session.Replies.Array(all.Length);
+        context.Replies.Array(all.Length);
         foreach (var line in all)
-            session.Replies.Bulk(Encoding.Latin1.GetBytes(line));
+            context.Replies.Bulk(Encoding.Latin1.GetBytes(line));
     }
 
-    private static void Log(CommandContext session, RequestArguments arguments)
+    private static void Log(CommandContext context, RequestArguments arguments)
     {
         var count = 10L;
         if (arguments.Count > 3)
         {
-            session.Replies.Error(Errors.WrongNumberOfArguments("acl|log"));
+            context.Replies.Error(Errors.WrongNumberOfArguments("acl|log"));
             return;
         }
 
         if (arguments.Count == 3 && arguments.Is(2, "RESET"u8))
         {
-            session.Gateway.Denials.Clear();
-            session.Replies.Ok();
+            context.Gateway.Denials.Clear();
+            context.Replies.Ok();
             return;
         }
 
         if (arguments.Count == 3 && (!RespNumber.TryParse(arguments[2], out count) || count < 0))
         {
-            session.Replies.Error(Errors.NotAnInteger);
+            context.Replies.Error(Errors.NotAnInteger);
             return;
         }
 
-        var entries = session.Gateway.Denials.Take(count);
-        session.Replies.Array(entries.Length);
+        var entries = context.Gateway.Denials.Take(count);
+        context.Replies.Array(entries.Length);
         foreach (var entry in entries)
-            Describe(session.Replies, entry, session.Gateway.View.UnixMicroseconds / 1000);
+            Describe(context.Replies, entry, context.Gateway.View.UnixMicroseconds / 1000);
     }
 
     private static void Describe(ReplyWriter replies, DenialLog.DenialEntry entry, long now)
@@ -226,60 +226,60 @@ internal static class AccessCommands
         }
     }
 
-    private static void DryRun(CommandContext session, RequestArguments arguments)
+    private static void DryRun(CommandContext context, RequestArguments arguments)
     {
         var request = arguments.From(3);
-        if (session.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
-            session.Replies.Error($"ERR User '{Errors.Quote(arguments[2])}' not found");
+        if (context.Gateway.Users.Find(Encoding.Latin1.GetString(arguments[2])) is not { } user)
+            context.Replies.Error($"ERR User '{Errors.Quote(arguments[2])}' not found");
         else if (CommandTable.Find(request) is not { } command)
-            session.Replies.Error($"ERR Command '{Errors.Quote(request[0])}' not found");
+            context.Replies.Error($"ERR Command '{Errors.Quote(request[0])}' not found");
         else if (!command.Accepts(request.Count))
-            session.Replies.Error(Errors.WrongNumberOfArguments(command.Name));
+            context.Replies.Error(Errors.WrongNumberOfArguments(command.Name));
         else if (user.Authorize(command, request) is { } denial)
-            session.Replies.Bulk(denial.ToText(user.Name));
+            context.Replies.Bulk(denial.ToText(user.Name));
         else
-            session.Replies.Ok();
+            context.Replies.Ok();
     }
 
-    private static void ListCategories(CommandContext session, RequestArguments arguments)
+    private static void ListCategories(CommandContext context, RequestArguments arguments)
     {
         if (arguments.Count > 3)
         {
-            session.Replies.Error(Errors.WrongNumberOfArguments("acl|cat"));
+            context.Replies.Error(Errors.WrongNumberOfArguments("acl|cat"));
         }
         else if (arguments.Count == 2)
         {
-            WriteLines(session, CategoryNames.Keys);
+            WriteLines(context, CategoryNames.Keys);
         }
         else if (!CategoryNames.TryGetValue(ArgumentText.Decode(arguments[2]), out var category))
         {
-            session.Replies.Error($"ERR Unknown category '{Errors.Quote(arguments[2])}'");
+            context.Replies.Error($"ERR Unknown category '{Errors.Quote(arguments[2])}'");
         }
         else
         {
-            WriteLines(session, CommandTable.AllWithSubcommands.Where(command => (command.Categories & category) != 0).Select(
+            WriteLines(context, CommandTable.AllWithSubcommands.Where(command => (command.Categories & category) != 0).Select(
                 static command => command.Name));
         }
     }
 
-    private static void GeneratePassword(CommandContext session, RequestArguments arguments)
+    private static void GeneratePassword(CommandContext context, RequestArguments arguments)
     {
         var bits = 256L;
         if (arguments.Count > 3)
         {
-            session.Replies.Error(Errors.WrongNumberOfArguments("acl|genpass"));
+            context.Replies.Error(Errors.WrongNumberOfArguments("acl|genpass"));
             return;
         }
 
         if (arguments.Count == 3 && (!RespNumber.TryParse(arguments[2], out bits) || bits is <= 0 or > GeneratedBitsMax))
         {
-            session.Replies.Error(string.Create(
+            context.Replies.Error(string.Create(
                 CultureInfo.InvariantCulture,
                 $"ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to "
                 + $"{GeneratedBitsMax}"));
             return;
         }
 
-        session.Replies.Bulk(RandomNumberGenerator.GetHexString((int)((bits + 3) / 4), lowercase: true));
+        context.Replies.Bulk(RandomNumberGenerator.GetHexString((int)((bits + 3) / 4), lowercase: true));
     }
 }

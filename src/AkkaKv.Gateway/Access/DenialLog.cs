@@ -19,20 +19,20 @@ internal sealed class DenialLog
     /// <summary>Records a denial. Callable from any thread.</summary>
     /// <param name="denial">The denied access; null for a failed authentication.</param>
     /// <param name="user">The client's user, or the user that it tried to authenticate as.</param>
-    public void Add(Denial? denial, string user, CommandContext session)
+    public void Add(Denial? denial, string user, CommandContext context)
     {
-        var now = session.Gateway.View.UnixMicroseconds / 1000;
+        var now = context.Gateway.View.UnixMicroseconds / 1000;
         var reason = denial?.Reason ?? "auth";
         var name = denial?.Name ?? "AUTH";
-        var context = session.Client.Transaction is { IsOpen: true } ? "multi" : "toplevel";
-        session.Gateway.Statistics.CountDenial(reason);
+        var scope = context.Client.Transaction is { IsOpen: true } ? "multi" : "toplevel";
+        context.Gateway.Statistics.CountDenial(reason);
         lock (_entries)
         {
             for (var node = _entries.First; node is not null; node = node.Next)
             {
                 var old = node.Value;
                 if (now - old.Updated > GroupingMilliseconds
-                    || (old.Reason, old.Name, old.User, old.Context) != (reason, name, user, context))
+                    || (old.Reason, old.Name, old.User, old.Context) != (reason, name, user, scope))
                 {
                     continue;
                 }
@@ -43,8 +43,8 @@ internal sealed class DenialLog
             }
 
             var client = new StringBuilder();
-            ClientDescription.Append(client, session.Client);
-            _entries.AddFirst(new DenialEntry(_nextId++, 1, reason, context, name, user, client.ToString().TrimEnd(), now, now));
+            ClientDescription.Append(client, context.Client);
+            _entries.AddFirst(new DenialEntry(_nextId++, 1, reason, scope, name, user, client.ToString().TrimEnd(), now, now));
             if (_entries.Count > EntriesMax)
                 _entries.RemoveLast();
         }

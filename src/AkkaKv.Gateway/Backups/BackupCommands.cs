@@ -18,19 +18,19 @@ internal static class BackupCommands
             Flags, Next, isSlow: static (_, _) => true),
     ];
 
-    private static void Begin(CommandContext session, RequestArguments arguments) =>
-        session.Replies.Integer(session.Gateway.BeginBackup().Number);
+    private static void Begin(CommandContext context, RequestArguments arguments) =>
+        context.Replies.Integer(context.Gateway.BeginBackup().Number);
 
-    private static void Next(CommandContext session, RequestArguments arguments)
+    private static void Next(CommandContext context, RequestArguments arguments)
     {
         var isNumber = RespNumber.TryParse(arguments[2], out var number);
-        if (isNumber && session.Gateway.Backup is { } backup && backup.Number == number)
+        if (isNumber && context.Gateway.Backup is { } backup && backup.Number == number)
         {
-            backup.WriteNext(session.Replies);
+            backup.WriteNext(context.Replies);
         }
         else
         {
-            session.Replies.Error(
+            context.Replies.Error(
                 string.Create(CultureInfo.InvariantCulture, $"ERR there is no such backup: {BackupDownload.ExpiredReason}"));
         }
     }

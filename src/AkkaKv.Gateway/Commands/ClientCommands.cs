@@ -20,12 +20,12 @@ internal static class ClientCommands
     public static readonly LocalCommand[] Commands =
     [
         new("connection", "CLIENT|ID", "Returns the ID of this connection.", BaseFlags,
-            static (session, _) => session.Replies.Integer(session.Client.Id)),
+            static (context, _) => context.Replies.Integer(context.Client.Id)),
         new("connection", "CLIENT|GETNAME", "Returns the name of this connection.", BaseFlags, GetName),
         new("connection", "CLIENT|SETNAME connection-name", "Sets the name of this connection.", BaseFlags,
-            static (session, arguments) => session.ReplyOkOrError(SetName(session, arguments[2]))),
+            static (context, arguments) => context.ReplyOkOrError(SetName(context, arguments[2]))),
         new("connection", "CLIENT|SETINFO LIB-NAME|LIB-VER value", "Sets the name or version of the client library.", BaseFlags,
-            static (session, arguments) => session.ReplyOkOrError(SetInfo(session.Client, arguments[2], arguments[3]))),
+            static (context, arguments) => context.ReplyOkOrError(SetInfo(context.Client, arguments[2], arguments[3]))),
         new("connection", "CLIENT|INFO", "Describes this connection.", BaseFlags, Describe),
         new("connection", "CLIENT|LIST [filter value ...]", "Describes the connections to this server.",
             AdminFlags | CommandFlags.IteratesKeys, List, HasManyClients),
@@ -36,38 +36,38 @@ internal static class ClientCommands
         new("connection", "CLIENT|UNPAUSE", "Resumes paused clients.", AdminFlags, Unpause),
         new("connection", "CLIENT|UNBLOCK client-id [TIMEOUT|ERROR]", "Unblocks a blocked client.", AdminFlags, Unblock),
         new("connection", "CLIENT|NO-EVICT ON|OFF", "Accepted for compatibility; the client can still be evicted.", AdminFlags,
-            static (session, arguments) => session.ReplyOkOrError(ReadSwitch(arguments[2], on => session.Client.NoEvict = on))),
+            static (context, arguments) => context.ReplyOkOrError(ReadSwitch(arguments[2], on => context.Client.NoEvict = on))),
         new("connection", "CLIENT|NO-TOUCH ON|OFF", "Sets whether this client's reads update LRU and LFU data.", BaseFlags,
-            static (session, arguments) => session.ReplyOkOrError(ReadSwitch(arguments[2], on => session.Client.NoTouch = on))),
+            static (context, arguments) => context.ReplyOkOrError(ReadSwitch(arguments[2], on => context.Client.NoTouch = on))),
         new("connection", "CLIENT|REPLY ON|OFF|SKIP", "Sets whether the server replies to this client.", BaseFlags, Reply),
         new("connection", "CLIENT|CAPA capability [capability ...]", "Accepted for compatibility; has no effect.", BaseFlags,
-            static (session, _) => session.Replies.Ok()),
+            static (context, _) => context.Replies.Ok()),
     ];
 
     /// <summary>Returns true for a subcommand of CLIENT.</summary>
     public static bool Contains(CommandSpec command) => command.Name.StartsWith("client|", StringComparison.Ordinal);
 
     /// <summary>Sets the client's name. Returns an error if the name is invalid, otherwise null.</summary>
-    public static string? SetName(CommandContext session, ReadOnlySpan<byte> name)
+    public static string? SetName(CommandContext context, ReadOnlySpan<byte> name)
     {
         if (name.ContainsAnyExceptInRange((byte)'!', (byte)'~'))
             return "ERR Client names cannot contain spaces, newlines or special characters.";
         if (name.Length > ArgumentText.TextBytesMax)
             return TooLong; // Bounds the memory per client and the size of CLIENT LIST.
 
-        session.Client.Name = ArgumentText.Decode(name);
+        context.Client.Name = ArgumentText.Decode(name);
         return null;
     }
 
-    private static bool HasManyClients(CommandContext session, RequestArguments arguments) =>
-        session.Gateway.Clients.Count > InlineScanClientsMax;
+    private static bool HasManyClients(CommandContext context, RequestArguments arguments) =>
+        context.Gateway.Clients.Count > InlineScanClientsMax;
 
-    private static void GetName(CommandContext session, RequestArguments arguments)
+    private static void GetName(CommandContext context, RequestArguments arguments)
     {
-        if (session.Client.Name.Length == 0)
-            session.Replies.Null();
+        if (context.Client.Name.Length == 0)
+            context.Replies.Null();
         else
-            session.Replies.Bulk(session.Client.Name);
+            context.Replies.Bulk(context.Client.Name);
     }
 
     private static string? SetInfo(ClientState client, ReadOnlySpan<byte> attribute, ReadOnlySpan<byte> value)
@@ -94,55 +94,55 @@ internal static class ClientCommands
         return null;
     }
 
-    private static void Describe(CommandContext session, RequestArguments arguments)
+    private static void Describe(CommandContext context, RequestArguments arguments)
     {
         var text = new StringBuilder();
-        ClientDescription.Append(text, session.Client);
-        session.Replies.Verbatim(text.ToString());
+        ClientDescription.Append(text, context.Client);
+        context.Replies.Verbatim(text.ToString());
     }
 
-    private static void List(CommandContext session, RequestArguments arguments)
+    private static void List(CommandContext context, RequestArguments arguments)
     {
-        if (ClientFilter.Read(session, arguments, out var filter) is { } error)
+        if (ClientFilter.Read(context, arguments, out var filter) is { } error)
         {
-            session.Replies.Error(error);
+            context.Replies.Error(error);
             return;
         }
 
         var text = new StringBuilder();
-        foreach (var other in Find(session, filter.Matches).OrderBy(static other => other.Id))
+        foreach (var other in Find(context, filter.Matches).OrderBy(static other => other.Id))
             ClientDescription.Append(text, other);
-        session.Replies.Verbatim(text.ToString());
+        context.Replies.Verbatim(text.ToString());
     }
 
-    private static void Kill(CommandContext session, RequestArguments arguments)
+    private static void Kill(CommandContext context, RequestArguments arguments)
     {
         if (arguments.Count == 3)
         {
             var address = ArgumentText.Decode(arguments[2]);
-            session.ReplyOkOrError(End(session, other => other.Address == address) > 0 ? null : "ERR No such client");
+            context.ReplyOkOrError(End(context, other => other.Address == address) > 0 ? null : "ERR No such client");
         }
-        else if (ClientFilter.Read(session, arguments, out var filter) is { } error)
+        else if (ClientFilter.Read(context, arguments, out var filter) is { } error)
         {
-            session.Replies.Error(error);
+            context.Replies.Error(error);
         }
         else
         {
-            session.Replies.Integer(End(session, filter.Matches));
+            context.Replies.Integer(End(context, filter.Matches));
         }
     }
 
-    private static IEnumerable<ClientState> Find(CommandContext session, Func<ClientState, bool> matches) =>
-        session.Gateway.Clients.Select(static pair => pair.Value).Where(other => !other.Connection.IsDisconnected && matches(other));
+    private static IEnumerable<ClientState> Find(CommandContext context, Func<ClientState, bool> matches) =>
+        context.Gateway.Clients.Select(static pair => pair.Value).Where(other => !other.Connection.IsDisconnected && matches(other));
 
-    private static int End(CommandContext session, Func<ClientState, bool> matches)
+    private static int End(CommandContext context, Func<ClientState, bool> matches)
     {
         var killed = 0;
-        foreach (var other in Find(session, matches))
+        foreach (var other in Find(context, matches))
         {
             killed++;
-            if (other == session.Client)
-                session.Client.Close(); // The client still gets this reply.
+            if (other == context.Client)
+                context.Client.Close(); // The client still gets this reply.
             else
                 other.Abort();
         }
@@ -150,7 +150,7 @@ internal static class ClientCommands
         return killed;
     }
 
-    private static void Pause(CommandContext session, RequestArguments arguments)
+    private static void Pause(CommandContext context, RequestArguments arguments)
     {
         var isAll = arguments.Count == 3 || ArgumentText.Is(arguments[3], "ALL"u8);
         var error = arguments.Count > 4 ? Errors.Syntax
@@ -159,37 +159,37 @@ internal static class ClientCommands
             : timeout < 0 ? "ERR timeout is negative"
             : null;
         if (error is null && RespNumber.TryParse(arguments[2], out var milliseconds))
-            session.Gateway.PauseClients(milliseconds, isAll);
-        session.ReplyOkOrError(error);
+            context.Gateway.PauseClients(milliseconds, isAll);
+        context.ReplyOkOrError(error);
     }
 
-    private static void Unpause(CommandContext session, RequestArguments arguments)
+    private static void Unpause(CommandContext context, RequestArguments arguments)
     {
-        session.Gateway.UnpauseClients();
-        session.Replies.Ok();
+        context.Gateway.UnpauseClients();
+        context.Replies.Ok();
     }
 
-    private static void Unblock(CommandContext session, RequestArguments arguments)
+    private static void Unblock(CommandContext context, RequestArguments arguments)
     {
         var withError = arguments.Count == 4 && ArgumentText.Is(arguments[3], "ERROR"u8);
         if (!RespNumber.TryParse(arguments[2], out var id))
-            session.Replies.Error(Errors.NotAnInteger);
+            context.Replies.Error(Errors.NotAnInteger);
         else if (arguments.Count > 4 || (arguments.Count == 4 && !withError && !ArgumentText.Is(arguments[3], "TIMEOUT"u8)))
-            session.Replies.Error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+            context.Replies.Error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         else
-            session.Replies.Integer(TryUnblock(session.Gateway, id, withError ? Unblocked : null) ? 1 : 0);
+            context.Replies.Integer(TryUnblock(context.Gateway, id, withError ? Unblocked : null) ? 1 : 0);
     }
 
     private static bool TryUnblock(GatewayContext gateway, long id, string? error) =>
         gateway.Find(id)?.Blocking.Unblock(error) == true;
 
-    private static void Reply(CommandContext session, RequestArguments arguments)
+    private static void Reply(CommandContext context, RequestArguments arguments)
     {
-        var client = session.Client;
+        var client = context.Client;
         if (ArgumentText.Is(arguments[2], "ON"u8))
         {
             client.EnableReplies();
-            session.Replies.Ok();
+            context.Replies.Ok();
         }
         else if (ArgumentText.Is(arguments[2], "OFF"u8))
         {
@@ -201,7 +201,7 @@ internal static class ClientCommands
         }
         else
         {
-            session.Replies.Error(Errors.Syntax);
+            context.Replies.Error(Errors.Syntax);
         }
     }
 }

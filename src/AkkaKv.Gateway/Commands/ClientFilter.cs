@@ -18,7 +18,7 @@ internal sealed class ClientFilter
     }
 
     /// <summary>Parses the filters, starting at the third argument. Returns an error, or null on success.</summary>
-    public static string? Read(CommandContext session, RequestArguments arguments, out ClientFilter filter)
+    public static string? Read(CommandContext context, RequestArguments arguments, out ClientFilter filter)
     {
         filter = new ClientFilter();
         var isKill = ArgumentText.Is(arguments[1], "KILL"u8);
@@ -41,7 +41,7 @@ internal sealed class ClientFilter
                 if (!skipsSelf && !ArgumentText.Is(arguments[i], "NO"u8))
                     return Errors.Syntax;
             }
-            else if (Find(session, name, arguments[++i], out var matches) is { } error)
+            else if (Find(context, name, arguments[++i], out var matches) is { } error)
             {
                 return error;
             }
@@ -52,7 +52,7 @@ internal sealed class ClientFilter
         }
 
         if (skipsSelf)
-            filter.Add(other => other != session.Client, isNegated: false);
+            filter.Add(other => other != context.Client, isNegated: false);
         return null;
     }
 
@@ -73,7 +73,7 @@ internal sealed class ClientFilter
     }
 
     private static string? Find(
-        CommandContext session, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, out Func<ClientState, bool>? matches)
+        CommandContext context, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, out Func<ClientState, bool>? matches)
     {
         var text = ArgumentText.Decode(value);
         matches = null;
@@ -91,7 +91,7 @@ internal sealed class ClientFilter
 
         if (ArgumentText.Is(name, "TYPE"u8))
             return FindType(text, out matches);
-        if (ArgumentText.Is(name, "USER"u8) && session.Gateway.Users.Find(text) is null)
+        if (ArgumentText.Is(name, "USER"u8) && context.Gateway.Users.Find(text) is null)
             return $"ERR No such user '{text}'";
         matches = ArgumentText.Is(name, "USER"u8) ? other => (other.User?.Name ?? User.DefaultName) == text
             : ArgumentText.Is(name, "ADDR"u8) ? other => other.Address == text

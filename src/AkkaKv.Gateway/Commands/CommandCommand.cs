@@ -29,9 +29,9 @@ internal static class CommandCommand
         (CommandFlags.MovableKeys, "movablekeys"u8.ToArray()),
     ];
 
-    public static void Run(CommandContext session, RequestArguments arguments)
+    public static void Run(CommandContext context, RequestArguments arguments)
     {
-        var replies = session.Replies;
+        var replies = context.Replies;
         var subcommand = arguments.Count > 1 ? arguments[1] : "INFO"u8;
         if (ArgumentText.Is(subcommand, "COUNT"u8) && arguments.Count == 2)
         {
@@ -39,7 +39,7 @@ internal static class CommandCommand
         }
         else if (ArgumentText.Is(subcommand, "INFO"u8))
         {
-            Info(session, arguments);
+            Info(context, arguments);
         }
         else if (ArgumentText.Is(subcommand, "DOCS"u8))
         {
@@ -97,9 +97,9 @@ internal static class CommandCommand
         replies.Lines([.. names]);
     }
 
-    private static void Info(CommandContext session, RequestArguments arguments)
+    private static void Info(CommandContext context, RequestArguments arguments)
     {
-        var replies = session.Replies;
+        var replies = context.Replies;
         if (arguments.Count <= 2)
         {
             replies.Array(CommandTable.All.Length);
@@ -109,7 +109,7 @@ internal static class CommandCommand
         }
 
         replies.Array(arguments.Count - 2);
-        for (var i = 2; i < arguments.Count && !session.IsReplyTooLarge; i++)
+        for (var i = 2; i < arguments.Count && !context.IsReplyTooLarge; i++)
         {
             if (CommandCatalog.Find(arguments[i]) is { } command)
                 Info(replies, command);

@@ -23,31 +23,31 @@ internal static class ConfigCommands
             Flags, Set) { Compose = ComposeSet },
         new("server", "CONFIG|RESETSTAT", "Resets the statistics that INFO reports.", Flags, Reset),
         new("server", "CONFIG|REWRITE", "Not supported: edit the configuration file instead.", Flags,
-            static (session, _) => session.Replies.Error("ERR The server is running without a config file that it may write")),
+            static (context, _) => context.Replies.Error("ERR The server is running without a config file that it may write")),
     ];
 
     /// <summary>Sends the default user's password and the cluster settings through the log, because all servers share them.</summary>
-    private static ComposedRequest? ComposeSet(CommandContext session, RequestArguments arguments) =>
+    private static ComposedRequest? ComposeSet(CommandContext context, RequestArguments arguments) =>
         arguments.Count == 4 && arguments.Is(2, "REQUIREPASS"u8)
-            ? AccessCommands.SetPassword(session, arguments[3])
-            : ClusterConfig.Compose(session.Gateway.View, arguments);
+            ? AccessCommands.SetPassword(context, arguments[3])
+            : ClusterConfig.Compose(context.Gateway.View, arguments);
 
-    private static void Get(CommandContext session, RequestArguments arguments)
+    private static void Get(CommandContext context, RequestArguments arguments)
     {
         var patterns = new List<byte[]>();
         for (var i = 2; i < arguments.Count; i++)
             patterns.Add(Encoding.UTF8.GetBytes(ArgumentText.Decode(arguments[i]).ToLowerInvariant()));
         var found = Array.FindAll(ConfigParameter.All, parameter =>
             patterns.Exists(pattern => Glob.IsMatch(pattern, Encoding.ASCII.GetBytes(parameter.Name))));
-        session.Replies.Map(found.Length);
+        context.Replies.Map(found.Length);
         foreach (var parameter in found)
         {
-            session.Replies.Bulk(parameter.Name);
-            session.Replies.Bulk(parameter.Get(session.Gateway));
+            context.Replies.Bulk(parameter.Name);
+            context.Replies.Bulk(parameter.Get(context.Gateway));
         }
     }
 
-    private static void Set(CommandContext session, RequestArguments arguments)
+    private static void Set(CommandContext context, RequestArguments arguments)
     {
         var changes = new Dictionary<string, Action?>(StringComparer.Ordinal);
         string? clusterChange = null;
@@ -56,13 +56,13 @@ internal static class ConfigCommands
         {
             var (name, value) = (ArgumentText.Decode(arguments[i]).ToLowerInvariant(), ArgumentText.Decode(arguments[i + 1]));
             var parameter = Array.Find(ConfigParameter.All, parameter => parameter.Name == name);
-            var change = parameter?.Set?.Invoke(session.Gateway, value);
-            var changesCluster = parameter?.Setting is { } setting && ClusterConfig.IsChange(session.Gateway.View, setting, value);
+            var change = parameter?.Set?.Invoke(context.Gateway, value);
+            var changesCluster = parameter?.Setting is { } setting && ClusterConfig.IsChange(context.Gateway.View, setting, value);
             clusterChange ??= changesCluster ? name : null;
             error = parameter is null ? $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'"
-                : changesCluster && ClusterConfig.Validate(session.Gateway.View, parameter.Setting!, value) is { } reason
+                : changesCluster && ClusterConfig.Validate(context.Gateway.View, parameter.Setting!, value) is { } reason
                     ? Failed(name, reason)
-                : parameter is { Set: null, Setting: null } && parameter.Get(session.Gateway) != value
+                : parameter is { Set: null, Setting: null } && parameter.Get(context.Gateway) != value
                     ? Failed(name, "can't set immutable config; change the server's configuration file")
                 : parameter.Set is not null && change is null ? Failed(name, parameter.Rule)
                 : !changes.TryAdd(name, change) ? Failed(name, "duplicate parameter")
@@ -77,14 +77,14 @@ internal static class ConfigCommands
                 change?.Invoke();
         }
 
-        session.ReplyOkOrError(error);
+        context.ReplyOkOrError(error);
     }
 
     private static string Failed(string name, string reason) => $"ERR CONFIG SET failed (possibly related to argument '{name}') - {reason}";
 
-    private static void Reset(CommandContext session, RequestArguments arguments)
+    private static void Reset(CommandContext context, RequestArguments arguments)
     {
-        session.Gateway.Statistics.Reset();
-        session.Replies.Ok();
+        context.Gateway.Statistics.Reset();
+        context.Replies.Ok();
     }
 }

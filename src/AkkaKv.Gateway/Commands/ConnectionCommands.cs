@@ -21,7 +21,7 @@ internal static class ConnectionCommands
     [
         new("connection", "PING [message]", "Returns PONG, or the message.", CommandFlags.Fast | CommandFlags.WhileSubscribed, Ping),
         new("connection", "ECHO message", "Returns the message.", BaseFlags,
-            static (session, arguments) => session.Replies.Bulk(arguments[1])),
+            static (context, arguments) => context.Replies.Bulk(arguments[1])),
         new("connection", "HELLO [protover [AUTH username password] [SETNAME clientname]]", "Performs the handshake: RESP2 or RESP3.",
             HandshakeFlags, Hello),
         new("connection", "AUTH [username] password", "Authenticates the connection.", HandshakeFlags, Auth),
@@ -29,45 +29,45 @@ internal static class ConnectionCommands
         new("connection", "QUIT [argument ...]", "Closes the connection.", TeardownFlags, Quit),
         new("connection", "RESET", "Resets the state of the connection.", TeardownFlags, Reset, PubSubCommands.HasManySubscriptions),
         new("cluster", "READONLY", "Accepted for cluster clients; every server serves reads.", BaseFlags,
-            static (session, _) => session.Replies.Ok()) { Categories = Categories.Connection },
+            static (context, _) => context.Replies.Ok()) { Categories = Categories.Connection },
         new("cluster", "READWRITE", "Accepted for cluster clients; every server accepts writes.", BaseFlags,
-            static (session, _) => session.Replies.Ok()) { Categories = Categories.Connection },
+            static (context, _) => context.Replies.Ok()) { Categories = Categories.Connection },
     ];
 
-    private static void Ping(CommandContext session, RequestArguments arguments)
+    private static void Ping(CommandContext context, RequestArguments arguments)
     {
         if (arguments.Count > 2)
         {
-            session.Replies.Error("ERR wrong number of arguments for 'ping' command");
+            context.Replies.Error("ERR wrong number of arguments for 'ping' command");
             return;
         }
 
         var message = arguments.Count == 2 ? arguments[1] : default;
-        if (session.Client.IsSubscriber)
+        if (context.Client.IsSubscriber)
         {
-            session.Replies.Array(2);
-            session.Replies.Bulk("pong"u8);
-            session.Replies.Bulk(message);
+            context.Replies.Array(2);
+            context.Replies.Bulk("pong"u8);
+            context.Replies.Bulk(message);
         }
         else if (arguments.Count == 2)
         {
-            session.Replies.Bulk(message);
+            context.Replies.Bulk(message);
         }
         else
         {
-            session.Replies.SimpleString("PONG"u8);
+            context.Replies.SimpleString("PONG"u8);
         }
     }
 
-    private static void Hello(CommandContext session, RequestArguments arguments)
+    private static void Hello(CommandContext context, RequestArguments arguments)
     {
-        var replies = session.Replies;
-        var version = session.Client.IsResp3 ? 3L : 2L;
+        var replies = context.Replies;
+        var version = context.Client.IsResp3 ? 3L : 2L;
         if (arguments.Count > 1)
         {
             var error = !RespNumber.TryParse(arguments[1], out version) ? "ERR Protocol version is not an integer or out of range"
                 : version is not (2 or 3) ? "NOPROTO unsupported protocol version"
-                : ReadHelloOptions(session, arguments);
+                : ReadHelloOptions(context, arguments);
             if (error is not null)
             {
                 replies.Error(error);
@@ -75,14 +75,14 @@ internal static class ConnectionCommands
             }
         }
 
-        if (session.Client.User is null)
+        if (context.Client.User is null)
         {
             replies.Error("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH "
                 + "<user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time");
             return;
         }
 
-        session.Client.IsResp3 = replies.IsResp3 = version == 3;
+        context.Client.IsResp3 = replies.IsResp3 = version == 3;
         replies.Map(7);
         replies.Bulk("server"u8);
         replies.Bulk("redis"u8);
@@ -91,7 +91,7 @@ internal static class ConnectionCommands
         replies.Bulk("proto"u8);
         replies.Integer(version);
         replies.Bulk("id"u8);
-        replies.Integer(session.Client.Id);
+        replies.Integer(context.Client.Id);
         replies.Bulk("mode"u8);
         replies.Bulk("standalone"u8);
         replies.Bulk("role"u8);
@@ -100,7 +100,7 @@ internal static class ConnectionCommands
         replies.Array(0);
     }
 
-    private static string? ReadHelloOptions(CommandContext session, RequestArguments arguments)
+    private static string? ReadHelloOptions(CommandContext context, RequestArguments arguments)
     {
         var (name, user) = (-1, -1); // If an option is repeated, the last one wins.
         for (var i = 2; i < arguments.Count; i++)
@@ -120,57 +120,57 @@ internal static class ConnectionCommands
             }
         }
 
-        if (user > 0 && Authenticate(session, arguments[user], arguments[user + 1]) is { } error)
+        if (user > 0 && Authenticate(context, arguments[user], arguments[user + 1]) is { } error)
             return error;
-        return name < 0 || session.Client.User is null ? null : ClientCommands.SetName(session, arguments[name]);
+        return name < 0 || context.Client.User is null ? null : ClientCommands.SetName(context, arguments[name]);
     }
 
-    private static void Auth(CommandContext session, RequestArguments arguments)
+    private static void Auth(CommandContext context, RequestArguments arguments)
     {
-        session.ReplyOkOrError(arguments.Count > 3 ? Errors.Syntax
-            : arguments.Count == 2 && session.Gateway.Users.Find(User.DefaultName)!.NeedsNoPassword
+        context.ReplyOkOrError(arguments.Count > 3 ? Errors.Syntax
+            : arguments.Count == 2 && context.Gateway.Users.Find(User.DefaultName)!.NeedsNoPassword
                 ? "ERR AUTH <password> called without any password configured for the default user. "
                     + "Are you sure your configuration is correct?"
-            : Authenticate(session, arguments.Count == 3 ? arguments[1] : "default"u8, arguments[arguments.Count - 1]));
+            : Authenticate(context, arguments.Count == 3 ? arguments[1] : "default"u8, arguments[arguments.Count - 1]));
     }
 
     /// <summary>Checks a password. An unknown user takes the same time, so that timing does not reveal user names.</summary>
-    private static string? Authenticate(CommandContext session, ReadOnlySpan<byte> user, ReadOnlySpan<byte> password)
+    private static string? Authenticate(CommandContext context, ReadOnlySpan<byte> user, ReadOnlySpan<byte> password)
     {
         var name = Encoding.Latin1.GetString(user[..Math.Min(user.Length, ArgumentText.TextBytesMax)]);
-        var known = session.Gateway.Users.Find(name);
+        var known = context.Gateway.Users.Find(name);
         if ((known ?? DummyUser).IsPassword(password) && known is not null)
         {
-            session.Client.Authentication.LogIn(known);
+            context.Client.Authentication.LogIn(known);
             return null;
         }
 
-        session.Gateway.Denials.Add(null, name, session);
+        context.Gateway.Denials.Add(null, name, context);
         return "WRONGPASS invalid username-password pair or user is disabled.";
     }
 
-    private static void Select(CommandContext session, RequestArguments arguments)
+    private static void Select(CommandContext context, RequestArguments arguments)
     {
         if (DatabaseIndex.Check(arguments, 1) is { } error)
         {
-            session.Replies.Error(error);
+            context.Replies.Error(error);
             return;
         }
 
-        session.Client.Database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
-        session.Replies.Ok();
+        context.Client.Database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
+        context.Replies.Ok();
     }
 
-    private static void Quit(CommandContext session, RequestArguments arguments)
+    private static void Quit(CommandContext context, RequestArguments arguments)
     {
-        session.Replies.Ok();
-        session.Client.Close();
+        context.Replies.Ok();
+        context.Client.Close();
     }
 
-    private static void Reset(CommandContext session, RequestArguments arguments)
+    private static void Reset(CommandContext context, RequestArguments arguments)
     {
-        session.Client.Reset(session.Replies);
-        session.Client.Authentication.LogOut(session.Now);
-        session.Replies.SimpleString("RESET"u8);
+        context.Client.Reset(context.Replies);
+        context.Client.Authentication.LogOut(context.Now);
+        context.Replies.SimpleString("RESET"u8);
     }
 }

@@ -33,7 +33,7 @@ internal static class InfoCommand
     public static bool IsExpensive(CommandContext _, RequestArguments arguments) =>
         IsWanted(arguments, "Commandstats") || IsWanted(arguments, "Latencystats");
 
-    public static void Run(CommandContext session, RequestArguments arguments)
+    public static void Run(CommandContext context, RequestArguments arguments)
     {
         var text = new StringBuilder();
         foreach (var (heading, write) in Sections)
@@ -43,10 +43,10 @@ internal static class InfoCommand
             if (text.Length > 0)
                 text.Append("\r\n");
             text.Append("# ").Append(heading).Append("\r\n");
-            write(session.Gateway, text);
+            write(context.Gateway, text);
         }
 
-        session.Replies.Verbatim(text.ToString());
+        context.Replies.Verbatim(text.ToString());
     }
 
     public static void Field(StringBuilder text, string name, string value) => text.Append(name).Append(':').Append(value).Append("\r\n");

@@ -8,18 +8,18 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>Executes a command from the state of the session and the gateway, without the log.</summary>
-internal delegate void LocalHandler(CommandContext session, RequestArguments arguments);
+/// <summary>Executes a command from the state of the client and the gateway, without the log.</summary>
+internal delegate void LocalHandler(CommandContext context, RequestArguments arguments);
 
 /// <summary>Returns true if a request may be too slow for the event loop's thread.</summary>
-internal delegate bool RequestPredicate(CommandContext session, RequestArguments arguments);
+internal delegate bool RequestPredicate(CommandContext context, RequestArguments arguments);
 
 /// <summary>Returns true if a command can reply now, and false if it must keep waiting.</summary>
 /// <param name="since">The applied index of this server when the command arrived.</param>
-internal delegate bool WaitPredicate(CommandContext session, RequestArguments arguments, LogIndex since);
+internal delegate bool WaitPredicate(CommandContext context, RequestArguments arguments, LogIndex since);
 
 /// <summary>Translates a request into a replicated command; returns null if the request has no translation.</summary>
-internal delegate ComposedRequest? Composer(CommandContext session, RequestArguments arguments);
+internal delegate ComposedRequest? Composer(CommandContext context, RequestArguments arguments);
 
 /// <summary>
 /// A command that the gateway executes itself: connection, server and pub/sub commands. Every other command is an <see cref="Operation"/>.

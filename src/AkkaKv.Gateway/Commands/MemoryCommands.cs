@@ -12,14 +12,14 @@ internal static class MemoryCommands
         new("server", "MEMORY|STATS", "Returns memory usage statistics.", CommandFlags.None, Stats),
         new("server", "MEMORY|DOCTOR", "Reports memory problems.", CommandFlags.None, Doctor),
         new("server", "MEMORY|PURGE", "Does nothing: memory is released automatically.", CommandFlags.None,
-            static (session, _) => session.Replies.Ok()),
+            static (context, _) => context.Replies.Ok()),
         new("server", "MEMORY|MALLOC-STATS", "Not supported: use MEMORY STATS.", CommandFlags.None,
-            static (session, _) => session.Replies.Bulk("Stats not supported for the current allocator"u8)),
+            static (context, _) => context.Replies.Bulk("Stats not supported for the current allocator"u8)),
     ];
 
-    private static void Stats(CommandContext session, RequestArguments arguments)
+    private static void Stats(CommandContext context, RequestArguments arguments)
     {
-        var view = session.Gateway.View;
+        var view = context.Gateway.View;
         var (used, keys, resident) = (view.State.MemoryBytes, view.State.Count, Environment.WorkingSet);
         var (allocated, committed) = (GC.GetTotalMemory(forceFullCollection: false), GC.GetGCMemoryInfo().TotalCommittedBytes);
         var peak = Math.Max(used, view.Status.MemoryPeak);
@@ -27,7 +27,7 @@ internal static class MemoryCommands
         [
             ("peak.allocated", peak),
             ("total.allocated", used),
-            ("clients.normal", session.Gateway.HeldBytes),
+            ("clients.normal", context.Gateway.HeldBytes),
             ("keys.count", keys),
             ("keys.bytes-per-key", used / Math.Max(1, keys)),
             ("dataset.bytes", used),
@@ -46,25 +46,25 @@ internal static class MemoryCommands
             ("allocator-rss.ratio", (double)resident / Math.Max(1, committed)),
             ("fragmentation", (double)resident / Math.Max(1, used)),
         ];
-        session.Replies.Map(counts.Length + ratios.Length);
+        context.Replies.Map(counts.Length + ratios.Length);
         foreach (var (name, value) in counts)
         {
-            session.Replies.Bulk(name);
-            session.Replies.Integer(value);
+            context.Replies.Bulk(name);
+            context.Replies.Integer(value);
         }
 
         foreach (var (name, value) in ratios)
         {
-            session.Replies.Bulk(name);
-            session.Replies.Double(value);
+            context.Replies.Bulk(name);
+            context.Replies.Double(value);
         }
     }
 
-    private static void Doctor(CommandContext session, RequestArguments arguments)
+    private static void Doctor(CommandContext context, RequestArguments arguments)
     {
-        var status = session.Gateway.View.Status;
-        var (used, max) = (session.Gateway.View.State.MemoryBytes, status.Memory.Max);
-        session.Replies.Verbatim(
+        var status = context.Gateway.View.Status;
+        var (used, max) = (context.Gateway.View.State.MemoryBytes, status.Memory.Max);
+        context.Replies.Verbatim(
             max == 0 ? "No memory limit is set. Set max-memory, or clients can exhaust the memory of the servers."
             : used < max * 0.9 ? "No problems found: the data uses less than 90% of max-memory."
             : status.EvictionPolicy == Core.Replication.EvictionPolicy.NoEviction

@@ -31,22 +31,22 @@ internal static class ServerCommands
         new("server", "LASTSAVE", "Returns the current time: acknowledged writes are already on disk.", BaseFlags | CommandFlags.Fast,
             LastSave) { Categories = Categories.Admin | Categories.Dangerous },
         new("server", "SAVE", "Does nothing: acknowledged writes are already on disk.", AdminFlags | CommandFlags.NoMulti,
-            static (session, _) => session.Replies.Ok()),
+            static (context, _) => context.Replies.Ok()),
         new("server", "BGSAVE [SCHEDULE]", "Does nothing: acknowledged writes are already on disk.", AdminFlags,
-            static (session, _) => session.Replies.SimpleString("Background saving started"u8)),
+            static (context, _) => context.Replies.SimpleString("Background saving started"u8)),
         new("server", "BGREWRITEAOF", "Does nothing: the log is compacted automatically.", AdminFlags,
-            static (session, _) => session.Replies.SimpleString("Background append only file rewriting started"u8)),
-        new("server", "MODULE|LIST", "Returns an empty list: there are no modules.", AdminFlags, static (session, _) =>
-            session.Replies.Array(0)),
+            static (context, _) => context.Replies.SimpleString("Background append only file rewriting started"u8)),
+        new("server", "MODULE|LIST", "Returns an empty list: there are no modules.", AdminFlags, static (context, _) =>
+            context.Replies.Array(0)),
         new("cluster", "CLUSTER INFO|HELP [argument ...]", "Reports that cluster mode is off: every server serves all keys.",
             CommandFlags.None, Cluster),
         new("cluster", "ASKING", "", CommandFlags.Unlisted,
-            static (session, _) => session.Replies.Error("ERR This instance has cluster support disabled")),
+            static (context, _) => context.Replies.Error("ERR This instance has cluster support disabled")),
         new("sentinel", "SENTINEL subcommand [argument ...]", "", CommandFlags.Unlisted,
-            static (session, arguments) => session.Replies.Error(UnknownNoSentinel(arguments))),
+            static (context, arguments) => context.Replies.Error(UnknownNoSentinel(arguments))),
     ];
 
-    private static void Debug(CommandContext session, RequestArguments arguments) => session.ReplyOkOrError(
+    private static void Debug(CommandContext context, RequestArguments arguments) => context.ReplyOkOrError(
         !ArgumentText.Is(arguments[1], "SLEEP"u8) || arguments.Count != 3 ? Errors.SubcommandSyntax(arguments, "DEBUG")
         : GetSleepMilliseconds(arguments) is null ? Errors.NotAFloat
         : null);
@@ -57,35 +57,35 @@ internal static class ServerCommands
             ? (long)(seconds * 1000)
             : null;
 
-    private static void Draw(CommandContext session, RequestArguments arguments) => session.Replies.Verbatim(
+    private static void Draw(CommandContext context, RequestArguments arguments) => context.Replies.Verbatim(
         "  o---o---o\n   \\ / \\ /\n    o---o    three agree, one answers\n     \\ /\n      o\n\n"
-        + $"Redis ver. {InfoCommand.RedisVersion}, AkkaKv {session.Gateway.Settings.ProductVersion}\n");
+        + $"Redis ver. {InfoCommand.RedisVersion}, AkkaKv {context.Gateway.Settings.ProductVersion}\n");
 
-    private static void Role(CommandContext session, RequestArguments arguments)
+    private static void Role(CommandContext context, RequestArguments arguments)
     {
-        session.Replies.Array(3);
-        session.Replies.Bulk("master"u8);
-        session.Replies.Integer(session.Gateway.View.Status.Commit.Value);
-        session.Replies.Array(0);
+        context.Replies.Array(3);
+        context.Replies.Bulk("master"u8);
+        context.Replies.Integer(context.Gateway.View.Status.Commit.Value);
+        context.Replies.Array(0);
     }
 
-    private static void Time(CommandContext session, RequestArguments arguments)
+    private static void Time(CommandContext context, RequestArguments arguments)
     {
-        var now = session.Gateway.View.UnixMicroseconds;
-        session.Replies.Array(2);
-        session.Replies.Bulk((now / 1_000_000).ToString(CultureInfo.InvariantCulture));
-        session.Replies.Bulk((now % 1_000_000).ToString(CultureInfo.InvariantCulture));
+        var now = context.Gateway.View.UnixMicroseconds;
+        context.Replies.Array(2);
+        context.Replies.Bulk((now / 1_000_000).ToString(CultureInfo.InvariantCulture));
+        context.Replies.Bulk((now % 1_000_000).ToString(CultureInfo.InvariantCulture));
     }
 
-    private static void LastSave(CommandContext session, RequestArguments arguments) =>
-        session.Replies.Integer(session.Gateway.View.UnixMicroseconds / 1_000_000);
+    private static void LastSave(CommandContext context, RequestArguments arguments) =>
+        context.Replies.Integer(context.Gateway.View.UnixMicroseconds / 1_000_000);
 
-    private static void Cluster(CommandContext session, RequestArguments arguments)
+    private static void Cluster(CommandContext context, RequestArguments arguments)
     {
         if (ArgumentText.Is(arguments[1], "INFO"u8))
-            session.Replies.Verbatim("cluster_enabled:0\r\ncluster_state:ok\r\ncluster_slots_assigned:0\r\ncluster_known_nodes:1\r\n");
+            context.Replies.Verbatim("cluster_enabled:0\r\ncluster_state:ok\r\ncluster_slots_assigned:0\r\ncluster_known_nodes:1\r\n");
         else
-            session.Replies.Error("ERR This instance has cluster support disabled");
+            context.Replies.Error("ERR This instance has cluster support disabled");
     }
 
     private static string UnknownNoSentinel(RequestArguments arguments) =>

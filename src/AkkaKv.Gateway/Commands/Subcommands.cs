@@ -53,8 +53,8 @@ internal static class Subcommands
         };
     }
 
-    private static void WriteHelp(CommandContext session, RequestArguments arguments) =>
-        session.Replies.Lines(HelpFor(CommandTable.Find(arguments[0])!));
+    private static void WriteHelp(CommandContext context, RequestArguments arguments) =>
+        context.Replies.Lines(HelpFor(CommandTable.Find(arguments[0])!));
 
     private static string[] LinesOf(CommandSpec command) =>
         [$"{command.Name.Replace('|', ' ').ToUpperInvariant()} {command.Syntax}".TrimEnd(), "    " + command.Summary];

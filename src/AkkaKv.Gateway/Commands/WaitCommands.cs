@@ -18,51 +18,51 @@ internal static class WaitCommands
     public static readonly LocalCommand[] Commands =
     [
         new("generic", "WAIT numreplicas timeout", "Waits until earlier writes are on disk on numreplicas other servers.",
-            CommandFlags.None, Wait, isDone: static (session, arguments, since) =>
-                Validate(arguments) is not null || NumberAt(arguments, 1) <= CountRemoteCopies(session, since))
+            CommandFlags.None, Wait, isDone: static (context, arguments, since) =>
+                Validate(arguments) is not null || NumberAt(arguments, 1) <= CountRemoteCopies(context, since))
         { Categories = Categories.Connection },
         new("generic", "WAITAOF numlocal numreplicas timeout",
             "Waits until earlier writes are on disk locally and on numreplicas other servers.",
-            CommandFlags.None, WaitAof, isDone: static (session, arguments, since) =>
+            CommandFlags.None, WaitAof, isDone: static (context, arguments, since) =>
                 Validate(arguments) is not null
-                || (NumberAt(arguments, 1) <= CountLocalCopies(session, since)
-                    && NumberAt(arguments, 2) <= CountRemoteCopies(session, since)))
+                || (NumberAt(arguments, 1) <= CountLocalCopies(context, since)
+                    && NumberAt(arguments, 2) <= CountRemoteCopies(context, since)))
         { Categories = Categories.Connection },
     ];
 
-    private static void Wait(CommandContext session, RequestArguments arguments)
+    private static void Wait(CommandContext context, RequestArguments arguments)
     {
         if (Validate(arguments) is { } error)
-            session.Replies.Error(error);
+            context.Replies.Error(error);
         else
-            session.Replies.Integer(CountRemoteCopies(session, session.WaitIndex));
+            context.Replies.Integer(CountRemoteCopies(context, context.WaitIndex));
     }
 
-    private static void WaitAof(CommandContext session, RequestArguments arguments)
+    private static void WaitAof(CommandContext context, RequestArguments arguments)
     {
         if (Validate(arguments) is { } error)
         {
-            session.Replies.Error(error);
+            context.Replies.Error(error);
             return;
         }
 
-        session.Replies.Array(2);
-        session.Replies.Integer(CountLocalCopies(session, session.WaitIndex));
-        session.Replies.Integer(CountRemoteCopies(session, session.WaitIndex));
+        context.Replies.Array(2);
+        context.Replies.Integer(CountLocalCopies(context, context.WaitIndex));
+        context.Replies.Integer(CountRemoteCopies(context, context.WaitIndex));
     }
 
     /// <summary>Returns 1 if this server is known to have the log on disk up to an index, otherwise 0.</summary>
-    private static int CountLocalCopies(CommandContext session, LogIndex index)
+    private static int CountLocalCopies(CommandContext context, LogIndex index)
     {
-        var status = session.Gateway.View.Status;
+        var status = context.Gateway.View.Status;
         return status.Peers.Any(peer => peer.Id == status.Id && index <= peer.Match) ? 1 : 0;
     }
 
     /// <summary>Returns the number of other servers known to have the log on disk up to an index.</summary>
-    private static int CountRemoteCopies(CommandContext session, LogIndex index)
+    private static int CountRemoteCopies(CommandContext context, LogIndex index)
     {
-        var status = session.Gateway.View.Status;
-        var guaranteed = Math.Max(1, session.Gateway.Settings.ClientEndpoints.Length) / 2;
+        var status = context.Gateway.View.Status;
+        var guaranteed = Math.Max(1, context.Gateway.Settings.ClientEndpoints.Length) / 2;
         return Math.Max(guaranteed, status.Peers.Count(peer => peer.Id != status.Id && index <= peer.Match));
     }
 

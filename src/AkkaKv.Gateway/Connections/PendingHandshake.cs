@@ -5,7 +5,7 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway.Connections;
 
 /// <summary>
-/// A connection whose TLS handshake is in progress. It has no session yet, so thousands of idle connections cost very little.
+/// A connection whose TLS handshake is in progress. It has no command processor yet, so thousands of idle connections cost very little.
 /// </summary>
 /// <param name="loop">The loop that will serve the client.</param>
 /// <param name="socket">The accepted socket; this object takes ownership.</param>
@@ -33,7 +33,7 @@ internal sealed class PendingHandshake(
         Post(BeginSignal);
     }
 
-    /// <summary>Closes the connection, during the handshake or after it if no session was created. Callable from any thread.</summary>
+    /// <summary>Closes the connection, during the handshake or after it if the client was not admitted. Callable from any thread.</summary>
     /// <param name="rejection">The RESP-encoded error to send first, if the handshake has completed.</param>
     public void End(string? rejection = null)
     {
@@ -94,11 +94,11 @@ internal sealed class PendingHandshake(
         Finish(null);
     }
 
-    private TlsConnection Connect(LoopMember session)
+    private TlsConnection Connect(LoopMember member)
     {
         var connection = _connection!;
         _connection = null;
-        connection.Member = session;
+        connection.Member = member;
         connection.SetInterest(NativeSocket.In);
         return connection;
     }

@@ -4,7 +4,7 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway.Pipelining;
 
 /// <summary>
-/// Input that was read from a connection before its session can process it. The input is stored in fixed-size blocks, so growth never
+/// Input that was read from a connection before it can be processed. The input is stored in fixed-size blocks, so growth never
 /// copies it. Used only on the loop's thread.
 /// </summary>
 internal sealed class InputBacklog : IDisposable

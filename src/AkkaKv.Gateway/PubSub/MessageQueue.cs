@@ -1,6 +1,6 @@
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>The messages that wait to be sent to one client, in order. Any thread may add; only the session takes.</summary>
+/// <summary>The messages that wait to be sent to one client, in order. Any thread may add; only its connection takes.</summary>
 internal sealed class MessageQueue(Channels channels)
 {
     private readonly Queue<ClientMessage> _messages = new();
@@ -13,7 +13,7 @@ internal sealed class MessageQueue(Channels channels)
         /// <summary>The message was queued after others.</summary>
         Added,
 
-        /// <summary>The queue was empty, so the session must be signaled.</summary>
+        /// <summary>The queue was empty, so the connection must be signaled.</summary>
         First,
 
         /// <summary>

@@ -20,23 +20,23 @@ internal static class PubSubCommands
     public static readonly LocalCommand[] Commands =
     [
         new("pubsub", "SUBSCRIBE channel [channel ...]", "Subscribes to channels.", SubscribeFlags,
-            static (session, arguments) => Subscribe(session, arguments, ChannelKind.Channel, "subscribe")) { Channels = ChannelUse.All },
+            static (context, arguments) => Subscribe(context, arguments, ChannelKind.Channel, "subscribe")) { Channels = ChannelUse.All },
         new("pubsub", "PSUBSCRIBE pattern [pattern ...]", "Subscribes to channels that match patterns.", SubscribeFlags,
-            static (session, arguments) => Subscribe(session, arguments, ChannelKind.Pattern, "psubscribe"))
+            static (context, arguments) => Subscribe(context, arguments, ChannelKind.Pattern, "psubscribe"))
         { Channels = ChannelUse.Patterns },
         new("pubsub", "SSUBSCRIBE shardchannel [shardchannel ...]", "Subscribes to shard channels.", SubscribeFlags,
-            static (session, arguments) => Subscribe(session, arguments, ChannelKind.Shard, "ssubscribe")) { Channels = ChannelUse.All },
+            static (context, arguments) => Subscribe(context, arguments, ChannelKind.Shard, "ssubscribe")) { Channels = ChannelUse.All },
         new("pubsub", "UNSUBSCRIBE [channel ...]", "Unsubscribes from the given channels, or from all.", SubscribeFlags,
-            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Channel, "unsubscribe"), HasManySubscriptions),
+            static (context, arguments) => Unsubscribe(context, arguments, ChannelKind.Channel, "unsubscribe"), HasManySubscriptions),
         new("pubsub", "PUNSUBSCRIBE [pattern ...]", "Unsubscribes from the given patterns, or from all.", SubscribeFlags,
-            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Pattern, "punsubscribe"), HasManySubscriptions),
+            static (context, arguments) => Unsubscribe(context, arguments, ChannelKind.Pattern, "punsubscribe"), HasManySubscriptions),
         new("pubsub", "SUNSUBSCRIBE [shardchannel ...]", "Unsubscribes from the given shard channels, or from all.", SubscribeFlags,
-            static (session, arguments) => Unsubscribe(session, arguments, ChannelKind.Shard, "sunsubscribe"), HasManySubscriptions),
+            static (context, arguments) => Unsubscribe(context, arguments, ChannelKind.Shard, "sunsubscribe"), HasManySubscriptions),
         new("pubsub", "PUBLISH channel message", "Sends a message to a channel's subscribers on all servers.", PublishFlags,
-            static (session, arguments) => Publish(session, arguments, ChannelKind.Channel),
+            static (context, arguments) => Publish(context, arguments, ChannelKind.Channel),
             IsExpensivePublish) { Channels = ChannelUse.First },
         new("pubsub", "SPUBLISH shardchannel message", "Sends a message to a shard channel's subscribers on all servers.",
-            PublishFlags, static (session, arguments) => Publish(session, arguments, ChannelKind.Shard), IsExpensivePublish)
+            PublishFlags, static (context, arguments) => Publish(context, arguments, ChannelKind.Shard), IsExpensivePublish)
         { Channels = ChannelUse.First },
         new("pubsub", "PUBSUB CHANNELS|NUMPAT|NUMSUB|SHARDCHANNELS|SHARDNUMSUB|HELP [argument ...]",
             "Describes the subscriptions on this server.", BaseFlags, PubSub, IsExpensiveQuery),
@@ -47,105 +47,105 @@ internal static class PubSubCommands
         command.Is(CommandFlags.PubSub) && command.Is(CommandFlags.WhileSubscribed) && reply[0] != (byte)'-';
 
     /// <summary>Returns true if the client has so many subscriptions that removing them all is slow.</summary>
-    public static bool HasManySubscriptions(CommandContext session, RequestArguments arguments) =>
-        session.Client.Subscriptions?.Total > ReadSet.InlineKeysMax;
+    public static bool HasManySubscriptions(CommandContext context, RequestArguments arguments) =>
+        context.Client.Subscriptions?.Total > ReadSet.InlineKeysMax;
 
     /// <summary>
     /// Returns true if publishing is slow. A message is copied for the other servers, for the subscribers, and once per matching pattern.
     /// </summary>
-    private static bool IsExpensivePublish(CommandContext session, RequestArguments arguments) =>
-        arguments[2].Length > ReadSet.InlineBytesMax || session.Gateway.Channels.IsMatchingExpensive(arguments[1].Length);
+    private static bool IsExpensivePublish(CommandContext context, RequestArguments arguments) =>
+        arguments[2].Length > ReadSet.InlineBytesMax || context.Gateway.Channels.IsMatchingExpensive(arguments[1].Length);
 
-    private static bool IsExpensiveQuery(CommandContext session, RequestArguments arguments) =>
-        (ArgumentText.Is(arguments[1], "CHANNELS"u8) && session.Gateway.Channels[ChannelKind.Channel].Names > ReadSet.InlineKeysMax)
-        || (ArgumentText.Is(arguments[1], "SHARDCHANNELS"u8) && session.Gateway.Channels[ChannelKind.Shard].Names > ReadSet.InlineKeysMax);
+    private static bool IsExpensiveQuery(CommandContext context, RequestArguments arguments) =>
+        (ArgumentText.Is(arguments[1], "CHANNELS"u8) && context.Gateway.Channels[ChannelKind.Channel].Names > ReadSet.InlineKeysMax)
+        || (ArgumentText.Is(arguments[1], "SHARDCHANNELS"u8) && context.Gateway.Channels[ChannelKind.Shard].Names > ReadSet.InlineKeysMax);
 
-    private static void Subscribe(CommandContext session, RequestArguments arguments, ChannelKind kind, string command)
+    private static void Subscribe(CommandContext context, RequestArguments arguments, ChannelKind kind, string command)
     {
         var bytesMax = kind == ChannelKind.Pattern ? Glob.PatternBytesMax : Limits.KeyBytesMax;
         for (var i = 1; i < arguments.Count; i++)
         {
             if (TooLong(arguments[i], kind, bytesMax) is not { } error)
                 continue;
-            session.Replies.Error(error);
+            context.Replies.Error(error);
             return;
         }
 
-        var subscriptions = session.Client.ExpectSubscriptions();
+        var subscriptions = context.Client.ExpectSubscriptions();
         for (var i = 1; i < arguments.Count; i++)
         {
             if (subscriptions.TryAdd(kind, arguments[i]))
-                Confirm(session, kind, command, arguments[i]);
+                Confirm(context, kind, command, arguments[i]);
             else
-                session.Replies.Error($"ERR a client cannot subscribe to more than {Subscriptions.PatternsMax} patterns");
+                context.Replies.Error($"ERR a client cannot subscribe to more than {Subscriptions.PatternsMax} patterns");
         }
     }
 
-    private static void Unsubscribe(CommandContext session, RequestArguments arguments, ChannelKind kind, string command)
+    private static void Unsubscribe(CommandContext context, RequestArguments arguments, ChannelKind kind, string command)
     {
-        var subscriptions = session.Client.Subscriptions;
+        var subscriptions = context.Client.Subscriptions;
         if (arguments.Count == 1)
         {
             var names = subscriptions?.Names(kind) ?? [];
             foreach (var name in names)
             {
                 subscriptions!.Remove(kind, name);
-                Confirm(session, kind, command, name);
+                Confirm(context, kind, command, name);
             }
 
             if (names.Length == 0)
-                Confirm(session, kind, command, null);
+                Confirm(context, kind, command, null);
         }
 
         for (var i = 1; i < arguments.Count; i++)
         {
             subscriptions?.Remove(kind, arguments[i]);
-            Confirm(session, kind, command, arguments[i]);
+            Confirm(context, kind, command, arguments[i]);
         }
     }
 
-    private static void Publish(CommandContext session, RequestArguments arguments, ChannelKind kind)
+    private static void Publish(CommandContext context, RequestArguments arguments, ChannelKind kind)
     {
         var wireKind = kind == ChannelKind.Shard ? PublicationKind.ShardMessage : PublicationKind.Message;
         if (TooLong(arguments[1], kind, Limits.KeyBytesMax) is { } error)
-            session.Replies.Error(error);
-        else if (!session.Gateway.Publications.TryAdd(wireKind, arguments[1], arguments[2]))
-            session.Replies.Error("TRYAGAIN too many messages are queued for the other servers; the message was not published");
+            context.Replies.Error(error);
+        else if (!context.Gateway.Publications.TryAdd(wireKind, arguments[1], arguments[2]))
+            context.Replies.Error("TRYAGAIN too many messages are queued for the other servers; the message was not published");
         else
-            session.Replies.Integer(session.CountReceivers(session.Gateway.Channels.Publish(kind, arguments[1], arguments[2])));
+            context.Replies.Integer(context.CountReceivers(context.Gateway.Channels.Publish(kind, arguments[1], arguments[2])));
     }
 
-    private static void PubSub(CommandContext session, RequestArguments arguments)
+    private static void PubSub(CommandContext context, RequestArguments arguments)
     {
         var subcommand = arguments[1];
         var count = arguments.Count;
         var isShard = ArgumentText.Is(subcommand, "SHARDCHANNELS"u8) || ArgumentText.Is(subcommand, "SHARDNUMSUB"u8);
-        var table = session.Gateway.Channels[isShard ? ChannelKind.Shard : ChannelKind.Channel];
+        var table = context.Gateway.Channels[isShard ? ChannelKind.Shard : ChannelKind.Channel];
         if ((ArgumentText.Is(subcommand, "CHANNELS"u8) || ArgumentText.Is(subcommand, "SHARDCHANNELS"u8)) && count <= 3)
         {
-            ListChannels(session, arguments, table);
+            ListChannels(context, arguments, table);
         }
         else if (ArgumentText.Is(subcommand, "NUMSUB"u8) || ArgumentText.Is(subcommand, "SHARDNUMSUB"u8))
         {
-            CountSubscribers(session, arguments, table);
+            CountSubscribers(context, arguments, table);
         }
         else if (ArgumentText.Is(subcommand, "NUMPAT"u8) && count == 2)
         {
-            session.Replies.Integer(session.Gateway.Channels[ChannelKind.Pattern].Names);
+            context.Replies.Integer(context.Gateway.Channels[ChannelKind.Pattern].Names);
         }
         else if (ArgumentText.Is(subcommand, "HELP"u8) && count == 2)
         {
-            session.Replies.Lines("PUBSUB <subcommand> [<arg> ...]. Subcommands are:",
+            context.Replies.Lines("PUBSUB <subcommand> [<arg> ...]. Subcommands are:",
                 "CHANNELS [<pattern>], NUMPAT, NUMSUB [<channel> ...], SHARDCHANNELS [<pattern>], SHARDNUMSUB [<shardchannel> ...]");
         }
         else
         {
-            session.Replies.Error(
+            context.Replies.Error(
                 Errors.UnknownSubcommand(arguments, "pubsub", "CHANNELS", "NUMPAT", "NUMSUB", "SHARDCHANNELS", "SHARDNUMSUB"));
         }
     }
 
-    private static void ListChannels(CommandContext session, RequestArguments arguments, SubscriberTable<ClientState> table)
+    private static void ListChannels(CommandContext context, RequestArguments arguments, SubscriberTable<ClientState> table)
     {
         var found = new List<byte[]>();
         foreach (var subscribers in table.All)
@@ -154,18 +154,18 @@ internal static class PubSubCommands
                 found.Add(subscribers.Name);
         }
 
-        session.Replies.Array(found.Count);
-        for (var i = 0; i < found.Count && !session.IsReplyTooLarge; i++)
-            session.Replies.Bulk(found[i]);
+        context.Replies.Array(found.Count);
+        for (var i = 0; i < found.Count && !context.IsReplyTooLarge; i++)
+            context.Replies.Bulk(found[i]);
     }
 
-    private static void CountSubscribers(CommandContext session, RequestArguments arguments, SubscriberTable<ClientState> table)
+    private static void CountSubscribers(CommandContext context, RequestArguments arguments, SubscriberTable<ClientState> table)
     {
-        session.Replies.Array(2 * (arguments.Count - 2));
+        context.Replies.Array(2 * (arguments.Count - 2));
         for (var i = 2; i < arguments.Count; i++)
         {
-            session.Replies.Bulk(arguments[i]);
-            session.Replies.Integer(table.Find(arguments[i])?.Count ?? 0);
+            context.Replies.Bulk(arguments[i]);
+            context.Replies.Integer(table.Find(arguments[i])?.Count ?? 0);
         }
     }
 
@@ -173,17 +173,17 @@ internal static class PubSubCommands
         : Errors.TooLong(kind == ChannelKind.Pattern ? "pattern" : "channel", bytesMax);
 
     /// <summary>Confirms a subscription or unsubscription. The name is null if there was nothing to unsubscribe from.</summary>
-    private static void Confirm(CommandContext session, ChannelKind kind, string command, byte[]? name) =>
-        Confirm(session, kind, command, name, name is not null);
+    private static void Confirm(CommandContext context, ChannelKind kind, string command, byte[]? name) =>
+        Confirm(context, kind, command, name, name is not null);
 
-    private static void Confirm(CommandContext session, ChannelKind kind, string command, ReadOnlySpan<byte> name, bool hasName = true)
+    private static void Confirm(CommandContext context, ChannelKind kind, string command, ReadOnlySpan<byte> name, bool hasName = true)
     {
-        session.Replies.Push(3);
-        session.Replies.Bulk(command);
+        context.Replies.Push(3);
+        context.Replies.Bulk(command);
         if (hasName)
-            session.Replies.Bulk(name);
+            context.Replies.Bulk(name);
         else
-            session.Replies.Null();
-        session.Replies.Integer(session.Client.Subscriptions?.ConfirmationCount(kind) ?? 0);
+            context.Replies.Null();
+        context.Replies.Integer(context.Client.Subscriptions?.ConfirmationCount(kind) ?? 0);
     }
 }

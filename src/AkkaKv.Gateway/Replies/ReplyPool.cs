@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Replies;
 
 /// <summary>
-/// The reply writers of one loop, used only on its thread. A session holds a writer only while it has replies, so idle connections need no
+/// The reply writers of one loop, used only on its thread. A client holds a writer only while it has replies, so idle connections need no
 /// buffer and busy ones reuse memory that is still in the CPU cache.
 /// </summary>
 internal sealed class ReplyPool : IDisposable

@@ -31,30 +31,30 @@ internal static class ScriptCommands
             GetTimeout = static _ => TimeoutMilliseconds,
         };
 
-    private static bool HasReplicaReplied(CommandContext session, RequestArguments arguments, LogIndex since)
+    private static bool HasReplicaReplied(CommandContext context, RequestArguments arguments, LogIndex since)
     {
-        if (session.Client.ScriptKill is null)
+        if (context.Client.ScriptKill is null)
         {
-            var kill = session.Client.ScriptKill = new ScriptKill();
-            session.Gateway.KeyValue.Tell(new KillScripts(OnReply), ActorRefs.NoSender);
+            var kill = context.Client.ScriptKill = new ScriptKill();
+            context.Gateway.KeyValue.Tell(new KillScripts(OnReply), ActorRefs.NoSender);
 
             void OnReply(int killed, int left)
             {
                 kill.Error = killed > 0 ? "" : left > 0 ? Unkillable : NotBusy;
-                session.Client.Wake();
+                context.Client.Wake();
             }
         }
 
-        return session.Client.ScriptKill.Error is not null;
+        return context.Client.ScriptKill.Error is not null;
     }
 
-    private static void Kill(CommandContext session, RequestArguments arguments)
+    private static void Kill(CommandContext context, RequestArguments arguments)
     {
-        var error = session.Client.ScriptKill?.Error ?? NotBusy;
-        session.Client.ScriptKill = null;
+        var error = context.Client.ScriptKill?.Error ?? NotBusy;
+        context.Client.ScriptKill = null;
         if (error.Length == 0)
-            session.Replies.Ok();
+            context.Replies.Ok();
         else
-            session.Replies.Error(error);
+            context.Replies.Error(error);
     }
 }

@@ -15,9 +15,9 @@ internal static class MonitoringCommands
     public static readonly LocalCommand[] Commands =
     [
         new("server", "SLOWLOG|GET [count]", "Returns the most recent slow log entries.", BaseFlags, GetSlow,
-            static (session, _) => session.Gateway.SlowLog.Count > ReadSet.InlineKeysMax),
+            static (context, _) => context.Gateway.SlowLog.Count > ReadSet.InlineKeysMax),
         new("server", "SLOWLOG|LEN", "Returns the length of the slow log.", BaseFlags,
-            static (session, _) => session.Replies.Integer(session.Gateway.SlowLog.Count)),
+            static (context, _) => context.Replies.Integer(context.Gateway.SlowLog.Count)),
         new("server", "SLOWLOG|RESET", "Clears the slow log.", BaseFlags, ResetSlow),
         new("server", "LATENCY|LATEST", "Returns the most recent latency spike.", BaseFlags | CommandFlags.NoScript, Latest),
         new("server", "LATENCY|HISTORY event", "Returns the recorded latency spikes of an event.", BaseFlags | CommandFlags.NoScript,
@@ -30,17 +30,17 @@ internal static class MonitoringCommands
             Monitor),
     ];
 
-    private static void GetSlow(CommandContext session, RequestArguments arguments)
+    private static void GetSlow(CommandContext context, RequestArguments arguments)
     {
         var count = (long)SlowLogCountDefault;
         if (arguments.Count > 3 || (arguments.Count == 3 && (!RespNumber.TryParse(arguments[2], out count) || count < -1)))
         {
-            session.Replies.Error(arguments.Count > 3 ? Errors.Syntax : "ERR count should be greater than or equal to -1");
+            context.Replies.Error(arguments.Count > 3 ? Errors.Syntax : "ERR count should be greater than or equal to -1");
             return;
         }
 
-        var replies = session.Replies;
-        var entries = session.Gateway.SlowLog.Latest((int)Math.Min(count < 0 ? int.MaxValue : count, int.MaxValue));
+        var replies = context.Replies;
+        var entries = context.Gateway.SlowLog.Latest((int)Math.Min(count < 0 ? int.MaxValue : count, int.MaxValue));
         replies.Array(entries.Length);
         foreach (var entry in entries)
         {
@@ -56,51 +56,51 @@ internal static class MonitoringCommands
         }
     }
 
-    private static void ResetSlow(CommandContext session, RequestArguments arguments)
+    private static void ResetSlow(CommandContext context, RequestArguments arguments)
     {
-        session.Gateway.SlowLog.Clear();
-        session.Replies.Ok();
+        context.Gateway.SlowLog.Clear();
+        context.Replies.Ok();
     }
 
-    private static void Latest(CommandContext session, RequestArguments arguments)
+    private static void Latest(CommandContext context, RequestArguments arguments)
     {
-        var latency = session.Gateway.Latency;
+        var latency = context.Gateway.Latency;
         var samples = latency.Samples();
-        session.Replies.Array(samples.Length > 0 ? 1 : 0);
+        context.Replies.Array(samples.Length > 0 ? 1 : 0);
         if (samples.Length == 0)
             return;
-        session.Replies.Array(4);
-        session.Replies.Bulk(LatencyLog.Event);
-        session.Replies.Integer(samples[^1].Time);
-        session.Replies.Integer(samples[^1].Milliseconds);
-        session.Replies.Integer(latency.Longest);
+        context.Replies.Array(4);
+        context.Replies.Bulk(LatencyLog.Event);
+        context.Replies.Integer(samples[^1].Time);
+        context.Replies.Integer(samples[^1].Milliseconds);
+        context.Replies.Integer(latency.Longest);
     }
 
-    private static void History(CommandContext session, RequestArguments arguments)
+    private static void History(CommandContext context, RequestArguments arguments)
     {
-        var samples = IsEvent(arguments[2]) ? session.Gateway.Latency.Samples() : [];
-        session.Replies.Array(samples.Length);
+        var samples = IsEvent(arguments[2]) ? context.Gateway.Latency.Samples() : [];
+        context.Replies.Array(samples.Length);
         foreach (var (time, milliseconds) in samples)
         {
-            session.Replies.Array(2);
-            session.Replies.Integer(time);
-            session.Replies.Integer(milliseconds);
+            context.Replies.Array(2);
+            context.Replies.Integer(time);
+            context.Replies.Integer(milliseconds);
         }
     }
 
-    private static void ResetLatency(CommandContext session, RequestArguments arguments)
+    private static void ResetLatency(CommandContext context, RequestArguments arguments)
     {
         var isSelected = arguments.Count == 2;
         for (var i = 2; i < arguments.Count; i++)
             isSelected |= IsEvent(arguments[i]);
-        session.Replies.Integer(isSelected && session.Gateway.Latency.Reset() ? 1 : 0);
+        context.Replies.Integer(isSelected && context.Gateway.Latency.Reset() ? 1 : 0);
     }
 
-    private static void Diagnose(CommandContext session, RequestArguments arguments)
+    private static void Diagnose(CommandContext context, RequestArguments arguments)
     {
-        var latency = session.Gateway.Latency;
+        var latency = context.Gateway.Latency;
         var samples = latency.Samples();
-        session.Replies.Verbatim(
+        context.Replies.Verbatim(
             latency.Threshold == 0 ? "Latency monitoring is off. Enable it with CONFIG SET latency-monitor-threshold <milliseconds>."
             : samples.Length == 0 ? $"No command took {latency.Threshold} ms or longer."
             : string.Create(
@@ -110,38 +110,38 @@ internal static class MonitoringCommands
                 + $"SLOWLOG GET shows the commands. Writes wait for the disks of a majority; see akkakv_log_slow_syncs_total."));
     }
 
-    private static void Histogram(CommandContext session, RequestArguments arguments)
+    private static void Histogram(CommandContext context, RequestArguments arguments)
     {
         var wanted = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 2; i < arguments.Count; i++)
             wanted.Add(ArgumentText.Decode(arguments[i]).ToLowerInvariant());
-        var found = session.Gateway.Statistics.ByCommand()
+        var found = context.Gateway.Statistics.ByCommand()
             .Where(pair => wanted.Count == 0 || wanted.Contains(pair.Key) || wanted.Contains(pair.Key.Split('|')[0]))
             .Where(static pair => pair.Value.Calls > 0)
             .ToList();
-        session.Replies.Map(found.Count);
+        context.Replies.Map(found.Count);
         foreach (var (name, statistics) in found)
         {
             var steps = statistics.Latencies.GetCumulativeBuckets().ToList();
-            session.Replies.Bulk(name);
-            session.Replies.Map(2);
-            session.Replies.Bulk("calls"u8);
-            session.Replies.Integer(statistics.Calls);
-            session.Replies.Bulk("histogram_usec"u8);
-            session.Replies.Map(steps.Count);
+            context.Replies.Bulk(name);
+            context.Replies.Map(2);
+            context.Replies.Bulk("calls"u8);
+            context.Replies.Integer(statistics.Calls);
+            context.Replies.Bulk("histogram_usec"u8);
+            context.Replies.Map(steps.Count);
             foreach (var (microseconds, count) in steps)
             {
-                session.Replies.Integer(microseconds);
-                session.Replies.Integer(count);
+                context.Replies.Integer(microseconds);
+                context.Replies.Integer(count);
             }
         }
     }
 
-    private static void Monitor(CommandContext session, RequestArguments arguments)
+    private static void Monitor(CommandContext context, RequestArguments arguments)
     {
-        session.Client.ExpectMessages();
-        session.ReplyOkOrError(
-            session.Gateway.Monitors.TryAdd(session.Client) ? null : $"ERR max number of MONITOR clients ({Monitors.ClientsMax}) reached");
+        context.Client.ExpectMessages();
+        context.ReplyOkOrError(
+            context.Gateway.Monitors.TryAdd(context.Client) ? null : $"ERR max number of MONITOR clients ({Monitors.ClientsMax}) reached");
     }
 
     private static bool IsEvent(ReadOnlySpan<byte> name) => ArgumentText.Is(name, "COMMAND"u8);

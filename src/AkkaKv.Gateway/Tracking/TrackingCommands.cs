@@ -19,25 +19,25 @@ internal static class TrackingCommands
     [
         new("connection", "CLIENT|TRACKING ON|OFF [REDIRECT client-id] [PREFIX prefix] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
             "Turns invalidation messages for client-side caching on or off.", Flags,
-            static (session, arguments) => session.ReplyOkOrError(Set(session, arguments))),
+            static (context, arguments) => context.ReplyOkOrError(Set(context, arguments))),
         new("connection", "CLIENT|CACHING YES|NO", "Sets whether the keys of the next command are tracked.", Flags,
-            static (session, arguments) => session.ReplyOkOrError(SetCaching(session.Client.Tracker, arguments[2]))),
+            static (context, arguments) => context.ReplyOkOrError(SetCaching(context.Client.Tracker, arguments[2]))),
         new("connection", "CLIENT|TRACKINGINFO", "Returns the tracking settings of this connection.", Flags, Describe),
         new("connection", "CLIENT|GETREDIR", "Returns the ID of the client that receives this client's invalidations.", Flags,
-            static (session, _) => session.Replies.Integer(session.Client.Tracker?.Redirect ?? -1)),
+            static (context, _) => context.Replies.Integer(context.Client.Tracker?.Redirect ?? -1)),
     ];
 
     /// <summary>Executes CLIENT TRACKING ON or OFF. Returns an error, or null on success.</summary>
-    private static string? Set(CommandContext session, RequestArguments arguments)
+    private static string? Set(CommandContext context, RequestArguments arguments)
     {
-        var (isOn, before) = (ArgumentText.Is(arguments[2], "ON"u8), session.Client.Tracker);
+        var (isOn, before) = (ArgumentText.Is(arguments[2], "ON"u8), context.Client.Tracker);
         if (!isOn && !ArgumentText.Is(arguments[2], "OFF"u8))
             return Errors.Syntax;
-        if (Read(session, arguments, before, out var tracker) is { } error)
+        if (Read(context, arguments, before, out var tracker) is { } error)
             return error;
-        session.Client.StopTracking();
+        context.Client.StopTracking();
         if (isOn)
-            Begin(session, tracker);
+            Begin(context, tracker);
         return null;
     }
 
@@ -57,9 +57,9 @@ internal static class TrackingCommands
         return null;
     }
 
-    private static void Describe(CommandContext session, RequestArguments arguments)
+    private static void Describe(CommandContext context, RequestArguments arguments)
     {
-        var (replies, tracker) = (session.Replies, session.Client.Tracker);
+        var (replies, tracker) = (context.Replies, context.Client.Tracker);
         var flags = new List<string> { tracker is null ? "off" : "on" };
         if (tracker is not null)
         {
@@ -91,16 +91,16 @@ internal static class TrackingCommands
         }
     }
 
-    private static void Begin(CommandContext session, Tracker tracker)
+    private static void Begin(CommandContext context, Tracker tracker)
     {
-        session.Client.ExpectMessages();
-        if (session.Gateway.Find(tracker.Redirect) is { } other)
+        context.Client.ExpectMessages();
+        if (context.Gateway.Find(tracker.Redirect) is { } other)
             other.ExpectMessages();
-        session.Client.Tracker = tracker;
-        session.Gateway.TrackedKeys!.Begin(tracker);
+        context.Client.Tracker = tracker;
+        context.Gateway.TrackedKeys!.Begin(tracker);
     }
 
-    private static string? Read(CommandContext session, RequestArguments arguments, Tracker? before, out Tracker tracker)
+    private static string? Read(CommandContext context, RequestArguments arguments, Tracker? before, out Tracker tracker)
     {
         var (isBroadcast, isOptIn, isOptOut, skipsOwn, redirect) = (false, false, false, false, 0L);
         var prefixes = new List<byte[]>();
@@ -114,7 +114,7 @@ internal static class TrackingCommands
                     return "ERR A client can only redirect to a single other client";
                 if (!RespNumber.TryParse(arguments[++i], out redirect))
                     return "ERR Invalid client ID";
-                if (redirect != 0 && session.Gateway.Find(redirect) is null)
+                if (redirect != 0 && context.Gateway.Find(redirect) is null)
                     return "ERR The client ID you want redirect to does not exist";
             }
             else if (ArgumentText.Is(arguments[i], "PREFIX"u8) && hasMore)
@@ -153,9 +153,9 @@ internal static class TrackingCommands
         // Prefixes accumulate across calls. Without any, all keys are tracked.
         if (isBroadcast && prefixes.Count == 0 && before is null)
             prefixes.Add([]);
-        if (!prefixes.TrueForAll(prefix => session.Client.User!.MayReadAll(prefix)))
+        if (!prefixes.TrueForAll(prefix => context.Client.User!.MayReadAll(prefix)))
             return "NOPERM No permissions to access a key"; // Invalidations would reveal forbidden key names.
-        tracker = new Tracker(session.Gateway.TrackedKeys!, session.Client)
+        tracker = new Tracker(context.Gateway.TrackedKeys!, context.Client)
         {
             IsBroadcast = isBroadcast,
             IsOptIn = isOptIn,

@@ -7,7 +7,7 @@ namespace AkkaKv.Gateway.Transactions;
 /// <summary>
 /// Detects the creation of keys that were absent at WATCH (rule R21). Such a key has no version, and may be absent again at EXEC. The
 /// monitor covers the entries that this server has applied, so the replicas' removal history only has to cover the time that EXEC is in
-/// flight. Sessions register keys on any thread; the listener methods run on the replica's thread.
+/// flight. Clients register keys on any thread; the listener methods run on the replica's thread.
 /// </summary>
 internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
 {

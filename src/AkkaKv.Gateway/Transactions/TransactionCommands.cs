@@ -16,7 +16,7 @@ internal static class TransactionCommands
         new("transactions", "MULTI", "Starts a transaction: queues commands until EXEC.", Flags | CommandFlags.Fast | CommandFlags.NoMulti,
             static (_, _) => { }),
         new("transactions", "EXEC", "Executes the queued commands atomically.", Flags | CommandFlags.Immediate,
-            static (session, _) => session.Replies.Error("ERR EXEC without MULTI")),
+            static (context, _) => context.Replies.Error("ERR EXEC without MULTI")),
         new("transactions", "DISCARD", "Discards the queued commands and unwatches all keys.",
             Flags | CommandFlags.Fast | CommandFlags.Immediate, Discard),
         new("transactions", "WATCH key [key ...]", "Makes the next EXEC abort if any of the keys changes.",
@@ -27,45 +27,45 @@ internal static class TransactionCommands
     /// <summary>Executes WATCH: watches each key as of some instant during this call.</summary>
     /// <param name="state">The state, when called on the replica's thread; null to read under the lease.</param>
     /// <returns>False if the read must go to the replica.</returns>
-    public static bool TryWatch(CommandContext session, RequestArguments arguments, KeyValueState? state)
+    public static bool TryWatch(CommandContext context, RequestArguments arguments, KeyValueState? state)
     {
-        var transaction = session.Client.Transaction ??= new TransactionQueue(session.Gateway);
+        var transaction = context.Client.Transaction ??= new TransactionQueue(context.Gateway);
         var before = transaction.Watched.Count;
         for (var i = 1; i < arguments.Count; i++)
         {
             var isAllowed = transaction.MayWatch(arguments[i].Length);
-            if (isAllowed && transaction.Watched.TryAdd(arguments[i], session.Client.Database, state))
+            if (isAllowed && transaction.Watched.TryAdd(arguments[i], context.Client.Database, state))
                 continue;
 
             transaction.Watched.Truncate(before);
             if (!isAllowed)
-                session.Replies.Error("ERR too many keys are watched; release them with UNWATCH");
+                context.Replies.Error("ERR too many keys are watched; release them with UNWATCH");
             return !isAllowed;
         }
 
-        session.Replies.Ok();
+        context.Replies.Ok();
         return true;
     }
 
-    private static void Discard(CommandContext session, RequestArguments arguments)
+    private static void Discard(CommandContext context, RequestArguments arguments)
     {
-        if (session.Client.Transaction is { IsOpen: true })
+        if (context.Client.Transaction is { IsOpen: true })
         {
-            session.Client.Transaction = null;
-            session.Replies.Ok();
+            context.Client.Transaction = null;
+            context.Replies.Ok();
         }
         else
         {
-            session.Replies.Error("ERR DISCARD without MULTI");
+            context.Replies.Error("ERR DISCARD without MULTI");
         }
     }
 
-    private static void Unwatch(CommandContext session, RequestArguments arguments)
+    private static void Unwatch(CommandContext context, RequestArguments arguments)
     {
-        if (session.Client.Transaction is { IsOpen: true } transaction)
+        if (context.Client.Transaction is { IsOpen: true } transaction)
             transaction.Watched.Truncate(0);
         else
-            session.Client.Transaction = null;
-        session.Replies.Ok();
+            context.Client.Transaction = null;
+        context.Replies.Ok();
     }
 }

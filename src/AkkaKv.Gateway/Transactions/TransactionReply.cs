@@ -8,10 +8,10 @@ namespace AkkaKv.Gateway.Transactions;
 /// Builds the EXEC reply of a transaction that contains local commands. They run at their position in the reply, and only if the replicated
 /// commands were executed.
 /// </summary>
-/// <param name="session">The session that owns the transaction.</param>
+/// <param name="context">The context in which the local commands run.</param>
 /// <param name="count">The number of commands, local and replicated.</param>
 /// <param name="locals">The local commands.</param>
-internal sealed class TransactionReply(CommandContext session, int count, IReadOnlyList<QueuedCommand> locals)
+internal sealed class TransactionReply(CommandContext context, int count, IReadOnlyList<QueuedCommand> locals)
 {
     /// <summary>Consumes the reply to the replicated commands, and writes it merged with the replies of the local ones.</summary>
     public void Write(scoped ref ReadOnlySpan<byte> replies, ReplyWriter writer)
@@ -29,11 +29,11 @@ internal sealed class TransactionReply(CommandContext session, int count, IReadO
         {
             var mark = writer.Length;
             if (next < locals.Count && locals[next].Index == index)
-                locals[next].Command.Run(session, locals[next++].Arguments);
+                locals[next].Command.Run(context, locals[next++].Arguments);
             else
                 ReplyTranscoder.Copy(ref replies, writer);
 
-            if (writer.Length - begin <= session.Gateway.Settings.ReplyBytesMax)
+            if (writer.Length - begin <= context.Gateway.Settings.ReplyBytesMax)
                 continue;
             writer.Truncate(mark);
             writer.Error(StatusErrors.ReplyTooLarge);
