@@ -42,6 +42,9 @@ internal sealed record GatewaySettings
     /// </summary>
     public int ReplyBytesMax { get; init; } = Limits.ValueBytesMax + 1024;
 
+    /// <summary>The size of a reply that any number of clients may build at the same time, with its framing.</summary>
+    public int OrdinaryReplyBytesMax => Math.Min(ReplyBytesMax, Limits.OrdinaryMemoryBytesMax + 1024);
+
     /// <summary>The limits of a read that exceeds the ordinary ones: <c>max-command-time</c> and <c>max-command-memory</c>.</summary>
     public LargeCommandLimits LargeReadLimits { get; init; } =
         new(LargeCommandLimits.WorkOf(TimeSpan.FromSeconds(5)), Limits.CommandMemoryBytesMax);

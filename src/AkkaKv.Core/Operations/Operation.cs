@@ -134,7 +134,7 @@ internal abstract class Operation : CommandSpec
     internal virtual ulong? ScoreIn(RequestArguments arguments) => null;
 
     /// <summary>Executes a single-key read. If the value changes meanwhile, the caller discards the reply and calls again.</summary>
-    /// <returns>The work done, see <see cref="Limits.ElementWorkBytes"/>; more than an inline read may do if it was refused.</returns>
+    /// <returns>The work done, see <see cref="Limits.ElementWorkBytes"/>; more than an inline read may do if it is over budget.</returns>
     public long Read(RequestArguments arguments, Item? item, ReplyWriter reply, in ReadEnvironment environment)
     {
         var x = new Execution(new ReadContext(environment, item) { CountsAsAccess = CountsAsAccessIn(environment) }, arguments, reply);
@@ -176,7 +176,8 @@ internal abstract class Operation : CommandSpec
         return false;
     }
 
-    private static long WorkOfRead(in Execution x) => x.IsDeferred || x.IsRefused ? ReadSet.InlineWorkMax + 1 : x.Work - x.Reply.Length;
+    private static long WorkOfRead(in Execution x) =>
+        x.IsDeferred || x.IsOverBudget ? ReadSet.InlineWorkMax + 1 : x.Work - x.Reply.Length;
 
     /// <summary>TOUCH counts as an access even under CLIENT NO-TOUCH.</summary>
     private bool CountsAsAccessIn(in ReadEnvironment environment) => CountsAsAccess && (!environment.NoTouch || this is Touch);

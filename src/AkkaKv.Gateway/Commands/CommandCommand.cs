@@ -109,7 +109,7 @@ internal static class CommandCommand
         }
 
         replies.Array(arguments.Count - 2);
-        for (var i = 2; i < arguments.Count && !context.IsReplyTooLarge; i++)
+        for (var i = 2; i < arguments.Count && !context.IsLocalReplyTooLarge; i++)
         {
             if (CommandCatalog.Find(arguments[i]) is { } command)
                 Info(replies, command);

@@ -155,7 +155,7 @@ internal static class PubSubCommands
         }
 
         context.Replies.Array(found.Count);
-        for (var i = 0; i < found.Count && !context.IsReplyTooLarge; i++)
+        for (var i = 0; i < found.Count && !context.IsLocalReplyTooLarge; i++)
             context.Replies.Bulk(found[i]);
     }
 

@@ -10,6 +10,8 @@ internal static class StatusErrors
 {
     public const string ReplyTooLarge = "ERR the reply would be larger than max-command-memory allows; request less data at once";
 
+    public const string LocalReplyTooLarge = "ERR the reply would be larger than the 64 MiB allowed for connection and server commands";
+
     /// <summary>
     /// Returns the error for a submission or read that failed or has an unknown outcome. A full queue uses TRYAGAIN, which several clients
     /// retry automatically; Redis's BUSY refers to scripts, and no client retries it. A full disk uses MISCONF, as Redis does when it

@@ -41,6 +41,9 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     /// <summary>True if the current reply already exceeds the size limit, so the rest need not be written.</summary>
     public bool IsReplyTooLarge => ReplyBytes > gateway.Settings.ReplyBytesMax;
 
+    /// <summary>Like <see cref="IsReplyTooLarge"/> for a local command, whose limit is lower because it needs no permit.</summary>
+    public bool IsLocalReplyTooLarge => ReplyBytes > gateway.Settings.OrdinaryReplyBytesMax;
+
     public bool IsTimeSliceOver => _commandsLeft <= 0;
 
     /// <summary>The wait of a command such as WAIT.</summary>

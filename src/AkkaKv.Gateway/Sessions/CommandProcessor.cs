@@ -545,10 +545,10 @@ internal sealed class CommandProcessor : IDisposable
         var command = Requests.Command!;
         _context.CountCommand();
         _reads.NotifyMisses();
-        if (_context.IsReplyTooLarge)
+        if (command is LocalCommand ? _context.IsLocalReplyTooLarge : _context.IsReplyTooLarge)
         {
             _context.DiscardReply();
-            Replies.Error(StatusErrors.ReplyTooLarge);
+            Replies.Error(command is LocalCommand ? StatusErrors.LocalReplyTooLarge : StatusErrors.ReplyTooLarge);
         }
 
         _recorder.CountReply(command, _context.Reply, isRejected, _reads.Keys);

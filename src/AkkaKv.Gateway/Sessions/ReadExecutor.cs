@@ -29,9 +29,6 @@ internal enum ReadOutcome : byte
 /// </summary>
 internal sealed class ReadExecutor : IDisposable
 {
-    /// <summary>Room for the framing around the largest ordinary reply.</summary>
-    private const int FramingBytes = 1024;
-
     private readonly CommandContext _context;
     private readonly GatewayContext _gateway;
     private readonly RequestCursor _requests;
@@ -87,8 +84,7 @@ internal sealed class ReadExecutor : IDisposable
 
     private ReadOnlySpan<byte> FirstKey => _requests.Arguments[Operation.Keys.FirstIn(_requests.Arguments)];
 
-    /// <summary>Many reads may build a reply of this size at the same time.</summary>
-    private int OrdinaryReplyBytesMax => Math.Min(_gateway.Settings.ReplyBytesMax, Limits.OrdinaryMemoryBytesMax + FramingBytes);
+    private int OrdinaryReplyBytesMax => _gateway.Settings.OrdinaryReplyBytesMax;
 
     private ReadEnvironment Environment => Operation.Is(CommandFlags.Nondeterministic)
         ? FullEnvironment

@@ -24,19 +24,25 @@ internal sealed class TransactionReply(CommandContext context, int count, IReadO
 
         replies = replies[(replies.IndexOf((byte)'\n') + 1)..];
         writer.Array(count);
-        var (begin, next) = (writer.Length, 0);
+        var (localBytes, next) = (0, 0);
         for (var index = 0; index < count; index++)
         {
-            var mark = writer.Length;
-            if (next < locals.Count && locals[next].Index == index)
-                locals[next].Command.Run(context, locals[next++].Arguments);
-            else
-                ReplyTranscoder.Copy(ref replies, writer);
-
-            if (writer.Length - begin <= context.Gateway.Settings.ReplyBytesMax)
+            if (next == locals.Count || locals[next].Index != index)
+            {
+                ReplyTranscoder.Copy(ref replies, writer); // The transaction's budget has limited these replies.
                 continue;
-            writer.Truncate(mark);
-            writer.Error(StatusErrors.ReplyTooLarge);
+            }
+
+            context.BeginReply();
+            locals[next].Command.Run(context, locals[next++].Arguments);
+            if (context.ReplyBytes <= context.Gateway.Settings.OrdinaryReplyBytesMax - localBytes)
+            {
+                localBytes += context.ReplyBytes;
+                continue;
+            }
+
+            context.DiscardReply();
+            writer.Error(StatusErrors.LocalReplyTooLarge);
         }
     }
 }

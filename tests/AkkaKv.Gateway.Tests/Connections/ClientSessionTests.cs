@@ -152,7 +152,11 @@ public class ClientSessionTests
         using var fixture = Open(settings => settings with { ReplyBytesMax = 1000 });
         var client = fixture.Connect();
         Assert.Equal("OK", client.Do("SET", "a", new string('v', 600)));
-        Assert.StartsWith("-ERR the reply would be larger", client.Do("MGET", "a", "a"), StringComparison.Ordinal);
+        Assert.Contains("max-command-memory", client.Do("MGET", "a", "a"), StringComparison.Ordinal);
+        Assert.StartsWith("-ERR the reply would be larger", client.Do("ECHO", new string('v', 1000)), StringComparison.Ordinal);
+        var echo = $"ECHO {new string('v', 600)} => QUEUED";
+        client.Run("MULTI => OK", echo, echo, "STRLEN a => QUEUED");
+        Assert.Matches(@"^\[v{600}, -ERR the reply would be larger .*, 600\]$", client.Do("EXEC"));
         Assert.Equal("600", client.Do("STRLEN", "a"));
     }
 

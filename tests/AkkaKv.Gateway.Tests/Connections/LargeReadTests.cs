@@ -88,6 +88,19 @@ public sealed class LargeReadTests : IDisposable
     }
 
     [Fact]
+    public void A_reply_beyond_the_ordinary_limit_is_complete()
+    {
+        using var fixture = new GatewayFixture(static settings => settings.WithCommandMemory(128 * 1024 * 1024));
+        var client = fixture.Connect();
+        client.Do("SET", "k", new string('v', 2_000_000));
+        client.Send($"MGET{string.Concat(Enumerable.Repeat(" k", 40))}\r\nQUIT\r\n");
+        var (buffer, received) = (new byte[1 << 20], 0L);
+        while (client.Receive(buffer) is > 0 and var bytes)
+            received += bytes;
+        Assert.Equal("*40\r\n+OK\r\n".Length + (40 * (2_000_000 + "$2000000\r\n\r\n".Length)), received);
+    }
+
+    [Fact]
     public void A_read_only_script_may_call_a_large_read() =>
         Assert.Equal("12000", ConnectWithTexts(_fixture).Do("EVAL_RO", "return redis.call('lcs', 'long', 'long', 'len')", "0"));
 
