@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Replication;
 using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Replication;
