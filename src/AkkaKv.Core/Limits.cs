@@ -15,11 +15,17 @@ internal static class Limits
     /// <summary>The maximum key length in bytes. The settings may lower it.</summary>
     public const int KeyBytesMax = 64 * 1024;
 
-    /// <summary>The default for the maximum value length, in bytes.</summary>
+    /// <summary>The default for the maximum value length below feature level 3, in bytes.</summary>
     public const int ValueBytesDefault = 8 * 1024 * 1024;
 
-    /// <summary>The highest value length that can be configured.</summary>
+    /// <summary>The longest value that fits into one entry, and so the highest limit below feature level 3.</summary>
     public const int ValueBytesMax = 64 * 1024 * 1024;
+
+    /// <summary>The longest value from feature level 3 on, where long commands are uploaded (rule R28). Redis has the same limit.</summary>
+    public const int UploadedValueBytesMax = 512 * 1024 * 1024;
+
+    /// <summary>The longest upload: one command with the largest key and value, plus framing.</summary>
+    public const int UploadBytesMax = UploadedValueBytesMax + KeyBytesMax + (1024 * 1024);
 
     /// <summary>The payload size up to which requests are batched into one entry. A larger request gets its own entry.</summary>
     public const int EntryBytesTarget = 1024 * 1024;
@@ -177,4 +183,10 @@ internal static class Limits
     /// millisecond or two. A backlog only delays freeing memory, because expired keys are already invisible.
     /// </summary>
     public const int ExpiriesPerRound = 4096;
+
+    /// <summary>Returns the longest value that a log of a feature level may contain.</summary>
+    public static int ValueBytesMaxAt(int level) => level >= FeatureLevel.V3 ? UploadedValueBytesMax : ValueBytesMax;
+
+    /// <summary>Returns the value size limit below feature level 3: the configured one if it fits into an entry, or the default.</summary>
+    public static int ValueBytesWithoutUploads(int configured) => configured <= ValueBytesMax ? configured : ValueBytesDefault;
 }

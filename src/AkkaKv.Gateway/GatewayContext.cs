@@ -30,6 +30,11 @@ internal sealed class GatewayContext
 
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly Lock _backupLock = new();
+    private readonly GatewaySettings _settings;
+    private readonly GatewaySettings _settingsWithoutUploads;
+
+    /// <summary>True once the cluster has reached feature level 3. The level never falls, so it is not read again.</summary>
+    private bool _hasUploads;
     private long _backups;
     private long _nextClientId;
     private long _heldBytes;
@@ -43,7 +48,8 @@ internal sealed class GatewayContext
 
     public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
-        (Settings, View, KeyValue) = (settings, view, keyValue);
+        (_settings, _settingsWithoutUploads, View, KeyValue) = (settings, settings.WithoutUploads(), view, keyValue);
+        RequestBudget = new RequestBudget(settings.RequestBufferBytesMax);
         _maxClients = settings.MaxClients;
         _idleTimeoutMilliseconds = (long)settings.IdleTimeout.TotalMilliseconds;
         _notifiedEvents = settings.NotifiedEvents;
@@ -56,7 +62,11 @@ internal sealed class GatewayContext
         AbsentKeys = new AbsentKeyMonitor(view);
     }
 
-    public GatewaySettings Settings { get; }
+    /// <summary>The settings, with the size limits of the cluster's current feature level.</summary>
+    public GatewaySettings Settings =>
+        _hasUploads || (_hasUploads = View.State.Level >= FeatureLevel.V3) ? _settings : _settingsWithoutUploads;
+
+    public RequestBudget RequestBudget { get; }
 
     public IReplicaView View { get; }
 

@@ -36,6 +36,12 @@ internal sealed record GatewaySettings
     /// <summary>The maximum value length in bytes.</summary>
     public int ValueBytesMax { get; init; } = Limits.ValueBytesDefault;
 
+    /// <summary>The maximum size of a transaction in bytes, unless the limit for one request is lower.</summary>
+    public int TransactionBytesMax { get; init; } = Limits.UploadedValueBytesMax;
+
+    /// <summary>The bytes of the <see cref="Sessions.RequestBudget"/>.</summary>
+    public long RequestBufferBytesMax { get; init; } = 256 * 1024 * 1024;
+
     /// <summary>
     /// The maximum size of one reply in bytes; a larger one (MGET, KEYS) is replaced by an error. The default fits the largest storable
     /// value and its framing.
@@ -119,9 +125,17 @@ internal sealed record GatewaySettings
         BulkBytesMax: Math.Max(ValueBytesMax, KeyBytesMax),
         RequestBytesMax: ValueBytesMax + KeyBytesMax + (1024 * 1024));
 
-    /// <summary>Returns these settings with buffers for the longest reply that <c>max-command-memory</c> allows.</summary>
+    /// <summary>Returns these settings with the limits that apply below feature level 3, where a command must fit into one entry.</summary>
+    public GatewaySettings WithoutUploads() => this with
+    {
+        ValueBytesMax = Limits.ValueBytesWithoutUploads(ValueBytesMax),
+        TransactionBytesMax = Limits.TransactionWorkBytesMax,
+    };
+
+    /// <summary>Returns these settings with buffers for the longest request and reply that <c>max-command-memory</c> allows.</summary>
     public GatewaySettings WithCommandMemory(long bytes) => this with
     {
+        RequestBufferBytesMax = Math.Max(RequestBufferBytesMax, bytes + Limits.EntryBytesTarget),
         ReplyBytesMax = Math.Max(ReplyBytesMax, (int)bytes + 1024),
         OutputBytesMax = OutputBytesMax + bytes,
     };

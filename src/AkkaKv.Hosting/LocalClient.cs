@@ -49,10 +49,13 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         }
     }
 
+    private int ValueBytesMax =>
+        view.State.Level >= FeatureLevel.V3 ? options.MaxValueSize : Limits.ValueBytesWithoutUploads(options.MaxValueSize);
+
     private async Task<RespValue> ExecuteCoreAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
-        var request = new Request(OperationTable.Named(command), arguments, options.MaxValueSize);
-        if (request.Operation.Validate(request.Arguments, options.MaxKeySize, options.MaxValueSize, view.State.Level) is { } error)
+        var request = new Request(OperationTable.Named(command), arguments, ValueBytesMax);
+        if (request.Operation.Validate(request.Arguments, options.MaxKeySize, ValueBytesMax, view.State.Level) is { } error)
             throw new KeyValueStoreException(error);
 
         var reply = request.Operation.Is(CommandFlags.ReadOnly)
@@ -75,7 +78,7 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
     private async Task<ReadOnlyMemory<byte>> WriteAsync(Request request, CancellationToken cancellation)
     {
         var writer = new OperationWriter();
-        writer.Write(request.Operation, request.Arguments, options.MaxValueSize);
+        writer.Write(request.Operation, request.Arguments, ValueBytesMax);
         var command = writer.Take();
         while (true)
         {

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace AkkaKv.Polling;
 
 /// <summary>
-/// A contiguous buffer for a connection's unconsumed input. It starts small, grows as bytes arrive (never because of a declared length),
-/// and shrinks after an unusually large request. An empty buffer can release its memory.
+/// A contiguous buffer for a connection's unconsumed input. It starts small, grows as bytes arrive or by <see cref="Reserve"/>, and
+/// shrinks after an unusually large request. An empty buffer can release its memory.
 /// </summary>
 internal sealed class ReceiveBuffer : IDisposable
 {
@@ -20,6 +20,9 @@ internal sealed class ReceiveBuffer : IDisposable
     private int _end;
     private bool _wasFilled;
 
+    /// <summary>True if the array has the size that <see cref="Reserve"/> was given, and does not belong to the pool.</summary>
+    private bool _isReserved;
+
     public ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
 
     /// <summary>The number of unconsumed bytes. Readable from any thread, like <see cref="Bytes"/>.</summary>
@@ -33,7 +36,25 @@ internal sealed class ReceiveBuffer : IDisposable
     /// <summary>True if the last read used all free space, so more input is probably waiting.</summary>
     public bool WasFilled => _wasFilled;
 
-    public void Consume(int bytes) => _start += bytes;
+    /// <summary>The capacity that <see cref="Reserve"/> has allocated; 0 for an ordinary buffer.</summary>
+    public int ReservedBytes => _isReserved ? _buffer.Length : 0;
+
+    /// <summary>Removes bytes from the front. This ends a reservation, and then invalidates earlier spans.</summary>
+    public void Consume(int bytes)
+    {
+        _start += bytes;
+        if (_isReserved)
+            Replace(Math.Max(InitialBytes, UnreadBytes));
+    }
+
+    /// <summary>
+    /// Grows the buffer to an exact capacity for one long request. The pool would round it up to a power of two, and retain it afterwards.
+    /// </summary>
+    public void Reserve(int bytes)
+    {
+        MoveTo(GC.AllocateUninitializedArray<byte>(bytes));
+        _isReserved = true;
+    }
 
     /// <summary>Returns free space for the next read. May move the unread bytes, which invalidates earlier spans.</summary>
     public Span<byte> GetSpan()
@@ -52,7 +73,7 @@ internal sealed class ReceiveBuffer : IDisposable
         {
             Replace(_buffer.Length * 2); // A pipelining client's reads rarely end on a request boundary.
         }
-        else if (_buffer.Length - _end < _buffer.Length / 4)
+        else if (_isReserved ? _end == _buffer.Length : _buffer.Length - _end < _buffer.Length / 4)
         {
             if (_start >= _buffer.Length / 2)
                 Replace(_buffer.Length);
@@ -79,7 +100,7 @@ internal sealed class ReceiveBuffer : IDisposable
             return;
         if (!IsEmpty)
         {
-            if (_buffer.Length > InitialBytes && UnreadBytes < _buffer.Length / 4)
+            if (!_isReserved && _buffer.Length > InitialBytes && UnreadBytes < _buffer.Length / 4)
                 Replace(Math.Max(InitialBytes, UnreadBytes * 2));
             return;
         }
@@ -91,17 +112,18 @@ internal sealed class ReceiveBuffer : IDisposable
 
     public void Dispose()
     {
-        ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = [];
-        _start = _end = 0;
+        _start = _end;
+        MoveTo([]);
     }
 
-    private void Replace(int bytes)
+    private void Replace(int bytes) => MoveTo(ArrayPool<byte>.Shared.Rent(bytes));
+
+    private void MoveTo(byte[] replacement)
     {
-        var replacement = ArrayPool<byte>.Shared.Rent(bytes);
         Unread.CopyTo(replacement);
-        ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = replacement;
+        if (!_isReserved)
+            ArrayPool<byte>.Shared.Return(_buffer);
+        (_buffer, _isReserved) = (replacement, false);
         _end -= _start;
         _start = 0;
     }

@@ -53,6 +53,9 @@ internal sealed class RequestParser(RespLimits limits)
     /// <summary>The memory used to index the arguments of an unusually long request; 0 for ordinary requests.</summary>
     public int ExcessBytes => _ranges.Length > RetainedRangesMax ? _ranges.Length * Unsafe.SizeOf<ArgumentRange>() : 0;
 
+    /// <summary>The least length of the partly received request, as far as its headers have declared it.</summary>
+    public int DeclaredBytes => _scanned + (_started && _bulkLength >= 0 ? _bulkLength + 2 : 0);
+
     /// <summary>Changes the limits, starting with the next request.</summary>
     public void SetLimits(RespLimits limits) => _limits = limits;
 
@@ -94,6 +97,28 @@ internal sealed class RequestParser(RespLimits limits)
     }
 
     /// <summary>
+    /// Skips the partly received array request without buffering it. Call it instead of <see cref="Read"/> until the request has ended.
+    /// </summary>
+    /// <param name="consumed">The bytes to remove from the input before the next call, even if the request is incomplete.</param>
+    public RequestStatus Skip(ReadOnlySpan<byte> input, out int consumed)
+    {
+        var status = RequestStatus.Complete;
+        while (_count < _argumentCount && (status = ReadBulkHeader(input)) == RequestStatus.Complete)
+        {
+            var skipped = Math.Min(_bulkLength, input.Length - _scanned);
+            (_scanned, _bulkLength) = (_scanned + skipped, _bulkLength - skipped);
+            if ((status = ReadBulkEnd(input)) != RequestStatus.Complete)
+                break;
+            _count++;
+        }
+
+        (consumed, _scanned) = (_scanned, 0);
+        if (status == RequestStatus.Complete)
+            (_count, _started) = (0, false);
+        return status;
+    }
+
+    /// <summary>
     /// Returns the arguments of the last request. <paramref name="input"/> must be the span that was passed to <see cref="Read"/>.
     /// </summary>
     public RequestArguments Arguments(ReadOnlySpan<byte> input) => new(_isInline ? _inline : input, _ranges.AsSpan(0, _count));
@@ -113,6 +138,16 @@ internal sealed class RequestParser(RespLimits limits)
     }
 
     private RequestStatus ReadArgument(ReadOnlySpan<byte> input)
+    {
+        var status = ReadBulkHeader(input);
+        var range = new ArgumentRange(_scanned, _bulkLength);
+        if (status == RequestStatus.Complete && (status = ReadBulkEnd(input)) == RequestStatus.Complete)
+            Add(range);
+        return status;
+    }
+
+    /// <summary>Reads the length of the current argument, unless it is already known.</summary>
+    private RequestStatus ReadBulkHeader(ReadOnlySpan<byte> input)
     {
         if (_bulkLength < 0)
         {
@@ -134,12 +169,17 @@ internal sealed class RequestParser(RespLimits limits)
             _bulkLength = (int)length;
         }
 
+        return RequestStatus.Complete;
+    }
+
+    /// <summary>Advances past the bytes of the current argument and their CRLF.</summary>
+    private RequestStatus ReadBulkEnd(ReadOnlySpan<byte> input)
+    {
         if (input.Length - _scanned < _bulkLength + 2)
             return RequestStatus.NeedMoreData;
         if (input[_scanned + _bulkLength] != (byte)'\r' || input[_scanned + _bulkLength + 1] != (byte)'\n')
             return Fail("expected CRLF after bulk");
 
-        Add(new ArgumentRange(_scanned, _bulkLength));
         _scanned += _bulkLength + 2;
         _bulkLength = -1;
         return RequestStatus.Complete;

@@ -20,11 +20,4 @@ internal sealed class ClientRequest(ReadOnlyMemory<byte> commands, int count, IC
     /// True if the request yields to others, because the session's previous one was expensive (<see cref="ClientReply.WasExpensive"/>).
     /// </summary>
     public bool IsLowPriority { get; init; }
-
-    /// <summary>
-    /// For a request too long to copy on the replica's thread, the memory of <see cref="Commands"/> preceded by
-    /// <c>RequestCodec.HeaderBytes</c> of free space; otherwise empty. The replica writes the header there once and then clears this
-    /// property, because the bytes may be in a log from then on.
-    /// </summary>
-    public Memory<byte> Frame { get; set; }
 }

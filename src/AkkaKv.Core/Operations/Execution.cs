@@ -275,6 +275,18 @@ internal ref partial struct Execution
     }
 
     /// <summary>
+    /// Returns false if <see cref="Edit"/> would have to allocate more than the command's budget allows. The command must then return
+    /// without a reply of its own.
+    /// </summary>
+    public bool MayEdit(scoped in WriteTarget target, int length)
+    {
+        var allocates = target.Item is not { } old || old.Value.Length < length || _store!.UndoLog.MustPreserve(old);
+        if (!allocates || length <= MemoryLeft) return true;
+        RefuseForMemory();
+        return false;
+    }
+
+    /// <summary>
     /// Opens a string for changes in place, and creates the key if it is absent. The span is valid until the next write. See
     /// <see cref="ItemStore.Edit"/>.
     /// </summary>

@@ -53,6 +53,9 @@ internal class ProtocolRules
     /// <summary>R27: a request is resubmitted as a large command only if none of its commands was executed.</summary>
     public virtual bool MayResubmit(int replyBytes) => replyBytes == 0;
 
+    /// <summary>R7, R28: the commit of an upload lists the keys that the uploaded command may write.</summary>
+    public virtual bool UploadMarksKeys => true;
+
     // Leader rules.
 
     /// <summary>R3: the better log is the one whose last entry has the later epoch; with equal epochs, the longer one.</summary>

@@ -219,6 +219,8 @@ internal sealed class Replica : IReplicaView
             request.Sink.OnReply(new ClientReply(ReplyStatus.DiskFull, default));
         else if ((IsOutOfMemory() || IsStagingOutOfMemory(request)) && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
             request.Sink.OnReply(new ClientReply(ReplyStatus.OutOfMemory, default));
+        else if (State.Level >= FeatureLevel.V3 && _forwarder.LargeCommands.NeedsUpload(request))
+            _forwarder.LargeCommands.AddUpload(request);
         else _forwarder.Add(request, ServiceTime(_clock.Now));
     }
 
@@ -246,7 +248,7 @@ internal sealed class Replica : IReplicaView
         AdvanceCommit();
         var serviceTime = ServiceTime(now);
         if (_leases.IsValid(now)) _reads.OnLease(State, serviceTime);
-        _forwarder.StartLargeCommand(serviceTime);
+        _forwarder.StartLargeCommand(Applied, serviceTime);
         if (_leader.IsActive)
         {
             if (ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log.BytesAfter(Applied), now);

@@ -32,7 +32,8 @@ internal sealed class ItemLoader(Databases databases)
             return Continue(ref x, body);
         }
 
-        if (body.Length > Limits.ValueBytesMax) return Describe(header, $"has a value of more than {Limits.ValueBytesMax} bytes");
+        if (body.Length > Limits.UploadedValueBytesMax)
+            return Describe(header, $"has a value of more than {Limits.UploadedValueBytesMax} bytes");
         store.Write(target, body, null, x.Index, header.ExpireAt);
         return null;
     }

@@ -36,6 +36,15 @@ internal sealed class RecordBuffer
         return null;
     }
 
+    /// <summary>Returns true if a chunk completes a record that is too long to be joined and applied on the replication thread.</summary>
+    public bool CompletesLongRecord(int chunkBytes)
+    {
+        if (_length < Limits.ValueBytesMax) return false;
+        Span<byte> prefix = stackalloc byte[RecordFormat.LengthBytes];
+        CopyTo(prefix, default);
+        return prefix.Length + (long)BinaryPrimitives.ReadUInt32LittleEndian(prefix) <= (long)_length + chunkBytes;
+    }
+
     /// <summary>Adds the next part of an incomplete record.</summary>
     public void Add(byte[] part)
     {

@@ -22,8 +22,8 @@ internal static class RecordFormat
 {
     public const int LengthBytes = sizeof(uint);
 
-    /// <summary>The maximum record length, which fits any element that a log entry could create.</summary>
-    public const int RecordBytesMax = 2 * Limits.EntryBytesMax;
+    /// <summary>The maximum record length, which fits any element that one command could carry.</summary>
+    public const int RecordBytesMax = Limits.UploadBytesMax + Limits.EntryBytesTarget;
 
     /// <summary>The most elements in one fragment. A record is applied as a whole, and this many take a few milliseconds.</summary>
     public const int FragmentElementsMax = 4096;

@@ -45,7 +45,7 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     public void Write(int database, Operation operation, RequestArguments arguments)
     {
         _command.Reset();
-        _command.Write(operation, arguments, Limits.ValueBytesMax, database);
+        _command.Write(operation, arguments, Limits.UploadedValueBytesMax, database);
         Begin(RecordKind.Command);
         _record.Write(_command.Written);
         End(elements: arguments.Count - 1);

@@ -91,7 +91,7 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
             return "a record holds no write command";
         }
 
-        var error = command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, x.Level);
+        var error = command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.UploadedValueBytesMax, x.Level);
         if (error is null)
         {
             using var reply = RecordedReplies.NewSingleReplyWriter();

@@ -1,7 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
-using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State;
@@ -86,6 +85,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
         var x = new Execution(context, _replies);
         var users = context.Users;
         LargeCommandLimits? large = null;
+        context.Session = session;
         for (var i = 0; i < request.Count && MayExecute(session, x.Work); i++)
         {
             if (--_lookedAhead < 0) _lookedAhead = LookAhead(commands, later) - 1;
@@ -99,13 +99,23 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
                 continue;
             }
 
+            var nested = UploadCommit.NestedIn(command);
+            if (command.Operation is UploadCommit && UploadCommit.ManifestOf(command.Arguments) is var upload
+                && TryTakeUpload(session!, upload, out var uploaded))
+            {
+                command = uploaded;
+                large = upload.Limits;
+                x.EnterNext(command);
+            }
+
             // Staging cannot be rolled back, and limits its own work.
             var replyStart = _replies.Length;
+            context.IsOffThread = large is not null;
             if (large is { } limits && !command.Operation.Is(CommandFlags.Staging))
                 LargeCommand.RunWithin(limits, command.Operation, ref x);
             else
                 command.Operation.Apply(ref x);
-            if (command.Operation is Transaction) _databases.Outcomes.SkipTo(number + 1 + Transaction.CountIn(command));
+            if (nested > 0) _databases.Outcomes.SkipTo(number + 1 + nested);
             (_isFirst, large) = (false, null);
             if (!x.IsDeferred && !x.IsRefused) continue;
             _replies.Truncate(replyStart);
@@ -119,6 +129,20 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
         _work += x.Work;
         WorkDone += x.Work;
         return RecordedReplies.Take(_replies);
+    }
+
+    /// <summary>
+    /// Removes a session's upload, and decodes its command (rule R28). The leader saw only chunks, so the command is validated here.
+    /// </summary>
+    private bool TryTakeUpload(Session session, UploadManifest upload, out OperationFrame command)
+    {
+        command = default;
+        var bytes = context.Sessions.Uploads.Take(session, upload.Id);
+        return bytes.Length == upload.Length && Crc32C.Compute(bytes) == upload.Checksum
+            && Reader.TryRead(ref bytes, out command) && bytes.IsEmpty
+            && command.Operation is not (LargeCommand or UploadChunk or UploadCommit)
+            && RequestCodec.IsLoggable(command, isInternal: false, context.Level)
+            && upload.Commands == 1 + UploadCommit.NestedIn(command);
     }
 
     /// <summary>Prefetches the data of the next commands, including those of later requests.</summary>
@@ -142,7 +166,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     private void Skip(ReadOnlySpan<byte> commands)
     {
         var next = _databases.Outcomes.Next;
-        while (Reader.TryRead(ref commands, out var command)) next += 1 + Transaction.CountIn(command);
+        while (Reader.TryRead(ref commands, out var command)) next += 1 + UploadCommit.NestedIn(command);
         _databases.Outcomes.SkipTo(next);
     }
 

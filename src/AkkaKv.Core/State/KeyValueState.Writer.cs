@@ -2,7 +2,6 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Server;
-using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Staging;
 using AkkaKv.Resp;
 
@@ -77,10 +76,15 @@ public sealed partial class KeyValueState
     /// <summary>The store id of each replica slot.</summary>
     public StoreRegistry Stores { get; private set; } = StoreRegistry.Empty;
 
-    /// <summary>The earliest time at which a key or staging expires, in Unix milliseconds; <see cref="Item.NoExpiry"/> if none.</summary>
-    public long SoonestExpiry => Math.Min(_staging.Deadline, _databases.IsExpiryHeld ? Item.NoExpiry : _databases.SoonestExpiry);
+    /// <summary>The earliest time at which anything expires, in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing does.</summary>
+    public long SoonestExpiry => Math.Min(StagingDeadline, _databases.IsExpiryHeld ? Item.NoExpiry : _databases.SoonestExpiry);
 
     internal StagingState Staging => _staging;
+
+    internal UploadTable Uploads => _sessions.Uploads;
+
+    /// <summary>The earliest log time at which a staging area or an upload is dropped as abandoned.</summary>
+    internal long StagingDeadline => Math.Min(_staging.Deadline, Uploads.Deadline);
 
     /// <summary>
     /// Marks the keys of a logged entry as pending. Must be called before the append is acknowledged, and at startup for every entry after
@@ -135,7 +139,7 @@ public sealed partial class KeyValueState
         for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
         {
             var commands = request.Commands;
-            if (_reader.TryRead(ref commands, out var first) && first.Operation is LargeCommand) return true;
+            if (_reader.TryRead(ref commands, out var first) && first.Operation is LargeCommand or UploadCommit) return true;
         }
 
         return false;
@@ -154,6 +158,7 @@ public sealed partial class KeyValueState
         Volatile.Write(ref _sequence, _sequence + 1);
         Volatile.WriteBarrier(); // In-place writes must not be reordered before the increment.
         _staging.Expire(entry.Timestamp);
+        Uploads.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
         else _executor.Execute(entry, sink);
         _databases.Outcomes.End(entry.Position);
@@ -244,6 +249,7 @@ public sealed partial class KeyValueState
             ExpiryTime = ExpiryTime,
             Settings = _settings,
             Staging = only is null ? _staging.ToImage() : null,
+            Uploads = only is null ? Uploads.ToImages() : [],
         };
         _databases.Attach(view, only, only is null ? _staging.Area?.Databases : null);
         return view;
@@ -302,41 +308,24 @@ public sealed partial class KeyValueState
     internal static ReadOnlyMemory<byte> RequestsOf(Entry entry) =>
         entry.Kind == EntryKind.UnboundedRequests ? LegacyRequestFormat.Translate(entry.Payload.Span) : entry.Payload;
 
-    /// <summary>
-    /// Marks the keys that a command may write. A read-only command needs no marks: it can only remove keys that readers already treat as
-    /// expired.
-    /// </summary>
+    /// <summary>Marks what a command may write.</summary>
     private void Mark(in OperationFrame command, LogIndex index)
     {
-        if (command.Operation.Is(CommandFlags.ReadOnly)) return;
-        if (command.Operation.Is(CommandFlags.ChangesUsers)) Volatile.Write(ref _usersPending, index.Value);
-        if (command.Operation is LargeCommand) _lastLarge = index;
+        if (command.Operation is LargeCommand or UploadCommit) _lastLarge = index;
         if (command.Operation is RaiseLevel && RespNumber.TryParse(command.Arguments[1], out var level)) RequireLevel((int)level);
-        if (command.Operation is Transaction)
-        {
-            var queued = Transaction.CommandsOf(command.Arguments);
-            while (_queuedReader.TryRead(ref queued, out var inner))
-            {
-                if (inner.Operation.Keys.IsIncomplete) _pending.MarkAll(index); // A script inside a transaction may write any key.
-                Mark(inner, index);
-            }
-
-            return;
-        }
-
-        var keys = command.Operation.Keys;
-        if (keys.IsWholeStore) _pending.MarkAll(index);
-        var last = keys.LastIn(command.Arguments);
-        for (var i = keys.FirstIn(command.Arguments); i <= last; i += keys.Step)
-            _pending.Mark(_table.Hash(command.Arguments[i]), index);
-
-        var target = keys.DestinationIn(command.Arguments);
-        if (target > 0) _pending.Mark(_table.Hash(command.Arguments[target]), index);
+        var scope = WrittenKeys.Collect(command, _queuedReader, new KeyMarker(this, index));
+        if ((scope & WriteScope.AllKeys) != 0) _pending.MarkAll(index);
+        if ((scope & WriteScope.Users) != 0) Volatile.Write(ref _usersPending, index.Value);
     }
 
     private void ApplyBarrier(Entry entry)
     {
         Invariant.Holds(StoreRegistry.TryDecode(entry.Payload.Span, out var stores));
         Stores = stores;
+    }
+
+    private readonly struct KeyMarker(KeyValueState state, LogIndex index) : IKeySink
+    {
+        public void Add(ReadOnlySpan<byte> key) => state._pending.Mark(state._table.Hash(key), index);
     }
 }

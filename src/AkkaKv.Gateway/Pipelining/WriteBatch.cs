@@ -80,9 +80,6 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     /// <summary>Counts input that was received for this batch; see <see cref="MayGather"/>.</summary>
     public void CountGathered(int bytes) => _gatheredBytes += bytes;
 
-    /// <summary>See <see cref="OperationWriter.Frame"/>. Must be read before <see cref="Take"/>.</summary>
-    public Memory<byte> Frame => _commands.Count > 0 ? _commands.Frame : default;
-
     /// <summary>Reserves buffer space for a large request, which will be the only command of the batch.</summary>
     public Span<byte> Reserve(int bytes) => _commands.Reserve(bytes);
 

@@ -52,7 +52,7 @@ internal sealed class CommandProcessor : IDisposable
     public CommandProcessor(GatewayContext gateway, ClientState client, ILoopResources loop)
     {
         (_gateway, Client, _loop) = (gateway, client, loop);
-        Requests = new RequestCursor(gateway.Settings.RespLimits);
+        Requests = new RequestCursor(gateway);
         Call = new ReplicaCall(gateway, client, loop);
         Pushes = new PushWriter(gateway.Channels);
         _context = new CommandContext(gateway, client, loop);
@@ -237,6 +237,7 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>Makes the next request current. Returns null on success, otherwise the step to take.</summary>
     private ProcessorStep? ReadRequest()
     {
+        Requests.Claim.Set(Requests.Input.ReservedBytes + (Client.Transaction?.Bytes ?? 0) + _writes.Bytes);
         switch (Requests.Read(isAuthenticated: Client.User is not null))
         {
             case RequestStatus.NeedMoreData:
@@ -247,6 +248,8 @@ internal sealed class CommandProcessor : IDisposable
                 Replies.Error("ERR " + Requests.Error);
                 Client.Close();
                 return ProcessorStep.Close;
+            case RequestStatus.Complete when Requests.IsRefused:
+                return _writes.IsEmpty ? RejectSkipped() : Submit();
         }
 
         if (Requests.Command is not { } command)
@@ -266,6 +269,17 @@ internal sealed class CommandProcessor : IDisposable
         _prefetched = Math.Max(0, _prefetched - 1);
         Client.LastCommand = command;
         return null;
+    }
+
+    /// <summary>Replies to a request that did not fit into the <see cref="RequestBudget"/>.</summary>
+    private ProcessorStep RejectSkipped()
+    {
+        if (Client.IsInTransaction)
+            Client.Transaction!.Abort();
+        if (!Client.TakeReplySuppression())
+            Replies.Error(_gateway.RequestBudget.Error);
+        Requests.Consume();
+        return ProcessorStep.Continue;
     }
 
     /// <summary>Returns the step that must precede a command, whatever its route; null if there is none.</summary>

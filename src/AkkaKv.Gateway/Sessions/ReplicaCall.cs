@@ -44,10 +44,10 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     /// <summary>The time to wait. A running replica replies within its request timeout, or within two for a read.</summary>
     private TimeSpan Timeout => gateway.Settings.ReplicaReplyDeadline ?? ((3 * gateway.Settings.RequestTimeout) + TimeSpan.FromSeconds(5));
 
-    public void Submit(ReadOnlyMemory<byte> commands, int count, Memory<byte> frame)
+    public void Submit(ReadOnlyMemory<byte> commands, int count)
     {
         Begin(isRead: false);
-        gateway.KeyValue.Tell(new ClientRequest(commands, count, this) { IsLowPriority = _tookLong, Frame = frame }, ActorRefs.NoSender);
+        gateway.KeyValue.Tell(new ClientRequest(commands, count, this) { IsLowPriority = _tookLong }, ActorRefs.NoSender);
     }
 
     /// <summary>Waits until the replica is up to date for a key, or for the whole store.</summary>

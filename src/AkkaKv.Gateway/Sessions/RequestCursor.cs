@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Polling;
@@ -9,15 +10,26 @@ namespace AkkaKv.Gateway.Sessions;
 /// A client's unprocessed input, positioned at the current request. A request stays in the buffer until its command has completed, so
 /// waiting and retrying copy nothing. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-/// <param name="limits">The size limits for authenticated clients.</param>
-internal sealed class RequestCursor(RespLimits limits) : IDisposable
+internal sealed class RequestCursor(GatewayContext gateway) : IDisposable
 {
+    /// <summary>The space that is reserved after a long argument, so that the options which follow it need no larger buffer.</summary>
+    private const int SlackBytes = 64 * 1024;
+
     private readonly RequestParser _parser = new(RespLimits.BeforeAuthentication);
-    private bool _hasFullLimits;
+
+    /// <summary>The settings whose limits the parser has; null while it has those for unauthenticated clients.</summary>
+    private GatewaySettings? _limitedBy;
+    private bool _isSkipping;
     private int _bytes;
 
     /// <summary>The buffer that the connection fills.</summary>
     public ReceiveBuffer Input { get; } = new();
+
+    /// <summary>The client's share of the memory for long requests.</summary>
+    public RequestClaim Claim { get; } = new(gateway.RequestBudget);
+
+    /// <summary>True if the current request did not fit into the <see cref="RequestBudget"/>. It has no command or arguments.</summary>
+    public bool IsRefused { get; private set; }
 
     /// <summary>The command of the current request; null between requests, and for an empty request.</summary>
     public CommandSpec? Command { get; private set; }
@@ -46,13 +58,20 @@ internal sealed class RequestCursor(RespLimits limits) : IDisposable
     /// <param name="isAuthenticated">False to accept only the small requests that authentication needs.</param>
     public RequestStatus Read(bool isAuthenticated)
     {
-        if (isAuthenticated != _hasFullLimits)
+        if (IsRefused)
+            return RequestStatus.Complete;
+        if (_isSkipping)
+            return Skip();
+        var settings = isAuthenticated ? gateway.Settings : null;
+        if (!ReferenceEquals(settings, _limitedBy))
         {
-            _hasFullLimits = isAuthenticated;
-            _parser.SetLimits(isAuthenticated ? limits : RespLimits.BeforeAuthentication);
+            _limitedBy = settings;
+            _parser.SetLimits(settings?.RespLimits ?? RespLimits.BeforeAuthentication);
         }
 
         var status = _parser.Read(Input.Unread, out _bytes);
+        if (status == RequestStatus.NeedMoreData && Input.UnreadBytes > RequestBudget.FreeBytesMax && !TryReserve())
+            return Skip();
         if (status == RequestStatus.Complete && Arguments is { Count: > 0 } arguments)
             Command = CommandTable.Find(arguments) ?? CommandTable.Unknown;
         return status;
@@ -62,7 +81,7 @@ internal sealed class RequestCursor(RespLimits limits) : IDisposable
     public void Consume()
     {
         Input.Consume(_bytes);
-        (Command, Rewritten) = (null, null);
+        (Command, Rewritten, IsRefused) = (null, null, false);
         Position++;
     }
 
@@ -73,5 +92,34 @@ internal sealed class RequestCursor(RespLimits limits) : IDisposable
         _parser.TrimExcess();
     }
 
-    public void Dispose() => Input.Dispose();
+    public void Dispose()
+    {
+        Input.Dispose();
+        Claim.Set(0);
+    }
+
+    /// <summary>
+    /// Grows the buffer for a long request, if the budget allows. A long value gets its space in one step and is never copied; the space
+    /// for many arguments doubles.
+    /// </summary>
+    private bool TryReserve()
+    {
+        var (needed, reserved) = (Math.Max(_parser.DeclaredBytes, Input.UnreadBytes + 1), Input.ReservedBytes);
+        if (needed <= reserved)
+            return true;
+        var doubled = Math.Min(Math.Min(2L * reserved, reserved + gateway.RequestBudget.FreeBytes), Limits.UploadBytesMax);
+        var capacity = (int)Math.Max(needed + SlackBytes, doubled);
+        if (!Claim.TryGrow(capacity - reserved))
+            return false;
+        Input.Reserve(capacity);
+        return true;
+    }
+
+    private RequestStatus Skip()
+    {
+        var status = _parser.Skip(Input.Unread, out var skipped);
+        Input.Consume(skipped);
+        (_isSkipping, IsRefused) = (status != RequestStatus.Complete, status == RequestStatus.Complete);
+        return status;
+    }
 }

@@ -165,8 +165,8 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
             return false;
         }
 
-        var (count, frame) = (_batch.Count, _batch.Frame);
-        call.Submit(_batch.Take(), count, frame);
+        var count = _batch.Count;
+        call.Submit(_batch.Take(), count);
         return true;
     }
 
@@ -195,7 +195,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     /// <summary>Releases the permit and any unused reservation, unless a large command waits in the batch.</summary>
     public void ReleasePermit()
     {
-        if (_permit.IsHeld && _batch.Frame.IsEmpty)
+        if (_permit.IsHeld && _batch.Bytes <= InlineCopyBytesMax)
             Dispose();
     }
 

@@ -31,13 +31,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>The memory of a <see cref="QueuedCommand"/>, apart from its arguments.</summary>
     private const int LocalCommandBytes = 128;
 
-    /// <summary>The size to which envelopes may grow a transaction: above the limit for queued bytes, below that of a log entry.</summary>
-    public const int PreparedBytesMax = Limits.TransactionWorkBytesMax + (Limits.TransactionWorkBytesMax / 2);
-
     private static readonly byte[] Aborted = ImmediateReply.Error("EXECABORT Transaction discarded because of previous errors.");
-
-    private static readonly byte[] TooLargeWithContext = ImmediateReply.Error(
-        $"ERR the transaction exceeds {PreparedBytesMax} bytes with the permissions of its scripts; queue fewer scripts");
 
     private readonly OperationWriter _commands = new();
     private long _localBytes;
@@ -101,6 +95,12 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     {
         if (Bytes + requestBytes > BytesMax)
             return $"ERR a transaction cannot have more than {BytesMax} bytes";
+        if (Bytes > RequestBudget.FreeBytesMax && gateway.RequestBudget.FreeBytes < 0)
+        {
+            _commands.Reset(); // The transaction will be aborted, and its memory lets others complete.
+            return gateway.RequestBudget.Error;
+        }
+
         var level = gateway.View.State.Level;
         if (Count >= Transaction.CommandsMaxAt(level))
             return $"ERR a transaction cannot have more than {Transaction.CommandsMaxAt(level)} commands";
@@ -225,7 +225,13 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     }
 
     /// <summary>The maximum size of a transaction, which is at most that of one request.</summary>
-    private long BytesMax => Math.Min(gateway.Settings.RespLimits.RequestBytesMax, Limits.TransactionWorkBytesMax);
+    private long BytesMax => Math.Min(gateway.Settings.RespLimits.RequestBytesMax, gateway.Settings.TransactionBytesMax);
+
+    /// <summary>The size to which envelopes may grow a transaction: above the limit for queued bytes, within that of one command.</summary>
+    private long PreparedBytesMax => Math.Min(Math.Max(BytesMax, Limits.TransactionWorkBytesMax) * 3 / 2, Limits.UploadedValueBytesMax);
+
+    private byte[] TooLargeWithContext => ImmediateReply.Error(
+        $"ERR the transaction exceeds {PreparedBytesMax} bytes with the permissions of its scripts; queue fewer scripts");
 }
 
 /// <summary>A connection or server command that is queued in a transaction.</summary>

@@ -96,7 +96,7 @@ public sealed record KeyValueStoreOptions
     public int MaxKeySize { get; init; } = Limits.KeyBytesMax;
 
     /// <summary>The maximum length of a value, in bytes.</summary>
-    public int MaxValueSize { get; init; } = Limits.ValueBytesDefault;
+    public int MaxValueSize { get; init; } = Limits.UploadedValueBytesMax;
 
     /// <summary>The memory limit for the data, in bytes; 0 for no limit.</summary>
     public long MaxMemory { get; init; }

@@ -33,7 +33,7 @@ internal static class OptionsValidator
         RequireDurationInRange(options.ClientIdleTimeout, TimeSpan.Zero, TimeSpan.FromDays(7), "client-idle-timeout");
         RequireDurationInRange(options.ClientRequestDeadline, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), "client-request-deadline");
         RequireInRange(options.MaxKeySize, 16, Limits.KeyBytesMax, $"{Section}.max-key-size");
-        RequireInRange(options.MaxValueSize, 1024, Limits.ValueBytesMax, $"{Section}.max-value-size");
+        RequireInRange(options.MaxValueSize, 1024, Limits.UploadedValueBytesMax, $"{Section}.max-value-size");
         RequireInRange(options.MaxMemory, 0, 1L << 50, $"{Section}.max-memory");
         RequireDurationInRange(options.MaxCommandTime, TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(10), "max-command-time");
         if (options.MaxCommandMemory != 0)
@@ -84,11 +84,13 @@ internal static class OptionsValidator
         if (options.LogSegmentSize % SegmentUnit != 0)
             throw ConfigurationProblemException.ForKey($"{Section}.log-segment-size", $"must be a multiple of {SegmentUnit} bytes");
 
-        if (options.LogSegmentSize < options.MaxValueSize + SegmentOverhead)
+        // Until the cluster reaches feature level 3, a value must fit into one entry, and so into one segment.
+        var valueBytes = Limits.ValueBytesWithoutUploads(options.MaxValueSize);
+        if (options.LogSegmentSize < valueBytes + SegmentOverhead)
         {
             throw ConfigurationProblemException.ForKey(
                 $"{Section}.log-segment-size",
-                $"must be at least {options.MaxValueSize + SegmentOverhead} bytes (max-value-size plus 4 MiB), "
+                $"must be at least {valueBytes + SegmentOverhead} bytes (the longest value in one entry plus 4 MiB, see max-value-size), "
                 + $"but is {options.LogSegmentSize}");
         }
     }

@@ -74,13 +74,26 @@ public sealed class FullDiskTests
     {
         var sent = new List<TestReply>();
         _cluster.Drops = static (from, outgoing) => outgoing.Message is Message.Forward && from.Slot == 1;
-        for (var i = 0; i < 3; i++) sent.Add(_cluster.Put(1, $"large{i}", new string('x', Limits.ForwardedBytesInFlightMax)));
+        for (var i = 0; i < 6; i++) sent.Add(_cluster.Put(1, $"large{i}", new string('x', Limits.ForwardedBytesInFlightMax / 4)));
         _cluster.Run(50);
         Fill(0, 1, 2);
 
-        Assert.Null(sent[0].Status);
-        Assert.Equal(ReplyStatus.DiskFull, sent[1].Status);
-        Assert.Equal(ReplyStatus.DiskFull, sent[2].Status);
+        Assert.All(sent[..4], static reply => Assert.Null(reply.Status));
+        Assert.All(sent[4..], static reply => Assert.Equal(ReplyStatus.DiskFull, reply.Status));
+    }
+
+    [Fact]
+    public void Unfinished_uploads_are_refused_when_the_disks_fill_up()
+    {
+        _cluster.Drops = static (from, outgoing) => outgoing.Message is Message.Forward && from.Slot == 1;
+        var value = new string('x', 2 * Limits.EntryBytesTarget);
+        TestReply[] uploads = [_cluster.Put(1, "begun", value), _cluster.Put(1, "waiting", value)];
+        _cluster.Run(50);
+        Fill(0, 1, 2);
+        _cluster.Heal();
+
+        Assert.All(uploads, reply => Assert.Equal(ReplyStatus.DiskFull, Settle(reply)));
+        Assert.Equal("(none)", _cluster.LocalGet(0, "begun"));
     }
 
     private void Fill(params int[] slots)

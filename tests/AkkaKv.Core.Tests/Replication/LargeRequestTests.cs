@@ -4,7 +4,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Tests that small writes do not queue behind all large ones (rule R18).</summary>
+/// <summary>Tests that small writes do not queue behind all large ones (rule R18) at feature level 2, which has no uploads.</summary>
 public sealed class LargeRequestTests
 {
     private static readonly string Long = new('v', Limits.ValueBytesDefault);
@@ -152,37 +152,6 @@ public sealed class LargeRequestTests
         Assert.Single(ready.Send);
     }
 
-    /// <summary>Reusing the buffer for a second send would modify an entry that is already in a log.</summary>
-    [Fact]
-    public void Large_request_is_forwarded_without_a_copy_only_the_first_time()
-    {
-        var (now, epoch) = (new Instant(1_000_000_000), new Epoch(1, 0, 1));
-        var (forwarder, ready, writer) = (NewForwarder(), new Ready(), new OperationWriter());
-        writer.Reserve(Long.Length + 100);
-        writer.Add("SET", "k", Long);
-        var frame = writer.Frame;
-        forwarder.Add(new ClientRequest(writer.Take(), 1, new TestReply()) { Frame = frame }, now);
-        forwarder.Send(epoch, ready, now);
-        forwarder.OnResult(0, 7, RequestOutcome.Executed, ":1\r\n"u8.ToArray(), 0);
-        Assert.True(Forwarded(1).Overlaps(frame.Span));
-        var logged = frame.ToArray();
-
-        forwarder.OnResult(1, 1, RequestOutcome.Executed, default, 0); // Displaced, so it gets a new number.
-        Assert.False(Forwarded(2).Overlaps(frame.Span));
-        Assert.True(frame.Span.SequenceEqual(logged));
-
-        ReadOnlySpan<byte> Forwarded(long sequence)
-        {
-            ready.Clear();
-            forwarder.Send(epoch, ready, now);
-            var requests = Assert.IsType<Message.Forward>(Assert.Single(ready.Send).Message).Requests.Span;
-            var rest = requests;
-            Assert.True(RequestCodec.Validate(requests, new OperationReader()));
-            Assert.True(RequestCodec.TryRead(ref rest, out var request) && request.Sequence == sequence);
-            return requests;
-        }
-    }
-
     private static RequestForwarder NewForwarder()
     {
         var settings = new ReplicationSettings { Self = new ReplicaId(0), ReplicaCount = 3, Configuration = 1 };
@@ -198,7 +167,8 @@ public sealed class LargeRequestTests
 
     private static TestCluster StartedCluster()
     {
-        var cluster = TestCluster.Running();
+        var level2 = new OperationSet([.. OperationTable.All.Where(static operation => operation.Level <= FeatureLevel.V2)]);
+        var cluster = TestCluster.Running(configure: settings => settings with { Operations = level2 });
         for (var slot = 0; slot < cluster.Count; slot++) cluster.Put(slot, "session", "open");
         cluster.Run(500);
         cluster.Latency = TimeSpan.FromMilliseconds(2);

@@ -25,7 +25,6 @@ public sealed class LargeWriteTests
             Assert.Equal($"{i}", other.Do("INCR", "n"));
             Assert.True(held.TryTake(out var request, RawClient.Timeout));
             Assert.InRange(held.Count, 0, ConcurrencyMax - 1);
-            Assert.True(request.Frame.Span.Overlaps(request.Commands.Span), "The replica would have to copy it.");
             request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, "+OK\r\n"u8.ToArray()));
         }
 

@@ -20,7 +20,7 @@ public sealed class SettingsReaderTests
         Assert.Equal(ReadMode.Lease, settings.Reads);
         Assert.False(settings.CountReceived);
         Assert.Equal(64 * 1024, settings.MaxKeySize);
-        Assert.Equal(8 * 1024 * 1024, settings.MaxValueSize);
+        Assert.Equal(512 * 1024 * 1024, settings.MaxValueSize);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class SettingsReaderTests
     [InlineData("reads = dirty", "akkakv.reads")]
     [InlineData("count-received = perhaps", "akkakv.count-received")]
     [InlineData("request-timeout = 1ms", "akkakv.request-timeout")]
-    [InlineData("max-value-size = 65MiB", "akkakv.max-value-size")]
+    [InlineData("max-value-size = 513MiB", "akkakv.max-value-size")]
     [InlineData("max-value-size = big", "akkakv.max-value-size")]
     [InlineData("max-key-size = 65KiB", "akkakv.max-key-size")]
     [InlineData("log-segment-size = 4MiB", "akkakv.log-segment-size")]

@@ -118,6 +118,8 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
 
         lines.Sort(StringComparer.Ordinal);
         lines.Add($"last session {view.LastSessionId}");
+        foreach (var upload in view.Uploads)
+            lines.Add($"{upload} {Convert.ToHexString(upload.Buffer.AsSpan(0, upload.Received))}");
         foreach (var session in view.Sessions)
         {
             var results = session.Results.Select(static result => $"{result.Sequence}:{Convert.ToHexString(result.Results.Span)}");

@@ -111,15 +111,6 @@ internal static class MutantCatalog
                 Budget = new EntryBudget(WorkBytes: 1, SessionResultBytes: 28),
             },
         },
-        new("a logged request is renumbered in place")
-        {
-            AfterReplicaStep = static server =>
-            {
-                if (server.LastSubmission is var (request, frame)) request.Frame = frame;
-            },
-            AdjustPlan = static plan =>
-                Intensify(plan, CommonFaults) with { Budget = new EntryBudget(WorkBytes: 1, SessionResultBytes: 28) },
-        },
         new("one replica evicts keys locally")
         {
             AfterReplicaStep = static server => LocalStateMutations.EvictLocally(server),
@@ -159,6 +150,17 @@ internal static class MutantCatalog
         {
             Rules = static (_, _) => new MutantRules { ResubmitsExecutedCommands = true },
             AdjustPlan = static plan => Intensify(plan, Faults.None) with { Scripters = 3 },
+        },
+        new("the commit of an upload marks no keys")
+        {
+            Rules = static (_, _) => new MutantRules { UploadsMarkNoKeys = true },
+            AdjustPlan = static plan => Intensify(plan, Faults.None) with { IsCurrentLevel = true, UploadChunkBytes = 6 },
+        },
+        new("snapshots do not store uploads")
+        {
+            AfterReplicaStep = StagingMutants.ForgetUploadsAtStart,
+            AdjustPlan = static plan =>
+                Intensify(plan, Faults.Kill | Faults.CrashInside) with { IsCurrentLevel = true, UploadChunkBytes = 6 },
         },
         new("a staging commit marks no keys")
         {

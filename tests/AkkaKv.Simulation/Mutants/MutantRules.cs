@@ -30,6 +30,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool ResubmitsExecutedCommands { get; init; }
 
+    public bool UploadsMarkNoKeys { get; init; }
+
     public Func<Message.Promised, Message.Promised, bool>? Better { get; init; }
 
     public bool UsesOwnWallClock { get; init; }
@@ -79,6 +81,8 @@ internal sealed class MutantRules : ProtocolRules
     public override long FirstReadId(long nonce) => ReusesReadIds ? 0 : base.FirstReadId(nonce);
 
     public override bool MayResubmit(int replyBytes) => ResubmitsExecutedCommands || base.MayResubmit(replyBytes);
+
+    public override bool UploadMarksKeys => !UploadsMarkNoKeys;
 
     public override LogIndex ReadIndexOf(LogIndex pending) => ReadsIgnorePending ? LogIndex.Zero : base.ReadIndexOf(pending);
 

@@ -5,7 +5,7 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Mutants;
 
-/// <summary>Mutants of staging (rule R26).</summary>
+/// <summary>Mutants of staging and uploads (rules R26, R28).</summary>
 internal static class StagingMutants
 {
     /// <summary>One replica treats a commit like any chunk, and keeps answering reads while it is in its log.</summary>
@@ -18,6 +18,12 @@ internal static class StagingMutants
     public static void ForgetAreaAtStart(SimulatedServer server)
     {
         if (server.Replica?.State is { WorkDone: 0, Staging.Area: { } area } state) state.Staging.End(area.Id);
+    }
+
+    /// <summary>A replica loses the open uploads with each restart, as if its snapshots did not store them.</summary>
+    public static void ForgetUploadsAtStart(SimulatedServer server)
+    {
+        if (server.Replica is { IsExecutingLargeEntry: false, State: { WorkDone: 0 } state }) state.Uploads.Expire(Item.NoExpiry - 1);
     }
 
     /// <summary>One replica makes an area visible before the commit.</summary>

@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 
@@ -112,6 +113,9 @@ internal sealed record Plan
 
     /// <summary>The work budget of one entry. In a third of all plans it is so small that requests are frequently cut short.</summary>
     public EntryBudget Budget { get; init; } = EntryBudget.Default;
+
+    /// <summary>The size of a chunk of an upload. With a few bytes, most requests with one command are uploaded (rule R28).</summary>
+    public int UploadChunkBytes { get; init; } = Limits.EntryBytesTarget;
 
     /// <summary>The eviction policy. Only volatile policies are used, because the checkers do not expect other keys to disappear.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }

@@ -151,6 +151,7 @@ internal sealed class SimulatedCluster
                 && Restorer.IsIdle,
             "every request is answered");
         RunUntil(() => Checks.Reference.State?.Staging.Area is null, "an abandoned staging area is dropped", millisecondsMax: 90_000);
+        RunUntil(() => Checks.Reference.State?.Uploads.MemoryBytes is null or 0, "abandoned uploads are dropped", millisecondsMax: 90_000);
         if (Plan.ReadMode == ReadMode.Lease)
             RunUntil(() => Servers.All(static server => server.Replica is { HoldsLease: true }), "all replicas hold leases");
         Finish();
@@ -279,6 +280,7 @@ internal sealed class SimulatedCluster
         MessageBytes = Plan.MessageBytes,
         SnapshotChunkBytes = Plan.SnapshotChunkBytes,
         OverlapBytes = Plan.OverlapBytes,
+        UploadChunkBytes = Plan.UploadChunkBytes,
         Budget = _mutant.Budget?.Invoke(id) ?? Plan.Budget,
         Operations = Servers[id.Slot].Software,
         Build = Servers[id.Slot].Build,

@@ -71,11 +71,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
     {
         (_server, _commands) = (server, commands);
         var replica = server.Replica!;
-
-        // As with a session's large requests, logs and messages share this buffer, however often the request is sent or resubmitted.
-        byte[] frame = [.. new byte[RequestCodec.HeaderBytes], .. commands.Span];
-        var submission = new ClientRequest(frame.AsMemory(RequestCodec.HeaderBytes), _operations.Count, this) { Frame = frame };
-        server.LastSubmission = (submission, frame);
+        var submission = new ClientRequest(commands, _operations.Count, this);
         server.PostToReplica(() => replica.Submit(submission));
     }
 

@@ -60,9 +60,6 @@ internal sealed partial class SimulatedServer
 
     public Replica? Replica { get; private set; }
 
-    /// <summary>The most recently submitted request and its original frame.</summary>
-    public (ClientRequest Request, byte[] Frame)? LastSubmission { get; set; }
-
     public LeaderInstance? Leader { get; private set; }
 
     /// <summary>The last commit of the current leader instance that the checkers have seen.</summary>

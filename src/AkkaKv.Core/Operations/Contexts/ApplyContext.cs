@@ -32,6 +32,12 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <summary>The settings that CONFIG SET replicates.</summary>
     public ClusterSettings Settings { get; set; } = ClusterSettings.Default;
 
+    /// <summary>The session of the current request; null for an internal one.</summary>
+    public Session? Session { get; set; }
+
+    /// <summary>True if the current command is a large one, and so runs off the replication thread (rule R27).</summary>
+    public bool IsOffThread { get; set; }
+
     /// <summary>The budget of the current command if it is a large one (rule R27); otherwise null.</summary>
     public LargeCommandBudget? LargeBudget { get; set; }
 

@@ -36,6 +36,8 @@ internal sealed class LargeCommandBudget(LargeCommandLimits limits, UndoLog undo
 
     public static byte[] TimeErrorReply { get; } = System.Text.Encoding.ASCII.GetBytes($"-{TimeError}\r\n");
 
+    public static byte[] MemoryErrorReply { get; } = System.Text.Encoding.ASCII.GetBytes($"-{MemoryError}\r\n");
+
     public LargeCommandLimits Limits => limits;
 
     /// <summary>True once the memory limit has been exceeded. It stays true after the rollback has released the memory.</summary>

@@ -102,7 +102,8 @@ internal sealed class OperationReader
         if (database >= Limits.DatabasesMax) return false;
         if (_supported.Find((header >> 1) % OperationTable.CodesMax) is not { } operation) return false;
         var valueBytesMax = (ulong)Limits.ValueBytesMax;
-        if ((header & 1) != 0 && (!Varint.TryRead(ref rest, out valueBytesMax) || valueBytesMax > Limits.ValueBytesMax)) return false;
+        if ((header & 1) != 0 && (!Varint.TryRead(ref rest, out valueBytesMax) || valueBytesMax > Limits.UploadedValueBytesMax))
+            return false;
         if (!Varint.TryRead(ref rest, out var count) || count > (ulong)Math.Min(rest.Length, Limits.ArgumentsMax)) return false;
         if (count >= (ulong)_ranges.Length || _ranges.Length > RangesRetained) _ranges = new ArgumentRange[Math.Max(16, (int)count + 1)];
         for (var i = 1; i <= (int)count; i++)

@@ -20,9 +20,6 @@ internal sealed class OperationWriter
     private byte[] _buffer = new byte[256];
     private int _missing;
 
-    /// <summary>The offset of the first command in the buffer, see <see cref="Frame"/>.</summary>
-    private int _start;
-
     /// <summary>The number of commands written since the last <see cref="Take"/> or <see cref="Reset"/>.</summary>
     public int Count { get; private set; }
 
@@ -30,29 +27,23 @@ internal sealed class OperationWriter
     public int Length { get; private set; }
 
     /// <summary>The bytes written so far. They are valid until any other member is called.</summary>
-    public ReadOnlySpan<byte> Written => _buffer.AsSpan(_start, Length);
-
-    /// <summary>
-    /// After <see cref="Reserve"/>, the commands preceded by space for their request header (see <see cref="ClientRequest.Frame"/>);
-    /// otherwise empty.
-    /// </summary>
-    public Memory<byte> Frame => _start == 0 ? default : _buffer.AsMemory(0, _start + Length);
+    public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, Length);
 
     /// <summary>The number of bytes that can be written before the buffer must grow.</summary>
-    public int Free => _buffer.Length - _start - Length;
+    public int Free => _buffer.Length - Length;
 
-    /// <summary>Reserves space in one step, so that a long value is copied only once on its way into the log.</summary>
+    /// <summary>Reserves space in one step, so that the buffer does not grow while a long value is written.</summary>
     /// <returns>The reserved space, uninitialized.</returns>
     public Span<byte> Reserve(int bytes)
     {
         if (Free < bytes)
         {
-            var buffer = GC.AllocateUninitializedArray<byte>(checked(RequestCodec.HeaderBytes + Length + Math.Max(Length, bytes)));
-            Written.CopyTo(buffer.AsSpan(RequestCodec.HeaderBytes));
-            (_buffer, _start) = (buffer, RequestCodec.HeaderBytes);
+            var buffer = GC.AllocateUninitializedArray<byte>(checked(Length + Math.Max(Length, bytes)));
+            Written.CopyTo(buffer);
+            _buffer = buffer;
         }
 
-        return _buffer.AsSpan(_start + Length, bytes);
+        return _buffer.AsSpan(Length, bytes);
     }
 
     /// <summary>Writes a command as its client sent it.</summary>
@@ -102,7 +93,7 @@ internal sealed class OperationWriter
     /// <summary>Returns the commands in memory that the caller owns, and resets the writer.</summary>
     public ReadOnlyMemory<byte> Take()
     {
-        var commands = IsReused ? Written.ToArray() : _buffer.AsMemory(_start, Length);
+        var commands = IsReused ? Written.ToArray() : _buffer.AsMemory(0, Length);
         Reset();
         return commands;
     }
@@ -113,16 +104,15 @@ internal sealed class OperationWriter
         Length = 0;
         Count = 0;
         _missing = 0;
-        if (!IsReused) (_buffer, _start) = (new byte[256], 0);
+        if (!IsReused) _buffer = new byte[256];
     }
 
     /// <summary>True if the buffer is reused. A large buffer is handed over with its commands.</summary>
-    private bool IsReused => _buffer.Length <= RetainedBytesMax && _start == 0;
+    private bool IsReused => _buffer.Length <= RetainedBytesMax;
 
     private Span<byte> GetSpan(int bytes)
     {
-        var end = _start + Length;
-        if (Free < bytes) Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, checked(end + bytes)));
-        return _buffer.AsSpan(end);
+        if (Free < bytes) Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, checked(Length + bytes)));
+        return _buffer.AsSpan(Length);
     }
 }

@@ -102,12 +102,13 @@ internal static class RequestCodec
         return true;
     }
 
-    /// <summary>Reads of the whole store are refused: one server answers them without the log.</summary>
-    private static bool IsLoggable(in OperationFrame command, bool isInternal, int level)
+    /// <summary>Returns true if a command can be applied. Reads of the whole store are refused: one server answers them.</summary>
+    internal static bool IsLoggable(in OperationFrame command, bool isInternal, int level)
     {
         var operation = command.Operation;
         return operation.IsInternal == isInternal
             && operation.Level <= level
+            && command.ValueBytesMax <= Limits.ValueBytesMaxAt(level)
             && operation is not RaiseLevel // Only the leader itself raises the level.
             && !(operation.Keys.IsWholeStore && operation.Is(CommandFlags.ReadOnly))
             && (IsValidAt(level, command) || (level >= FeatureLevel.V3 && IsValidAt(FeatureLevel.V2, command)))
@@ -119,5 +120,5 @@ internal static class RequestCodec
     /// replies with the error of the new level.
     /// </summary>
     private static bool IsValidAt(int level, in OperationFrame command) =>
-        command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level) is null;
+        command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMaxAt(level), level) is null;
 }

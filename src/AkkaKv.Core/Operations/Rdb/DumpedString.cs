@@ -69,7 +69,8 @@ internal readonly ref struct DumpedString
             (code, length) = (0, bytes);
         }
 
-        if (bytes > (ulong)source.Length || length > Limits.ValueBytesMax) return false;
+        // Only a compressed string needs a limit, because its length is not backed by bytes of the payload.
+        if (bytes > (ulong)source.Length || length > Math.Max(bytes, Limits.ValueBytesMax)) return false;
         text = new DumpedString(code, source[..(int)bytes], (int)length);
         source = source[(int)bytes..];
         return true;

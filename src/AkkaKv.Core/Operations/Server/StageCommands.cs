@@ -36,6 +36,12 @@ internal sealed class StageAppend() : StageOperation(
     private protected override void Run(ref Execution x, StagingState staging, long id)
     {
         if (FindArea(ref x, staging, id) is not { } area) return;
+        if (!x.Log.IsOffThread && area.Pending.CompletesLongRecord(x[4].Length))
+        {
+            x.RefuseAsTooLarge();
+            return;
+        }
+
         staging.Renew(id, x.Now);
         if (x.Integer(3) == area.Offset && area.Append(ref x, x[4]) is { } problem)
         {
@@ -109,7 +115,7 @@ internal sealed class StageEnd() : StageOperation(444, "END id", "Drops an uncom
     }
 }
 
-/// <summary>Makes an idle log reach the deadline of staging. The timestamp of the entry does the work.</summary>
+/// <summary>Makes an idle log reach the deadline of staging or of an upload. The timestamp of the entry does the work.</summary>
 internal sealed class ExpireStaging() : Operation(
     445, "server", "EXPIRESTAGING", "Drops an abandoned staging area.", CommandFlags.Internal, KeySpec.None)
 {

@@ -74,7 +74,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
             {
                 if (entry.Index > end || IsEnough(countMax)) break;
                 if (!state.Outcomes.TryFind(entry.Position, out var noOps)) return RetryLater(); // The entry is being replaced.
-                Collect(entry, noOps, after, last, countMax);
+                if (!TryCollect(entry, noOps, after, last, countMax)) return _found.Count > 0 ? null : UploadError(entry.Index);
                 if (!IsEnough(countMax)) seen = new StreamId((ulong)entry.Index.Value, ulong.MaxValue);
                 scannedBytes += entry.EncodedLength;
                 next = entry.Index.Next;
@@ -139,11 +139,16 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         CultureInfo.InvariantCulture,
         $"GONE not all changes behind this id are in this server's log any more: it begins at {FirstId.Time}-0; read the data anew");
 
+    private static string UploadError(LogIndex index) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"GONE the change at {index.Value}-0 exceeds {LoggedUpload.BytesMax} bytes or is no longer in this server's log; reload the data");
+
     private static StreamId IdOf(CommandPosition change) => new((ulong)change.Index.Value, (ulong)change.Number);
 
-    private void Collect(Entry entry, ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
+    /// <summary>Collects the changes of one entry. Returns false at an uploaded command that cannot be reassembled.</summary>
+    private bool TryCollect(Entry entry, ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
     {
-        if (entry.Kind == EntryKind.Barrier) return;
+        if (entry.Kind == EntryKind.Barrier) return true;
         var payload = KeyValueState.RequestsOf(entry);
         var remaining = payload.Span;
         var number = 0;
@@ -153,25 +158,56 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
             var commands = request.Commands;
             while (!commands.IsEmpty)
             {
-                var begin = commands;
-                Invariant.Holds(_reader.TryRead(ref commands, out var command));
-                Collect(entry, payload, begin[..^commands.Length], ref number, ref noOps, after, last, countMax);
-                if (command.Operation is not Transaction) continue;
-                var queued = Transaction.CommandsOf(command.Arguments);
-                while (!queued.IsEmpty)
+                var upload = CollectNext(entry, payload, ref commands, ref number, ref noOps, after, last, countMax);
+                if (upload is not { } manifest) continue;
+                if (IsEnough(countMax) || !HasChange(entry.Index, new CommandRange(number, number + manifest.Commands), noOps, after, last))
                 {
-                    begin = queued;
-                    Invariant.Holds(_queuedReader.TryRead(ref queued, out _));
-                    Collect(entry, payload, begin[..^queued.Length], ref number, ref noOps, after, last, countMax);
+                    number += manifest.Commands;
+                    continue;
                 }
+
+                if (LoggedUpload.Read(log, request.SessionId, manifest, entry.Index) is not { } uploaded) return false;
+                ReadOnlySpan<byte> command = uploaded;
+                CollectNext(entry, uploaded, ref command, ref number, ref noOps, after, last, countMax);
             }
         }
+
+        return true;
+    }
+
+    /// <summary>Returns true if one of the commands changed data and has an id in the requested range.</summary>
+    private static bool HasChange(LogIndex index, CommandRange commands, ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last)
+    {
+        var requested = after.Time < (ulong)index.Value ? 0 : (long)Math.Min(after.Number, int.MaxValue) + 1;
+        var first = Math.Max(commands.Begin, requested);
+        foreach (var range in noOps)
+            if (range.Begin <= first && first < range.End) first = range.End;
+        return first < commands.End && new StreamId((ulong)index.Value, (ulong)first) <= last;
+    }
+
+    /// <summary>Collects the first command, and those that it has queued. Returns the manifest if it commits an upload.</summary>
+    private UploadManifest? CollectNext(
+        Entry entry, ReadOnlyMemory<byte> payload, scoped ref ReadOnlySpan<byte> commands, ref int number,
+        scoped ref ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
+    {
+        var begin = commands;
+        Invariant.Holds(_reader.TryRead(ref commands, out var command));
+        Collect(entry, payload, begin[..^commands.Length], ref number, ref noOps, after, last, countMax);
+        if (command.Operation is UploadCommit) return UploadCommit.ManifestOf(command.Arguments);
+        var queued = command.Operation is Transaction ? Transaction.CommandsOf(command.Arguments) : default;
+        while (!queued.IsEmpty)
+        {
+            begin = queued;
+            Invariant.Holds(_queuedReader.TryRead(ref queued, out _));
+            Collect(entry, payload, begin[..^queued.Length], ref number, ref noOps, after, last, countMax);
+        }
+
+        return null;
     }
 
     private void Collect(
-        Entry entry, ReadOnlyMemory<byte> payload, ReadOnlySpan<byte> command, ref int number, ref ReadOnlySpan<CommandRange> noOps,
-        StreamId after,
-        StreamId last, long countMax)
+        Entry entry, ReadOnlyMemory<byte> payload, scoped ReadOnlySpan<byte> command, ref int number,
+        scoped ref ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
     {
         var id = new StreamId((ulong)entry.Index.Value, (ulong)number++);
         while (!noOps.IsEmpty && noOps[0].End < number) noOps = noOps[1..];

@@ -44,7 +44,9 @@ file static class StringPatch
             return;
         }
 
-        var value = x.Edit(target, Math.Max(target.Item?.Value.Length ?? 0, (int)offset + bytes.Length));
+        var length = Math.Max(target.Item?.Value.Length ?? 0, (int)offset + bytes.Length);
+        if (!x.MayEdit(target, length)) return;
+        var value = x.Edit(target, length);
         bytes.CopyTo(value[(int)offset..]);
         x.Reply.Integer(value.Length);
     }

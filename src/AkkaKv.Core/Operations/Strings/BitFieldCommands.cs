@@ -55,6 +55,7 @@ internal sealed class BitField() : Operation(
             return;
         }
 
+        if (!x.MayEdit(target, length)) return;
         var value = x.Edit(target, length);
         for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) subcommand.Execute(value, x.Reply);
     }

@@ -31,7 +31,9 @@ internal sealed class SetBit() : Operation(
             return;
         }
 
-        var value = x.Edit(target, Math.Max(old.Length, (int)index + 1));
+        var length = Math.Max(old.Length, (int)index + 1);
+        if (!x.MayEdit(target, length)) return;
+        var value = x.Edit(target, length);
         ref var current = ref value[(int)index];
         x.Reply.Integer((current & bit) == 0 ? 0 : 1);
         current = (byte)((current & ~bit) | wanted);

@@ -53,7 +53,8 @@ internal sealed class Transaction() : Operation(
         var level = 1;
         var reader = new OperationReader();
         var commands = CommandsOf(arguments);
-        while (reader.TryRead(ref commands, out var command)) level = Math.Max(level, command.Operation.Level);
+        while (reader.TryRead(ref commands, out var command))
+            level = Math.Max(level, Math.Max(command.Operation.Level, command.ValueBytesMax > Limits.ValueBytesMax ? FeatureLevel.V3 : 1));
         for (var i = 3; i < arguments.Count; i += 3) level = Math.Max(level, ConditionAt(arguments, i + 1).Level);
         return level;
     }
@@ -72,7 +73,7 @@ internal sealed class Transaction() : Operation(
         {
             if (!reader.TryRead(ref commands, out var command)) return Malformed;
             if (command.Operation.Is(CommandFlags.Internal | CommandFlags.Staging) || command.Operation is Transaction) return Malformed;
-            if (command.Operation.ValidateShape(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level) is not null)
+            if (command.Operation.ValidateShape(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMaxAt(level), level) is not null)
                 return Malformed;
         }
 

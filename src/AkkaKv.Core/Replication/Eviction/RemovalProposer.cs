@@ -29,7 +29,7 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
         _evicted.Clear();
         forwarder.Remove<ExpireIfUnchanged>(_expired, state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired));
         forwarder.Remove<EvictIfUnchanged>(_evicted, memory.ChooseEvictions(state, logged, now, _evicted));
-        if (state.Staging.Deadline <= time.NowMilliseconds) forwarder.ExpireStaging();
+        if (state.StagingDeadline <= time.NowMilliseconds) forwarder.ExpireStaging();
         forwarder.Propose(epoch, ready, now);
     }
 }

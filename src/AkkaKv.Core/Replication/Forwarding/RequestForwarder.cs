@@ -42,7 +42,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     private Instant _proposedAt;
     private long _proposal = 1;
 
-    public LargeCommandQueue LargeCommands { get; } = new(settings);
+    public LargeCommandQueue LargeCommands { get; } = new(settings, rules);
 
     public int Count => _pending.Count + _large.Count + LargeCommands.Count;
 
@@ -70,8 +70,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         var bytesMax = Limits.PendingRequestBytesMax + (pending.IsLarge ? 0 : Limits.ShortRequestsReserveBytes);
 
         // A single request always fits, because the largest value with its key exceeds the limit.
-        var isTooMuch = Count > 0 && Bytes + request.Commands.Length > bytesMax && !LargeCommands.IsInFlight(request);
-        if (_pending.IsFull || isTooMuch)
+        var isTooMuch = Count > 0 && Bytes - LargeCommands.UploadBytes + request.Commands.Length > bytesMax;
+        if (_pending.IsFull || (isTooMuch && !LargeCommands.IsInFlight(request)))
         {
             Reply(request, new ClientReply(ReplyStatus.Busy, default));
             return;
@@ -82,10 +82,10 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         else _pending.Add(pending);
     }
 
-    /// <summary>Resubmits the next large command if it may start. Without a leader it then times out like any request.</summary>
-    public void StartLargeCommand(Instant now)
+    /// <summary>Submits the next large command or chunk if it may start. Without a leader it times out like any request.</summary>
+    public void StartLargeCommand(LogIndex applied, Instant now)
     {
-        if (LargeCommands.TryBegin(now, out var request)) Add(request, now);
+        if (LargeCommands.TryBegin(applied, now, out var request)) Add(request, now);
     }
 
     /// <summary>Forwards new requests, or all requests if the epoch has changed, and retransmits those that have timed out.</summary>
@@ -239,6 +239,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         }
 
         refused += RefuseLargeCommands(waiting => reader.AnyIs(waiting.Commands.Span, flags), status);
+        if (LargeCommands.Committing is { } uploaded && reader.AnyIs(uploaded.Commands.Span, flags)) sent++;
         return (refused, sent);
     }
 
@@ -338,9 +339,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             isAlone = request.IsLarge;
         }
 
-        var frame = bytes > 0 && _pending[end - 1] is { } last && last.Request.Frame.Length == bytes ? last.Request.Frame : default;
-        var requests = frame.IsEmpty ? new byte[bytes] : frame;
-        var destination = requests.Span;
+        var requests = new byte[bytes];
+        var destination = requests.AsSpan();
         var skipDeduplication = _cursor < _missedBefore;
         var inFlight = _bytesInFlight + _large.Bytes + bytes;
         for (; _cursor < end; _cursor++)
@@ -378,8 +378,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     {
         var commands = request.Request.Commands.Span;
         RequestCodec.WriteHeader(destination, _session, sequence, _pending.Low, request.Request.Count, commands.Length);
-        if (!commands.Overlaps(destination)) commands.CopyTo(destination[RequestCodec.HeaderBytes..]);
-        request.Request.Frame = default;
+        commands.CopyTo(destination[RequestCodec.HeaderBytes..]);
         request.Sent = true;
         request.SentAt = now;
         if (request.SendRound != _sendRound && !request.IsLarge) _bytesInFlight += request.Length;
@@ -394,9 +393,14 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
 
     private void Reply(ClientRequest request, ClientReply reply)
     {
-        request.Sink.OnReply(reply);
-        if (!LargeCommands.IsInFlight(request)) return;
-        LargeCommands.End();
+        if (!LargeCommands.IsInFlight(request))
+        {
+            request.Sink.OnReply(reply);
+            return;
+        }
+
+        if (LargeCommands.End(reply) is not { } final) return;
+        request.Sink.OnReply(final);
 
         // Waiting large commands have no deadline of their own. They fail when the one before them finds the cluster unavailable.
         if (reply.Status is ReplyStatus.Uncertain or ReplyStatus.TryAgain or ReplyStatus.NoReplicas)

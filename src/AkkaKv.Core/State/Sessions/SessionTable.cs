@@ -32,8 +32,10 @@ internal sealed class SessionTable
     /// <summary>The last session id assigned. Ids are never reused.</summary>
     public long LastId { get; private set; }
 
-    /// <summary>The heap bytes of the retained results. May be read from any thread.</summary>
-    public long MemoryBytes => Volatile.Read(ref _memoryBytes);
+    public UploadTable Uploads { get; } = new();
+
+    /// <summary>The heap bytes of the retained results and the uploads. May be read from any thread.</summary>
+    public long MemoryBytes => Volatile.Read(ref _memoryBytes) + Uploads.MemoryBytes;
 
     /// <summary>Returns the session id of a server incarnation, and creates the session if necessary.</summary>
     public long Open(ReplicaId slot, long incarnation)
@@ -58,6 +60,7 @@ internal sealed class SessionTable
     {
         if (!_byId.Remove(id, out var session)) return false;
         AddMemoryBytes(-session.MemoryBytes);
+        Uploads.Drop(session);
         return true;
     }
 

@@ -49,6 +49,8 @@ internal sealed class PointInTimeView : IDisposable
     /// <summary>The staging state; null if staging was never used, or if the view covers a single database.</summary>
     internal StagingImage? Staging { get; init; }
 
+    internal IReadOnlyList<Upload> Uploads { get; init; } = [];
+
     public StoreRegistry Stores { get; }
 
     /// <summary>See <see cref="KeyValueState.Level"/>.</summary>

@@ -72,6 +72,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
             case SnapshotBlock.Settings: ReadSettings(payload); break;
             case SnapshotBlock.Staging: ReadStaging(payload); break;
             case SnapshotBlock.Pending: ReadPending(payload); break;
+            case SnapshotBlock.Upload: ReadUpload(payload); break;
             case SnapshotBlock.Outcomes: ReadOutcomes(payload); break;
             case SnapshotBlock.Session: ReadSession(payload); break;
             case SnapshotBlock.Results: ReadResults(payload); break;
@@ -148,6 +149,22 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
     {
         if (State.Staging.Area is not { } area || payload.IsEmpty) throw Damaged("staged bytes are out of order");
         if (loadsItems) area.Pending.Add(payload.ToArray());
+    }
+
+    private void ReadUpload(ReadOnlySpan<byte> payload)
+    {
+        if (_sessionsRestored || State.Level < FeatureLevel.V3) throw Damaged("an upload is out of order");
+        if (payload.Length < SnapshotFormat.UploadHeaderBytes) throw Damaged("an upload is truncated");
+        var slot = ReadByte(ref payload);
+        var (session, id, deadline) = (ReadInt64(ref payload), ReadInt64(ref payload), ReadInt64(ref payload));
+        var length = ReadInt32(ref payload);
+        if (slot >= Limits.ReplicasMax || length < payload.Length || length > Limits.UploadBytesMax)
+            throw Damaged("an upload holds an invalid number");
+        if (!loadsItems) return;
+        var buffer = GC.AllocateUninitializedArray<byte>(length);
+        payload.CopyTo(buffer);
+        if (!State.Uploads.TryRestore(new Upload(new ReplicaId(slot), session, id, buffer, payload.Length, deadline)))
+            throw Damaged("a server has two uploads");
     }
 
     private void ReadOutcomes(ReadOnlySpan<byte> payload)

@@ -17,6 +17,8 @@ namespace AkkaKv.Core.State;
 /// Settings   <see cref="ClusterSettings"/>, ASCII                            before the sessions, if any is not at its default (level 3)
 /// Staging    <see cref="Staging.StagingImage"/>                              before the sessions, if staging was ever used (level 3)
 /// Pending    the bytes of an incomplete staged record                        after Staging, in order
+/// Upload     slot u8, session i64, id i64, deadline i64, length i32, the bytes received so far
+///                                                                            before the sessions, one per open upload (level 3)
 /// Outcomes   <see cref="Outcomes"/>: first i64, last change (index i64, number i32), epochs i32, the first entry of each epoch
 ///            (index i64, round u64, slot u8, nonce u64)..., then (index i64, ranges i32, (begin i32, end i32)...)...
 ///                                                                            at most one, before the items
@@ -49,6 +51,7 @@ internal static class SnapshotFormat
     public const int BlockTrailerBytes = sizeof(uint);
     public const int HeaderBytesMin = 16 + 8 + 1 + 8 + 8 + 8 + 8 + 8 + 4;
     public const int SessionBytes = 8 + 1 + 8 + 8 + 8;
+    public const int UploadHeaderBytes = 1 + 8 + 8 + 8 + 4;
     public const int ResultHeaderBytes = 8 + 4;
     public const int ItemHeaderBytes = 1 + 8 + 8 + 4 + 4;
 
@@ -85,5 +88,6 @@ internal enum SnapshotBlock : byte
     Staging = 12,
     Pending = 13,
     Removals = 14,
+    Upload = 15,
     Settings = 17,
 }

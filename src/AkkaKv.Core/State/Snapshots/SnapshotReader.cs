@@ -17,6 +17,9 @@ internal sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = 
     private int _bufferLength;
     private long _offset;
 
+    /// <summary>The size of the incomplete block, once its header has been verified.</summary>
+    private long _blockBytes;
+
     private readonly SnapshotAssembler _assembler = new(loadsItems, onItem);
 
     /// <summary>The commands that this build supports.</summary>
@@ -41,7 +44,9 @@ internal sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = 
     {
         if (_buffer.Length - _bufferLength < bytes.Length)
         {
-            var doubled = (int)Math.Min(2L * _buffer.Length, Array.MaxLength);
+            // A block with a long value is not rounded up to a power of two, which could double the memory that loading needs.
+            var enough = Math.Min(Math.Max(_blockBytes, _bufferLength) + bytes.Length, Array.MaxLength);
+            var doubled = (int)Math.Min(2L * _buffer.Length, enough);
             Array.Resize(ref _buffer, Math.Max(checked(_bufferLength + bytes.Length), doubled));
         }
 
@@ -79,6 +84,7 @@ internal sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = 
         var length = BinaryPrimitives.ReadInt32LittleEndian(header[1..]);
         if (length < 0) throw new SnapshotDamagedException(_offset, "a block has a negative length");
         var blockBytes = (long)SnapshotFormat.BlockHeaderBytes + length + SnapshotFormat.BlockTrailerBytes;
+        _blockBytes = blockBytes;
         if (rest.Length < blockBytes) return false;
 
         var payload = rest.Slice(SnapshotFormat.BlockHeaderBytes, length);

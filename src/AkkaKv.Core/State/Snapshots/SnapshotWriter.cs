@@ -12,6 +12,9 @@ namespace AkkaKv.Core.State;
 /// <param name="view">The view to encode. The writer reads it to the end.</param>
 internal sealed class SnapshotWriter(PointInTimeView view)
 {
+    /// <summary>The most bytes of a large value that one call writes, so that the output never buffers the whole value.</summary>
+    private const int SliceBytes = 1024 * 1024;
+
     private readonly ArrayBufferWriter<byte> _block = new();
     private ReadOnlyMemory<Item> _items;
     private int _database;
@@ -21,12 +24,16 @@ internal sealed class SnapshotWriter(PointInTimeView view)
     /// </summary>
     private ReadOnlyMemory<byte> _last;
 
+    /// <summary>The checksum of what has been written of the current block's payload.</summary>
+    private uint _checksum;
+
     /// <summary>The next element of the collection that is being written.</summary>
     private TreeCursor _element;
 
     /// <summary>The auxiliary elements that follow the elements of the current collection.</summary>
     private Tree _auxiliary;
     private int _pending;
+    private int _upload;
     private int _session;
     private int _result;
     private bool _sessionBegun;
@@ -48,10 +55,17 @@ internal sealed class SnapshotWriter(PointInTimeView view)
     public long Length { get; private set; }
 
     /// <summary>
-    /// Appends the next block, usually about 64 KiB, to <paramref name="output"/>. Returns false if the snapshot was already complete.
+    /// Appends the next block, usually about 64 KiB, or the next slice of a long one to <paramref name="output"/>. Returns false if the
+    /// snapshot was already complete.
     /// </summary>
     public bool WriteNext(IBufferWriter<byte> output)
     {
+        if (!_last.IsEmpty)
+        {
+            ContinueBlock(output);
+            return true;
+        }
+
         switch (_section)
         {
             case SnapshotSection.Header:
@@ -99,6 +113,10 @@ internal sealed class SnapshotWriter(PointInTimeView view)
             case SnapshotSection.Staging when _pending < view.Staging?.Area?.Pending.Count:
                 PutLast(view.Staging.Area.Pending[_pending++]);
                 WriteBlock(output, SnapshotBlock.Pending);
+                return true;
+            case SnapshotSection.Staging when _upload < view.Uploads.Count:
+                FillUpload(view.Uploads[_upload++]);
+                WriteBlock(output, SnapshotBlock.Upload);
                 return true;
             case SnapshotSection.Staging:
                 _section = SnapshotSection.Outcomes;
@@ -156,6 +174,16 @@ internal sealed class SnapshotWriter(PointInTimeView view)
         PutInt64(view.LastSessionId);
         PutInt32(view.Sessions.Count);
         _block.Write(view.Stores.Encode());
+    }
+
+    private void FillUpload(Upload upload)
+    {
+        PutByte(upload.Slot.Slot);
+        PutInt64(upload.Session);
+        PutInt64(upload.Id);
+        PutInt64(upload.Deadline);
+        PutInt32(upload.Buffer.Length);
+        PutLast(upload.Buffer.AsMemory(0, upload.Received));
     }
 
     /// <summary>Fills a block with the current session's header or its next results, and advances.</summary>
@@ -242,7 +270,9 @@ internal sealed class SnapshotWriter(PointInTimeView view)
         // Page boundaries differ between replicas, so they must not affect which element ends a block.
         var rest = _element.CurrentPage.AsSpan(_element.Start);
         var fitsInBlock = rest.Length < SnapshotFormat.BlockBytesTarget - _block.WrittenCount;
-        _block.Write(fitsInBlock ? rest : rest[..(_element.End - _element.Start)]);
+        if (fitsInBlock) _block.Write(rest);
+        else if (_element.End - _element.Start <= SliceBytes) _block.Write(rest[..(_element.End - _element.Start)]);
+        else PutLast(_element.CurrentPage.AsMemory(_element.Start.._element.End));
         if (!(fitsInBlock ? _element.MoveToNextPage() : _element.MoveNext())) MoveToAuxiliary();
     }
 
@@ -262,14 +292,25 @@ internal sealed class SnapshotWriter(PointInTimeView view)
         BinaryPrimitives.WriteUInt32LittleEndian(header[5..], SnapshotFormat.Checksum(Length, header[..5]));
         output.Advance(SnapshotFormat.BlockHeaderBytes);
         output.Write(payload);
-        output.Write(_last.Span);
-        var checksum = Crc32C.Append(SnapshotFormat.Checksum(Length, payload), _last.Span);
-        BinaryPrimitives.WriteUInt32LittleEndian(output.GetSpan(sizeof(uint)), checksum);
-        output.Advance(sizeof(uint));
-        Length += SnapshotFormat.BlockHeaderBytes + length + SnapshotFormat.BlockTrailerBytes;
+        _checksum = SnapshotFormat.Checksum(Length, payload);
+        Length += SnapshotFormat.BlockHeaderBytes + payload.Length;
         _blocks++;
         _block.ResetWrittenCount();
-        _last = default;
+        ContinueBlock(output);
+    }
+
+    /// <summary>Writes the next slice of <see cref="_last"/>, and the block's checksum after the final one.</summary>
+    private void ContinueBlock(IBufferWriter<byte> output)
+    {
+        var slice = _last.Span[..Math.Min(_last.Length, SliceBytes)];
+        output.Write(slice);
+        _checksum = Crc32C.Append(_checksum, slice);
+        Length += slice.Length;
+        _last = slice.Length < _last.Length ? _last[slice.Length..] : default;
+        if (!_last.IsEmpty) return;
+        BinaryPrimitives.WriteUInt32LittleEndian(output.GetSpan(sizeof(uint)), _checksum);
+        output.Advance(sizeof(uint));
+        Length += SnapshotFormat.BlockTrailerBytes;
     }
 
     private void PutByte(byte value)

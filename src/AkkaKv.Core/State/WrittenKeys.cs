@@ -1,0 +1,56 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Operations.Transactions;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>What a command may write besides the keys that it names. The numbers are stored in logs.</summary>
+[Flags]
+internal enum WriteScope
+{
+    None = 0,
+    AllKeys = 1,
+    Users = 2,
+}
+
+/// <summary>Receives keys from <see cref="WrittenKeys"/>.</summary>
+internal interface IKeySink
+{
+    void Add(ReadOnlySpan<byte> key);
+}
+
+/// <summary>Finds what a command may write, which is what must be marked while it is pending (rule R7).</summary>
+internal static class WrittenKeys
+{
+    /// <summary>
+    /// Passes the keys to a sink. A read-only command has none: it can only remove keys that readers already treat as expired.
+    /// </summary>
+    /// <param name="queuedReader">Reads the commands of a transaction.</param>
+    public static WriteScope Collect<T>(in OperationFrame command, OperationReader queuedReader, T sink)
+        where T : IKeySink
+    {
+        var operation = command.Operation;
+        if (operation.Is(CommandFlags.ReadOnly)) return WriteScope.None;
+        var scope = operation.Is(CommandFlags.ChangesUsers) ? WriteScope.Users : WriteScope.None;
+        if (operation is Transaction)
+        {
+            var queued = Transaction.CommandsOf(command.Arguments);
+            while (queuedReader.TryRead(ref queued, out var inner))
+            {
+                if (inner.Operation.Keys.IsIncomplete) scope |= WriteScope.AllKeys; // A script inside a transaction may write any key.
+                scope |= Collect(inner, queuedReader, sink);
+            }
+
+            return scope;
+        }
+
+        var keys = operation.Keys;
+        if (keys.IsWholeStore) scope |= WriteScope.AllKeys;
+        if (operation is UploadCommit) scope |= UploadCommit.ManifestOf(command.Arguments).Scope;
+        var last = keys.LastIn(command.Arguments);
+        for (var i = keys.FirstIn(command.Arguments); i <= last; i += keys.Step) sink.Add(command.Arguments[i]);
+        var target = keys.DestinationIn(command.Arguments);
+        if (target > 0) sink.Add(command.Arguments[target]);
+        return scope;
+    }
+}

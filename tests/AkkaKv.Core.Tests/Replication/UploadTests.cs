@@ -1,0 +1,195 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Tests.Replication;
+
+/// <summary>Tests commands that enter the log in chunks (rule R28).</summary>
+public sealed class UploadTests
+{
+    private const int MiB = 1024 * 1024;
+
+    private static readonly string Value = string.Concat(Enumerable.Range(0, 5 * MiB / 8).Select(static i => $"{i:x8}"));
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_long_value_reaches_every_server_in_short_entries(int slot)
+    {
+        var cluster = TestCluster.Running();
+        var reply = cluster.Put(slot, "long", Value);
+        cluster.Run(200);
+
+        Assert.Equal("+OK\r\n", TextOf(reply));
+        Assert.All(cluster.Servers[1].Store.Entries, static entry => Assert.InRange(entry.Payload.Length, 0, MiB + 1024));
+        for (var server = 0; server < 3; server++) Assert.True(Value == cluster.LocalGet(server, "long"));
+        Assert.All(cluster.Servers, static server => Assert.Equal(0, server.Replica!.State.Uploads.MemoryBytes));
+    }
+
+    [Fact]
+    public void The_timeout_follows_progress_and_other_writes_pass_between_the_chunks()
+    {
+        var cluster = TestCluster.Running(configure: static settings =>
+            settings with { RequestTimeout = TimeSpan.FromMilliseconds(200), UploadChunkBytes = 64 * 1024 });
+        cluster.Latency = TimeSpan.FromMilliseconds(5);
+        var upload = cluster.Put(1, "long", Value);
+        cluster.Run(300);
+        var other = cluster.Put(1, "short", "v");
+        cluster.Run(100);
+        Assert.Equal((null, ReplyStatus.Committed), (upload.Status, other.Status));
+
+        cluster.Run(3000);
+        Assert.Equal("+OK\r\n", TextOf(upload));
+    }
+
+    [Fact]
+    public void A_server_that_restarts_from_a_snapshot_in_the_middle_gets_the_whole_value()
+    {
+        var (cluster, reply) = HalfUploaded();
+        cluster.Servers[2].TakeSnapshot();
+        cluster.Servers[2].Kill();
+        cluster.Servers[2].Start();
+        Assert.InRange(cluster.Servers[2].Replica!.State.Uploads.ToImages().Single().Received, 2 * MiB, 4 * MiB);
+        cluster.Run(3000);
+
+        Assert.Equal("+OK\r\n", TextOf(reply));
+        Assert.True(Value == cluster.LocalGet(2, "long"));
+    }
+
+    [Fact]
+    public void An_interrupted_upload_is_not_executed_and_its_memory_is_freed()
+    {
+        var (cluster, reply) = HalfUploaded();
+        var state = cluster.Servers[0].Replica!.State;
+        cluster.Isolate(1);
+        cluster.Run(6000);
+        Assert.Equal(ReplyStatus.TryAgain, reply.Status);
+        Assert.InRange(state.MemoryBytes, Value.Length, long.MaxValue);
+
+        cluster.Heal();
+        cluster.Run((int)UploadTable.IdleMillisecondsMax);
+        Assert.InRange(state.MemoryBytes, 0, MiB);
+        Assert.Equal("(none)", cluster.LocalGet(0, "long"));
+    }
+
+    [Fact]
+    public void Commands_beyond_the_memory_limit_get_an_error_that_names_it()
+    {
+        var cluster = TestCluster.Running(configure: static settings => settings with { CommandMemoryBytesMax = 8 * MiB });
+        var tooLong = cluster.Put(0, "a", Value + Value);
+        TestReply[] concurrent = [cluster.Put(1, "b", Value), cluster.Put(2, "c", Value)];
+        cluster.Run(200);
+
+        Assert.Equal($"-{LargeCommandBudget.MemoryError}\r\n", TextOf(tooLong));
+        Assert.Equal(["+OK\r\n", $"-{UploadChunk.MemoryError}\r\n"], concurrent.Select(TextOf).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void An_invalid_uploaded_command_is_not_executed()
+    {
+        var cluster = TestCluster.Running();
+        TestReply[] replies =
+        [
+            cluster.Submit(1, static writer => writer.Add("SET", "key", Value, "NO-SUCH-OPTION")),
+            cluster.Submit(1, static writer => writer.Add("SET", Value)),
+            cluster.Submit(1, static writer => UploadChunk.Write(writer, 1, 2 * MiB, 8 * MiB, 0, new byte[2 * MiB])),
+        ];
+        cluster.Run(500);
+
+        Assert.All(replies, static reply => Assert.Equal(ReplyStatus.TryAgain, reply.Status));
+        Assert.Equal(0, cluster.Servers[0].Replica!.State.Count);
+    }
+
+    [Fact]
+    public void Only_the_keys_of_the_command_are_unreadable_while_it_is_executed()
+    {
+        var cluster = TestCluster.Running();
+        cluster.Servers[2].HoldsLargeEntries = true;
+        cluster.Put(1, "long", Value);
+        cluster.Run(200);
+
+        Assert.Equal((null, "(none)"), (cluster.LocalGet(2, "long"), cluster.LocalGet(2, "other")));
+    }
+
+    [Theory]
+    [InlineData(256, ":0\r\n")]
+    [InlineData(64, $"-{LargeCommandBudget.MemoryError}\r\n")]
+    public void A_string_that_grows_beyond_one_entry_needs_command_memory(int memoryMiB, string expected)
+    {
+        var cluster = TestCluster.Running(1, settings => settings with { CommandMemoryBytesMax = memoryMiB * MiB });
+        var reply = cluster.Submit(0, static writer =>
+        {
+            writer.Begin(OperationTable.Named("setbit"), 3, Limits.UploadedValueBytesMax);
+            writer.Add("bits"u8);
+            writer.Add(8L * 65 * MiB);
+            writer.Add(1);
+        });
+        cluster.Run(200);
+
+        Assert.Equal(expected, TextOf(reply));
+    }
+
+    [Fact]
+    public void The_change_stream_shows_uploaded_commands_or_reports_that_they_are_gone()
+    {
+        var cluster = TestCluster.Running();
+        cluster.Put(1, "first", Value);
+        cluster.Submit(1, static writer => writer.Add("SET", "first", Value, "NX"));
+        cluster.Submit(1, static writer =>
+        {
+            var queued = new OperationWriter();
+            queued.Add("DEL", "absent");
+            queued.Add("SET", "second", Value);
+            queued.Add("INCR", "third");
+            Transaction.Begin(writer, queued, watched: 0);
+        });
+        cluster.Run(500);
+        cluster.Put(1, "fourth", "v");
+        cluster.Run(100);
+        var (state, entries) = (cluster.Servers[2].Replica!.State, cluster.Servers[2].Store.Entries);
+
+        var changes = new List<string>();
+        for (var after = "0"; ReadChanges(new ListLog(entries), after) is { Items: [var change] }; after = "(" + change.Items[0].Text)
+            changes.Add(change.Items[1].Items[^1].Text.Replace(Value, "#", StringComparison.Ordinal).ReplaceLineEndings(" "));
+        Assert.Equal(
+            [$"*3 $3 SET $5 first ${Value.Length} # ", $"*3 $3 SET $6 second ${Value.Length} # ", "*2 $4 INCR $5 third ",
+                "*3 $3 SET $6 fourth $1 v "],
+            changes);
+
+        var withoutFirstChunk = entries.SkipWhile(static entry => entry.Payload.Length < MiB).Skip(1).ToList();
+        Assert.StartsWith("GONE", ReadChanges(new ListLog(withoutFirstChunk), "0").Text, StringComparison.Ordinal);
+
+        RespValue ReadChanges(ILogView log, string after)
+        {
+            var writer = new OperationWriter();
+            writer.Add("XRANGE", "akkakv:changes", after, "+", "COUNT", "1");
+            var bytes = writer.Written;
+            Assert.True(new OperationReader().TryRead(ref bytes, out var range));
+            using var reply = new ReplyWriter();
+            ((IChangeLogCommand)range.Operation).ReadLog(range.Arguments, new ChangeLog(state, log), reply, Limits.ValueBytesMax);
+            new ReplyReader().Read(reply.Written.Span, out var value, out _);
+            return value!;
+        }
+    }
+
+    private static (TestCluster Cluster, TestReply Reply) HalfUploaded()
+    {
+        var cluster = TestCluster.Running();
+        cluster.Latency = TimeSpan.FromMilliseconds(2);
+        var reply = cluster.Put(1, "long", Value);
+        while (cluster.Servers[2].Replica!.State.Uploads.ToImages() is not [{ Received: >= 2 * MiB }]) cluster.Run(1);
+        return (cluster, reply);
+    }
+
+    private static string TextOf(TestReply reply) => System.Text.Encoding.ASCII.GetString(reply.Reply!.Value.Results.Span);
+
+    private sealed class ListLog(IReadOnlyList<Entry> entries) : ILogView
+    {
+        public LogIndex? First => entries[0].Index;
+
+        public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax) => [.. entries.Where(entry => entry.Index == from)];
+    }
+}
