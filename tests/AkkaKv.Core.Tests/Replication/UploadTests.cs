@@ -59,6 +59,20 @@ public sealed class UploadTests
         Assert.True(Value == cluster.LocalGet(2, "long"));
     }
 
+    /// <summary>The second element begins a snapshot block, which then holds nothing else.</summary>
+    [Fact]
+    public void Consecutive_long_elements_survive_a_snapshot()
+    {
+        var cluster = TestCluster.Running(1);
+        cluster.Submit(0, static writer => writer.Add("RPUSH", "list", Value, Value, "short"));
+        cluster.Run(200);
+        cluster.Servers[0].TakeSnapshot();
+        cluster.Servers[0].Kill();
+        cluster.Servers[0].Start();
+
+        Assert.Equal(3, cluster.Servers[0].Replica!.State.Find("list"u8)!.ElementCount);
+    }
+
     [Fact]
     public void An_interrupted_upload_is_not_executed_and_its_memory_is_freed()
     {

@@ -254,7 +254,7 @@ internal sealed class SnapshotWriter(PointInTimeView view)
             _itemsWritten++;
         }
 
-        return _block.WrittenCount > 0;
+        return _block.WrittenCount + _last.Length > 0;
     }
 
     /// <summary>Writes the final bytes of a record. Large ones bypass the block buffer.</summary>
