@@ -76,7 +76,7 @@ internal ref partial struct Execution
     public void ChargeBytes(long bytes) => _charged += bytes;
 
     /// <summary>Is notified of the keys that a script or transaction reads; may be null.</summary>
-    public readonly IReadObserver? Observer => _read.Environment.Observer ?? _events?.Origin?.Observer;
+    public readonly IReadObserver? Observer => _read.Inputs.Observer ?? _events?.Origin?.Observer;
 
     /// <summary>Copies what the commands of a script need from this execution.</summary>
     public readonly void CopyTo(ScriptContext context)

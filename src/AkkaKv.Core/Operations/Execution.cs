@@ -49,8 +49,8 @@ internal ref partial struct Execution
     public Execution(in ReadContext context, RequestArguments arguments, ReplyWriter reply)
     {
         _read = context;
-        _replyEnd = reply.Length + (long)context.Environment.ReplyBytesMax;
-        _readWorkEnd = Math.Min(context.Environment.WorkBytesMax, Scaled(Limits.CommandElementsMax) * Limits.ElementWorkBytes);
+        _replyEnd = reply.Length + (long)context.Inputs.ReplyBytesMax;
+        _readWorkEnd = Math.Min(context.Inputs.WorkBytesMax, Scaled(Limits.CommandElementsMax) * Limits.ElementWorkBytes);
         Database = context.Database;
         Arguments = arguments;
         Reply = reply;
@@ -60,7 +60,7 @@ internal ref partial struct Execution
     public readonly ApplyContext Log => _apply!;
 
     /// <summary>The inputs of a read outside the log. In the log they are all zero, because they differ between servers.</summary>
-    public readonly ReadEnvironment Environment => _read.Environment;
+    public readonly ReadEnvironment Inputs => _read.Inputs;
 
     /// <summary>The client's arguments. Index 0 is the command's name, which may be empty.</summary>
     public RequestArguments Arguments { get; private set; }
@@ -83,7 +83,7 @@ internal ref partial struct Execution
 
     /// <summary>The settings that CONFIG SET replicates.</summary>
     public readonly ClusterSettings Settings =>
-        _apply?.Settings ?? _read.State?.Settings ?? _read.Environment.Settings ?? ClusterSettings.Default;
+        _apply?.Settings ?? _read.State?.Settings ?? _read.Inputs.Settings ?? ClusterSettings.Default;
 
     /// <summary>The user whose permissions limit the commands of a script; null for no limit.</summary>
     public User? Caller { get; set; }
@@ -92,7 +92,7 @@ internal ref partial struct Execution
     public readonly LogIndex Index => _apply?.Index ?? default;
 
     /// <summary>The current time in Unix milliseconds. In the log it is the entry's timestamp.</summary>
-    public readonly long Now => _apply?.Timestamp ?? _read.Environment.Now;
+    public readonly long Now => _apply?.Timestamp ?? _read.Inputs.Now;
 
     /// <summary>
     /// Keys and fields whose expiry is at or before this time are gone. It is <see cref="Now"/>, or 0 while expiry is held (rule R26).
@@ -101,7 +101,7 @@ internal ref partial struct Execution
     public readonly long ExpiryTime => _apply is { Databases.IsExpiryHeld: false } ? _apply.Timestamp : 0;
 
     /// <summary>A non-negative seed for <see cref="CommandFlags.Nondeterministic"/> commands; the same on all replicas.</summary>
-    public readonly long RandomSeed => _scriptSeed ?? _apply?.RandomSeed(Reply.Length) ?? _read.Environment.RandomSeed;
+    public readonly long RandomSeed => _scriptSeed ?? _apply?.RandomSeed(Reply.Length) ?? _read.Inputs.RandomSeed;
 
     /// <summary>
     /// The point-in-time view of a command with <see cref="CommandFlags.IteratesKeys"/>; null inside transactions and scripts.
@@ -138,7 +138,7 @@ internal ref partial struct Execution
     public readonly bool IsInLog => _apply is not null;
 
     /// <summary>True in the log and on an event loop, where a long command would delay other clients.</summary>
-    public readonly bool BlocksOthers => IsInLog || _read.Environment.WorkBytesMax < long.MaxValue;
+    public readonly bool BlocksOthers => IsInLog || _read.Inputs.WorkBytesMax < long.MaxValue;
 
     /// <summary>The number of keys in the current database.</summary>
     public readonly long KeyCount => _store?.Table.Count ?? _read.State!.CountOf(Database).Keys;
@@ -349,7 +349,7 @@ internal ref partial struct Execution
     public readonly string ExceededLimit =>
         _isOutOfMemory || (!IsRefused && _charged <= _readWorkEnd) ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError;
 
-    private readonly LargeCommandLimits? LargeLimits => _apply?.LargeBudget?.Limits ?? _read.Environment.LargeLimits;
+    private readonly LargeCommandLimits? LargeLimits => _apply?.LargeBudget?.Limits ?? _read.Inputs.LargeLimits;
 
     /// <summary>Raises a limit of ordinary commands in proportion to the budget of this one.</summary>
     public readonly long Scaled(long ordinaryLimit) =>

@@ -10,14 +10,14 @@ internal readonly struct ReadContext
     private readonly ReadSet? _readSet;
 
     /// <summary>Creates the context of a single-key read whose key has been looked up.</summary>
-    public ReadContext(in ReadEnvironment environment, Item? item) => (Environment, _item) = (environment, item);
+    public ReadContext(in ReadEnvironment environment, Item? item) => (Inputs, _item) = (environment, item);
 
     public ReadContext(in ReadEnvironment environment, ReadSet readSet) =>
-        (Environment, _readSet, State) = (environment, readSet, readSet.State);
+        (Inputs, _readSet, State) = (environment, readSet, readSet.State);
 
-    private ReadContext(in ReadEnvironment environment, KeyValueState? state) => (Environment, State) = (environment, state);
+    private ReadContext(in ReadEnvironment environment, KeyValueState? state) => (Inputs, State) = (environment, state);
 
-    public ReadEnvironment Environment { get; }
+    public ReadEnvironment Inputs { get; }
 
     /// <summary>The live state, for a read whose keys are not known in advance; otherwise null.</summary>
     public KeyValueState? State { get; }
@@ -30,13 +30,13 @@ internal readonly struct ReadContext
     public bool CountsAsAccess { get; init; }
 
     /// <summary>Returns the context of the commands that a read-only script calls. The script's own budget limits them.</summary>
-    public ReadContext ForScriptCalls() => new(new ReadEnvironment(int.MaxValue, Environment.Now), State);
+    public ReadContext ForScriptCalls() => new(new ReadEnvironment(int.MaxValue, Inputs.Now), State);
 
     /// <summary>Returns the item of a key, or null if the key is absent.</summary>
     public Item? Find(RequestArguments arguments, ReadOnlySpan<byte> key, int database)
     {
         var item = State is not null ? State.Find(key, database) : _readSet is null ? _item : _readSet.Find(arguments, key);
-        if (CountsAsAccess && item is not null) item.Usage = item.Usage.AfterAccess(Environment.UsageClock, (ulong)Environment.RandomSeed);
+        if (CountsAsAccess && item is not null) item.Usage = item.Usage.AfterAccess(Inputs.UsageClock, (ulong)Inputs.RandomSeed);
         return item;
     }
 }

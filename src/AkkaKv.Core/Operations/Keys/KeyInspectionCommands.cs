@@ -62,12 +62,12 @@ internal sealed class ObjectDetails() : Operation(
 
     private static void WriteUsage(ref Execution x, Item item, bool wantsFrequency)
     {
-        var isByFrequency = x.Environment.Policy is EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu;
+        var isByFrequency = x.Inputs.Policy is EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu;
         if (x.IsInLog) x.Reply.Error("ERR every server counts uses by itself: ask outside of what writes");
-        else if (wantsFrequency && isByFrequency) x.Reply.Integer(item.Usage.LevelAt(x.Environment.UsageClock));
+        else if (wantsFrequency && isByFrequency) x.Reply.Integer(item.Usage.LevelAt(x.Inputs.UsageClock));
         else if (wantsFrequency) x.Reply.Error("ERR An LFU maxmemory policy is not selected, access frequency not tracked." + PolicyNote);
         else if (isByFrequency) x.Reply.Error("ERR An LFU maxmemory policy is selected, idle time not tracked." + PolicyNote);
-        else x.Reply.Integer((long)item.Usage.IdleAt(x.Environment.UsageClock).TotalSeconds);
+        else x.Reply.Integer((long)item.Usage.IdleAt(x.Inputs.UsageClock).TotalSeconds);
     }
 
     private static void WriteEncoding(ref Execution x, Item item)
