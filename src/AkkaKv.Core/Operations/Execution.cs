@@ -374,9 +374,10 @@ internal ref partial struct Execution
         RefuseAsTooLarge();
     }
 
-    /// <summary>Replies with the value of a string, or nil.</summary>
-    public readonly void Value(Item? item)
+    /// <summary>Replies with the value of a string, or nil. In the log, it sets <see cref="IsRefused"/> if the copy is too large.</summary>
+    public void Value(Item? item)
     {
+        if (item is { IsLong: true } && IsInLog && !TryAdmit(elements: 0, item.Value.Length)) return;
         if (item is null) Reply.Null();
         else if (Reply.IsChunked && item.IsLong) Reply.Bulk(item.Pin().ValueMemory);
         else Reply.Bulk(item.Value);

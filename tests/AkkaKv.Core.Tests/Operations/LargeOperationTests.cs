@@ -81,6 +81,24 @@ public sealed class LargeOperationTests
     }
 
     [Fact]
+    public void Copying_a_long_string_is_a_large_command()
+    {
+        RunLarge(Default, static writer => writer.Add("SETRANGE", "k", $"{33 * MiB}", "x"));
+        Assert.Equal($"{(33 * MiB) + 1}", Large("BITOP", "NOT", "d", "k"));
+
+        RunLarge(Default, static writer =>
+        {
+            writer.Begin(TestCommands.Find("SETRANGE"), 3, Limits.UploadedValueBytesMax);
+            writer.Add("k"u8);
+            writer.Add(65 * MiB);
+            writer.Add("x"u8);
+        });
+        foreach (var command in new[] { "GET k", "GETDEL k", "GETEX k EX 9", "GETSET k v", "SET k v GET" })
+            Assert.Equal(TestLog.TooLarge, _log.Do(command.Split(' ')));
+        Assert.Equal($"{(65 * MiB) + 1} -1", $"{_log.Do("STRLEN", "k")} {_log.Do("TTL", "k")}");
+    }
+
+    [Fact]
     public void Popping_a_whole_large_sorted_set_is_a_large_command()
     {
         Large(["ZADD", "z", .. Numbers(270_000).SelectMany(static number => new[] { number, number })]);

@@ -19,6 +19,7 @@ internal sealed class GetDel() : Operation(
     {
         if (!x.TryFindString(x[1], out var item)) return;
         x.Value(item);
+        if (x.IsRefused) return;
         if (item is not null) x.Remove(item);
     }
 }
@@ -45,6 +46,7 @@ internal sealed class GetEx() : Operation(
 
         if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         x.Value(target.Item);
+        if (x.IsRefused) return;
         if (target.Item is not { } item) return;
         ExpiryOption.TryRead(x.Arguments, 2, Name, out var expiry, out _);
         var expireAt = expiry.For(item, x.Now);
