@@ -76,6 +76,12 @@ internal static class AccessCommands
             {
                 if (token is not (['+' or '-', not '@', ..] or ['+' or '-']))
                     continue;
+                if (token.Count('|') > 1 && CommandRule.Parse(token[..token.LastIndexOf('|')]) is { } parent
+                    && CommandTable.AllWithSubcommands.Any(command => command.Name == parent.Name))
+                {
+                    return $"ERR Error in ACL SETUSER modifier '{token}': Allowing first-arg of a subcommand is not supported";
+                }
+
                 if (CommandRule.Parse(token) is not { } known || !CommandTable.IsKnown(known))
                     return $"ERR Error in ACL SETUSER modifier '{token}': Unknown command or category name in ACL";
             }
@@ -177,7 +183,7 @@ internal static class AccessCommands
         var count = 10L;
         if (arguments.Count > 3)
         {
-            context.Replies.Error(Errors.WrongNumberOfArguments("acl|log"));
+            context.Replies.Error(Errors.SubcommandSyntax(arguments, "ACL"));
             return;
         }
 
@@ -245,7 +251,7 @@ internal static class AccessCommands
     {
         if (arguments.Count > 3)
         {
-            context.Replies.Error(Errors.WrongNumberOfArguments("acl|cat"));
+            context.Replies.Error(Errors.SubcommandSyntax(arguments, "ACL"));
         }
         else if (arguments.Count == 2)
         {
@@ -267,7 +273,7 @@ internal static class AccessCommands
         var bits = 256L;
         if (arguments.Count > 3)
         {
-            context.Replies.Error(Errors.WrongNumberOfArguments("acl|genpass"));
+            context.Replies.Error(Errors.SubcommandSyntax(arguments, "ACL"));
             return;
         }
 

@@ -126,6 +126,8 @@ public sealed class AclCommandTests
         var admin = fixture.Connect();
         Assert.Equal("-ERR Error in ACL SETUSER modifier '+nocmd': Unknown command or category name in ACL",
             admin.Do("ACL", "SETUSER", "joe", "+nocmd"));
+        Assert.Equal("-ERR Error in ACL SETUSER modifier '+config|get|port': Allowing first-arg of a subcommand is not supported",
+            admin.Do("ACL", "SETUSER", "x", "+config|get|port"));
         Assert.Equal("-ERR Error in ACL SETUSER modifier '-config|nosuch': Unknown command or category name in ACL",
             admin.Do("ACL", "SETUSER", "joe", "(-config|nosuch", "~a)"));
         Assert.Equal("OK", admin.Do("ACL", "SETUSER", "joe", "+select|0", "+config|get"));
