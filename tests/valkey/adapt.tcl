@@ -1,10 +1,10 @@
-# Adapts Valkey's test suite to AkkaKv. Settings for Redis's memory encodings, persistence and background work do not apply here, and must
-# not affect what clients see. This file replies OK to the commands that change them, so that the tests continue and check the replies.
+# Adapts Valkey's and Redis's test suites to AkkaKv. Settings for Redis's persistence and background work do not apply here, and must not
+# affect what clients see. This file replies OK to the commands that change them, so that the tests continue and check the replies. It is
+# sourced in the namespace of the suite's client.
 
 set ::layout_settings {
-    *-max-ziplist-* *-max-listpack-* set-max-intset-entries list-compress-depth hll-sparse-max-bytes stream-node-max-* activedefrag
-    active-defrag-* appendonly appendfsync aof-* auto-aof-* save rdb-* lazyfree-* hz dynamic-hz activerehashing repl-* sanitize-dump-payload
-    key-load-delay
+    activedefrag active-defrag-* appendonly appendfsync aof-* auto-aof-* save rdb-* lazyfree-* hz dynamic-hz activerehashing repl-*
+    sanitize-dump-payload key-load-delay
 }
 set ::layout_debug_commands {
     set-active-expire quicklist-packed-threshold reload loadaof dict-resizing set-disable-deny-scripts pause-cron listpack ziplist
@@ -19,13 +19,13 @@ proc concerns_layout {command subcommand name} {
     return 0
 }
 
-rename ::valkey::__dispatch__ ::valkey::__original_dispatch__
-proc ::valkey::__dispatch__ {id method args} {
+rename __dispatch__ __original_dispatch__
+proc __dispatch__ {id method args} {
     lassign [string tolower [list $method {*}[lrange $args 0 1]]] command subcommand name
     if {$command eq "debug" && $subcommand eq "sleep"} { after [expr {int(1000 * $name)}] }
     if {"$command $subcommand" eq "debug sleep" || [concerns_layout $command $subcommand $name]} {
         set method echo
         set args OK
     }
-    return [::valkey::__original_dispatch__ $id $method {*}$args]
+    return [__original_dispatch__ $id $method {*}$args]
 }
