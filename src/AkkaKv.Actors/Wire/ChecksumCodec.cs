@@ -33,7 +33,7 @@ internal static class ChecksumCodec
 
     public static ChecksumRound? ReadRound(ref WireReader reader)
     {
-        if (reader.IsAtEnd || !reader.Bool())
+        if (!reader.Bool())
             return null;
         var (probe, agreed, isDisputed, isSameBuild) = (reader.Index(), ReadSample(ref reader), reader.Bool(), reader.Bool());
         var count = reader.Count(itemBytesMin: 1);
@@ -45,7 +45,7 @@ internal static class ChecksumCodec
 
     public static ChecksumReport? ReadReport(ref WireReader reader)
     {
-        if (reader.IsAtEnd || !reader.Bool())
+        if (!reader.Bool())
             return null;
         var (sample, divergence) = (ReadSample(ref reader), (Divergence)reader.Byte());
         return Enum.IsDefined(divergence)

@@ -201,8 +201,8 @@ internal static class PeerMessageCodec
         Message.Diverged m => writer.Index(m.Previous).Index(m.Hint),
         Message.HeartbeatAcknowledged m => ChecksumCodec.Write(
             writer.UInt64(m.Sequence).Index(m.Match).Index(m.Received).Int64(m.Incarnation).Bool(m.DiskFull).Int64(m.Clock)
-                .Int32(m.Levels.Known).Int32(m.Levels.Agreed),
-            m.Checksum).Int64(m.CommandMemoryBytesMax),
+                .Int32(m.Levels.Known).Int32(m.Levels.Agreed).Int64(m.CommandMemoryBytesMax),
+            m.Checksum),
         Message.Revoked m => writer.Int64(m.Revocation),
         Message.Leave m => writer.Int64(m.Incarnation),
         Message.Fetched m => WriteEntries(writer.Byte(m.For.Slot).Position(m.Previous), m.Entries),
@@ -226,12 +226,7 @@ internal static class PeerMessageCodec
         MessageKind.ReadIndexed => new Message.ReadIndexed(epoch, reader.Int64(), reader.Index()),
         MessageKind.Acknowledged => new Message.Acknowledged(epoch, reader.Index(), reader.Index(), reader.Int64()),
         MessageKind.Diverged => new Message.Diverged(epoch, reader.Index(), reader.Index()),
-        MessageKind.HeartbeatAcknowledged => new Message.HeartbeatAcknowledged(
-            epoch, reader.UInt64(), reader.Index(), reader.Index(), reader.Int64(), reader.Bool(), reader.Int64(), ReadLevels(ref reader))
-        {
-            Checksum = ChecksumCodec.ReadReport(ref reader),
-            CommandMemoryBytesMax = reader.IsAtEnd ? 0 : reader.Int64(),
-        },
+        MessageKind.HeartbeatAcknowledged => ReadHeartbeatAcknowledged(ref reader, epoch),
         MessageKind.Revoked => new Message.Revoked(epoch, reader.Int64()),
         MessageKind.Leave => new Message.Leave(epoch, reader.Int64()),
         MessageKind.Fetched => new Message.Fetched(epoch, reader.Replica(), reader.Position(), reader.Entries()),
@@ -284,7 +279,7 @@ internal static class PeerMessageCodec
             .Guid(m.Cluster.Value).UInt64(m.Configuration).Bool(m.DiskFull).Int64(m.Time).Int32(m.Peers.Length);
         foreach (var peer in m.Peers)
             writer.Byte(peer.Id.Slot).Index(peer.Match).Bool(peer.LeaseGranted).Bool(peer.Reachable);
-        return ChecksumCodec.Write(writer, m.Checksums).Int64(m.CommandMemoryBytesMax);
+        return ChecksumCodec.Write(writer.Int64(m.CommandMemoryBytesMax), m.Checksums);
     }
 
     private static Message.Heartbeat ReadHeartbeat(ref WireReader reader, Epoch epoch)
@@ -297,11 +292,22 @@ internal static class PeerMessageCodec
         var peers = ImmutableArray.CreateBuilder<PeerStatus>(count);
         for (var i = 0; i < count; i++)
             peers.Add(new PeerStatus(reader.Replica(), reader.Index(), reader.Bool(), reader.Bool()));
-        return new Message.Heartbeat(epoch, sequence, index, grant, cluster, configuration, diskFull, time, peers.MoveToImmutable())
-        {
-            Checksums = ChecksumCodec.ReadRound(ref reader),
-            CommandMemoryBytesMax = reader.IsAtEnd ? 0 : reader.Int64(),
-        };
+        var heartbeat = new Message.Heartbeat(
+            epoch, sequence, index, grant, cluster, configuration, diskFull, time, peers.MoveToImmutable());
+
+        // Builds of feature level 2 send no further fields.
+        return reader.IsAtEnd
+            ? heartbeat
+            : heartbeat with { CommandMemoryBytesMax = reader.Int64(), Checksums = ChecksumCodec.ReadRound(ref reader) };
+    }
+
+    private static Message.HeartbeatAcknowledged ReadHeartbeatAcknowledged(ref WireReader reader, Epoch epoch)
+    {
+        var acknowledged = new Message.HeartbeatAcknowledged(
+            epoch, reader.UInt64(), reader.Index(), reader.Index(), reader.Int64(), reader.Bool(), reader.Int64(), ReadLevels(ref reader));
+        return reader.IsAtEnd
+            ? acknowledged
+            : acknowledged with { CommandMemoryBytesMax = reader.Int64(), Checksum = ChecksumCodec.ReadReport(ref reader) };
     }
 
     private static FeatureLevels ReadLevels(ref WireReader reader) => new(reader.Int32(), reader.Int32());

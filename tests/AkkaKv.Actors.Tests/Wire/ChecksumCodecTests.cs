@@ -5,9 +5,12 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors.Tests.Wire;
 
-/// <summary>The checksum fields follow the fields that older builds know, and may be absent.</summary>
+/// <summary>The memory limit and the checksum fields follow the fields that older builds know, and may be absent together.</summary>
 public sealed class ChecksumCodecTests
 {
+    /// <summary>The least length of the newer fields: the memory limit, and the flag that no checksum follows.</summary>
+    public const int ExtensionBytesMin = sizeof(long) + 1;
+
     private static readonly ChecksumSample Sample = new(new LogIndex(7), new StateChecksum(ulong.MaxValue - 1));
 
     [Theory]
@@ -18,7 +21,7 @@ public sealed class ChecksumCodecTests
         var plain = (Message.Heartbeat)SampleMessages.Of(typeof(Message.Heartbeat));
         var round = new ChecksumRound(new LogIndex(9), flag ? Sample : null, flag, !flag, [new ReplicaId(1), new ReplicaId(4)]);
 
-        AssertExtends(plain, plain with { Checksums = round });
+        AssertExtends(plain, plain with { Checksums = round, CommandMemoryBytesMax = 1 << 30 });
     }
 
     [Theory]
@@ -29,13 +32,14 @@ public sealed class ChecksumCodecTests
     {
         var plain = (Message.HeartbeatAcknowledged)SampleMessages.Of(typeof(Message.HeartbeatAcknowledged));
         var isHealthy = divergence == Divergence.None;
+        var report = new ChecksumReport(isHealthy ? Sample : null, divergence, Build: 99, isHealthy);
 
-        AssertExtends(plain, plain with { Checksum = new ChecksumReport(isHealthy ? Sample : null, divergence, Build: 99, isHealthy) });
+        AssertExtends(plain, plain with { Checksum = report, CommandMemoryBytesMax = 1 << 30 });
     }
 
     private static void AssertExtends(Message plain, Message extended)
     {
-        var (older, bytes) = (Encode(plain)[..^1], Encode(extended));
+        var (older, bytes) = (Encode(plain)[..^ExtensionBytesMin], Encode(extended));
 
         Assert.Equal(DeepText.Of(extended), Decode(bytes));
         Assert.Equal(older, bytes[..older.Length]);

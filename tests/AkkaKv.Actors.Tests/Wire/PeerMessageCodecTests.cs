@@ -40,8 +40,10 @@ public sealed class PeerMessageCodecTests
     {
         var bytes = Encoded(kind);
 
-        // Without their last byte, these two are what builds without checksums send (see ChecksumCodecTests).
-        var optional = kind is nameof(Message.Heartbeat) or nameof(Message.HeartbeatAcknowledged) ? 1 : 0;
+        // Without their last fields, these two are what older builds send (see ChecksumCodecTests).
+        var optional = kind is nameof(Message.Heartbeat) or nameof(Message.HeartbeatAcknowledged)
+            ? ChecksumCodecTests.ExtensionBytesMin
+            : 0;
         for (var length = 0; length < bytes.Length - optional; length++)
             Assert.Throws<SerializationException>(() => PeerMessageCodec.Decode(bytes.AsMemory(0, length), Sender));
     }
