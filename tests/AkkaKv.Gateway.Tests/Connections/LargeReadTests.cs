@@ -79,6 +79,7 @@ public sealed class LargeReadTests : IDisposable
         var held = new LinkedListNode<IClientConnection>(null!);
         Assert.True(_fixture.Context.LargeReads.TryAcquire(held));
         var readers = Enumerable.Range(0, 4).Select(_ => _fixture.Connect()).ToList();
+        readers.ForEach(static reader => reader.Do("PING")); // Consumes TLS session tickets, which would count as available bytes.
         readers.ForEach(static reader => reader.Send("LCS long long LEN\r\n"));
         Assert.Equal("100", client.Do("LCS", "long", "short", "LEN"));
         Assert.All(readers, static reader => Assert.Equal(0, reader.Socket.Available));
