@@ -22,7 +22,6 @@ internal static class PeerMessageCodec
 {
     private const int HeaderBytes = 2 + EpochBytes;
     private const int EpochBytes = 17;
-    private const int PeerBytes = 11;
 
     // Enough for any message, excluding its entries and blocks.
     private const int FixedBytes = HeaderBytes + 128;
@@ -120,7 +119,7 @@ internal static class PeerMessageCodec
         Message.Fetched fetched => EntriesBytes(fetched.Entries),
         Message.Forward forward => LengthOf(forward.Requests),
         Message.SnapshotChunk chunk => chunk.Bytes.Length,
-        Message.Heartbeat heartbeat => heartbeat.Peers.Length * PeerBytes,
+        Message.Heartbeat heartbeat => heartbeat.Peers.Length * HeartbeatCodec.PeerBytes,
         Message.Promised => 128,
         _ => 0,
     };
@@ -177,8 +176,8 @@ internal static class PeerMessageCodec
         MessageKind.Nominated => new Message.Nominated(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Promoted => new Message.Promoted(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Promised => new Message.Promised(
-            epoch, new StoreId(reader.Guid()), reader.Position(), reader.Int64(), TimeSpan.FromTicks(reader.Int64()),
-            ReadStores(ref reader), new ClockReading(reader.Int64(), reader.Int64()), ReadLevels(ref reader)),
+            epoch, new StoreId(reader.Guid()), reader.Position(), reader.Int64(), reader.Duration(),
+            ReadStores(ref reader), new ClockReading(reader.Int64(), reader.Int64()), new FeatureLevels(reader.Int32(), reader.Int32())),
         MessageKind.Refused => new Message.Refused(epoch, reader.Epoch()),
         MessageKind.Uninitialized => new Message.Uninitialized(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Replaced => new Message.Replaced(epoch, new StoreId(reader.Guid()), new StoreId(reader.Guid())),
@@ -190,7 +189,7 @@ internal static class PeerMessageCodec
     {
         Message.Replicate m => WriteEntries(writer.Position(m.Previous).Index(m.Commit), m.Entries),
         Message.Advance m => writer.Index(m.Commit),
-        Message.Heartbeat m => WriteHeartbeat(writer, m),
+        Message.Heartbeat m => HeartbeatCodec.Write(writer, m),
         Message.LimitMemory m => WriteMemory(writer, m.Memory),
         Message.MemoryMeasured m => WriteMemory(writer, m.Memory),
         Message.Revoke m => writer.Int64(m.Revocation),
@@ -199,10 +198,7 @@ internal static class PeerMessageCodec
         Message.ReadIndexed m => writer.Int64(m.Id).Index(m.Index),
         Message.Acknowledged m => writer.Index(m.Match).Index(m.Received).Int64(m.Incarnation),
         Message.Diverged m => writer.Index(m.Previous).Index(m.Hint),
-        Message.HeartbeatAcknowledged m => ChecksumCodec.Write(
-            writer.UInt64(m.Sequence).Index(m.Match).Index(m.Received).Int64(m.Incarnation).Bool(m.DiskFull).Int64(m.Clock)
-                .Int32(m.Levels.Known).Int32(m.Levels.Agreed).Int64(m.CommandMemoryBytesMax),
-            m.Checksum),
+        Message.HeartbeatAcknowledged m => HeartbeatCodec.Write(writer, m),
         Message.Revoked m => writer.Int64(m.Revocation),
         Message.Leave m => writer.Int64(m.Incarnation),
         Message.Fetched m => WriteEntries(writer.Byte(m.For.Slot).Position(m.Previous), m.Entries),
@@ -217,7 +213,7 @@ internal static class PeerMessageCodec
     {
         MessageKind.Replicate => ReadReplicate(ref reader, epoch),
         MessageKind.Advance => new Message.Advance(epoch, reader.Index()),
-        MessageKind.Heartbeat => ReadHeartbeat(ref reader, epoch),
+        MessageKind.Heartbeat => HeartbeatCodec.ReadHeartbeat(ref reader, epoch),
         MessageKind.LimitMemory => new Message.LimitMemory(epoch, ReadMemory(ref reader)),
         MessageKind.MemoryMeasured => new Message.MemoryMeasured(epoch, ReadMemory(ref reader)),
         MessageKind.Revoke => new Message.Revoke(epoch, reader.Int64()),
@@ -226,7 +222,7 @@ internal static class PeerMessageCodec
         MessageKind.ReadIndexed => new Message.ReadIndexed(epoch, reader.Int64(), reader.Index()),
         MessageKind.Acknowledged => new Message.Acknowledged(epoch, reader.Index(), reader.Index(), reader.Int64()),
         MessageKind.Diverged => new Message.Diverged(epoch, reader.Index(), reader.Index()),
-        MessageKind.HeartbeatAcknowledged => ReadHeartbeatAcknowledged(ref reader, epoch),
+        MessageKind.HeartbeatAcknowledged => HeartbeatCodec.ReadAcknowledged(ref reader, epoch),
         MessageKind.Revoked => new Message.Revoked(epoch, reader.Int64()),
         MessageKind.Leave => new Message.Leave(epoch, reader.Int64()),
         MessageKind.Fetched => new Message.Fetched(epoch, reader.Replica(), reader.Position(), reader.Entries()),
@@ -272,45 +268,6 @@ internal static class PeerMessageCodec
         var (previous, commit) = (reader.Position(), reader.Index());
         return new Message.Replicate(epoch, previous, reader.Entries(), commit);
     }
-
-    private static WireWriter WriteHeartbeat(WireWriter writer, Message.Heartbeat m)
-    {
-        writer.UInt64(m.Sequence).Index(m.Commit).UInt64(m.Grant.Sequence).Int64(m.Grant.Incarnation)
-            .Guid(m.Cluster.Value).UInt64(m.Configuration).Bool(m.DiskFull).Int64(m.Time).Int32(m.Peers.Length);
-        foreach (var peer in m.Peers)
-            writer.Byte(peer.Id.Slot).Index(peer.Match).Bool(peer.LeaseGranted).Bool(peer.Reachable);
-        return ChecksumCodec.Write(writer.Int64(m.CommandMemoryBytesMax), m.Checksums);
-    }
-
-    private static Message.Heartbeat ReadHeartbeat(ref WireReader reader, Epoch epoch)
-    {
-        var (sequence, index) = (reader.UInt64(), reader.Index());
-        var grant = new LeaseGrant(reader.UInt64(), reader.Int64());
-        var (cluster, configuration) = (new ClusterId(reader.Guid()), reader.UInt64());
-        var (diskFull, time) = (reader.Bool(), reader.Int64());
-        var count = reader.Count(PeerBytes);
-        var peers = ImmutableArray.CreateBuilder<PeerStatus>(count);
-        for (var i = 0; i < count; i++)
-            peers.Add(new PeerStatus(reader.Replica(), reader.Index(), reader.Bool(), reader.Bool()));
-        var heartbeat = new Message.Heartbeat(
-            epoch, sequence, index, grant, cluster, configuration, diskFull, time, peers.MoveToImmutable());
-
-        // Builds of feature level 2 send no further fields.
-        return reader.IsAtEnd
-            ? heartbeat
-            : heartbeat with { CommandMemoryBytesMax = reader.Int64(), Checksums = ChecksumCodec.ReadRound(ref reader) };
-    }
-
-    private static Message.HeartbeatAcknowledged ReadHeartbeatAcknowledged(ref WireReader reader, Epoch epoch)
-    {
-        var acknowledged = new Message.HeartbeatAcknowledged(
-            epoch, reader.UInt64(), reader.Index(), reader.Index(), reader.Int64(), reader.Bool(), reader.Int64(), ReadLevels(ref reader));
-        return reader.IsAtEnd
-            ? acknowledged
-            : acknowledged with { CommandMemoryBytesMax = reader.Int64(), Checksum = ChecksumCodec.ReadReport(ref reader) };
-    }
-
-    private static FeatureLevels ReadLevels(ref WireReader reader) => new(reader.Int32(), reader.Int32());
 
     private static WireWriter WriteMemory(WireWriter writer, MemoryFigures memory) =>
         writer.Int64(memory.Bytes).Int64(memory.Max).Bool(memory.Evicts);

@@ -32,6 +32,8 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
 
     public ulong UInt64() => BinaryPrimitives.ReadUInt64LittleEndian(Take(sizeof(ulong)).Span);
 
+    public TimeSpan Duration() => TimeSpan.FromTicks(Int64());
+
     public Guid Guid() => new(Take(16).Span, bigEndian: true);
 
     public Epoch Epoch() => new(UInt64(), Byte(), UInt64());

@@ -79,6 +79,12 @@ public sealed record ReplicaStatus
     /// <summary>The level of free space on this server's disk.</summary>
     public required DiskRoom Room { get; init; }
 
+    /// <summary>How long the oldest outstanding write to this server's log has waited; zero if there is none.</summary>
+    public TimeSpan DiskWait { get; init; }
+
+    /// <summary>True if the leader is a standby: it does not run on the cluster singleton's server (rule R29).</summary>
+    public bool IsLeaderStandby { get; init; }
+
     /// <summary>True if too few servers have disk space for more data, so that all servers reject commands that add data.</summary>
     public required bool RefusesGrowth { get; init; }
 
@@ -109,10 +115,3 @@ public sealed record ReplicaStatus
     /// <summary>The leader's last report on every replica, in slot order; empty while no leader is known.</summary>
     public required ImmutableArray<PeerStatus> Peers { get; init; }
 }
-
-/// <summary>The leader's view of one replica.</summary>
-/// <param name="Id">The replica.</param>
-/// <param name="Match">The index up to which the replica's disk matches the leader's log.</param>
-/// <param name="LeaseGranted">True if the replica may hold a read lease.</param>
-/// <param name="Reachable">True if the replica acknowledged a heartbeat within the lease duration.</param>
-public readonly record struct PeerStatus(ReplicaId Id, LogIndex Match, bool LeaseGranted, bool Reachable);

@@ -67,6 +67,12 @@ internal abstract record Message(Epoch Epoch)
 
         /// <summary>The smallest memory limit for one command that any server has reported (rule R27); 0 if there is none.</summary>
         public long CommandMemoryBytesMax { get; init; }
+
+        /// <summary>Whether the leader lacks a majority of replicas that respond and whose disks work (rule R29).</summary>
+        public bool IsStalled { get; init; }
+
+        /// <summary>Whether the leader runs on another server than the cluster singleton (rule R29).</summary>
+        public bool IsStandby { get; init; }
     }
 
     /// <summary>Announces the memory limit (rule R23). It follows every heartbeat while there is a limit.</summary>
@@ -169,6 +175,9 @@ internal abstract record Message(Epoch Epoch)
 
         /// <summary>This server's memory limit for one command (rule R27); 0 from a build that has none.</summary>
         public long CommandMemoryBytesMax { get; init; }
+
+        /// <summary>The replica's own report; the default from a build that sends none.</summary>
+        public ReplicaHealth Health { get; init; }
     }
 
     /// <summary>

@@ -30,6 +30,7 @@ internal sealed class Replica : IReplicaView
     private readonly MemoryGuard _memory;
     private readonly DivergenceMonitor _divergence;
     private readonly PersistQueue _disk;
+    private readonly PeerContacts _contacts;
     private readonly Acceptor _acceptor;
     private readonly LeaderView _leader;
     private readonly LogApplier _applier;
@@ -82,7 +83,8 @@ internal sealed class Replica : IReplicaView
         _forwarder = new RequestForwarder(settings, rules, nonce, _tracer);
         _memory = new MemoryGuard(settings, nonce);
         _divergence = new DivergenceMonitor(settings, Ready);
-        _disk = new PersistQueue(rules, Ready);
+        _disk = new PersistQueue(rules, clock, Ready);
+        _contacts = new PeerContacts(settings, clock);
         _acceptor = new Acceptor(settings, rules, clock, Ready, _disk);
         _leader = new LeaderView(settings, clock, _acceptor);
         _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, Ready, recovered.State);
@@ -188,6 +190,7 @@ internal sealed class Replica : IReplicaView
     public void Step(ReplicaId from, Message message)
     {
         if (from.Slot >= _settings.ReplicaCount || _stopped) return;
+        _contacts.OnHeard(from);
         switch (message)
         {
             case Message.Replicate replicate: OnReplicate(replicate); break;
@@ -508,6 +511,7 @@ internal sealed class Replica : IReplicaView
         {
             Checksum = _divergence.Report(heartbeat.Checksums),
             CommandMemoryBytesMax = _settings.CommandMemoryBytesMax,
+            Health = new ReplicaHealth(_disk.Wait, _contacts.Recent),
         });
         if ((_applier.IsFarBehind || IsDiverged) && !_leases.IsValid(now)) ToLeader(new Message.DeclineLease(_acceptor.Promised));
         if (_memory.ConfiguredAt(now).Max > 0) ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State)));
@@ -734,6 +738,8 @@ internal sealed class Replica : IReplicaView
             DivergedPeers = _divergence.DivergedPeers,
             IsChecksumDisputed = _divergence.IsDisputed,
             Room = DiskRoom,
+            DiskWait = _disk.Wait,
+            IsLeaderStandby = isLeaderActive && _leader.IsStandby,
             RefusesGrowth = RefusesGrowth,
             PendingRequests = _forwarder.Count,
             ParkedReads = _reads.Count,

@@ -14,7 +14,7 @@ internal static class DeepText
     public static string Of(object? value) => value switch
     {
         null => "null",
-        string or bool or Enum or Guid or TimeSpan or long or ulong or int or byte => $"{value}",
+        string or bool or Enum or Guid or TimeSpan or long or ulong or int or uint or byte => $"{value}",
         ReadOnlyMemory<byte> bytes => Convert.ToHexString(bytes.Span),
         StoreRegistry stores => Convert.ToHexString(stores.Encode()),
         IEnumerable items => $"[{string.Join(", ", items.Cast<object?>().Select(Of))}]",

@@ -40,10 +40,8 @@ public sealed class PeerMessageCodecTests
     {
         var bytes = Encoded(kind);
 
-        // Without their last fields, these two are what older builds send (see ChecksumCodecTests).
-        var optional = kind is nameof(Message.Heartbeat) or nameof(Message.HeartbeatAcknowledged)
-            ? ChecksumCodecTests.ExtensionBytesMin
-            : 0;
+        // Without their last fields, some messages are what older builds send.
+        var optional = HeartbeatCodecTests.OptionalBytes(Peer(kind).Message);
         for (var length = 0; length < bytes.Length - optional; length++)
             Assert.Throws<SerializationException>(() => PeerMessageCodec.Decode(bytes.AsMemory(0, length), Sender));
     }

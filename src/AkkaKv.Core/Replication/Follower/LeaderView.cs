@@ -31,6 +31,9 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
     /// <summary>R19: whether fewer than a majority of servers have free disk space. Null until the epoch's first heartbeat.</summary>
     public bool? AreDisksFull { get; private set; }
 
+    /// <summary>Whether the leader runs on another server than the cluster singleton (R29).</summary>
+    public bool IsStandby { get; private set; }
+
     public ImmutableArray<PeerStatus> Peers { get; private set; } = [];
 
     /// <summary>The time at which the replica last acknowledged a heartbeat of any epoch, or started (R1, R11).</summary>
@@ -52,7 +55,7 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
     /// <summary>Records a heartbeat that the replica is about to acknowledge.</summary>
     public void OnHeartbeat(Message.Heartbeat heartbeat, Instant now)
     {
-        (LastAck, AreDisksFull, Peers) = (now, heartbeat.DiskFull, heartbeat.Peers);
+        (LastAck, AreDisksFull, Peers, IsStandby) = (now, heartbeat.DiskFull, heartbeat.Peers, heartbeat.IsStandby);
         HasQuorum = Peers.Count(static peer => peer.Reachable) >= settings.Majority;
         OnContact();
     }

@@ -3,9 +3,12 @@ namespace AkkaKv.Core.Replication;
 /// <summary>
 /// Hands a replica's records to the disk under consecutive tickets, and holds back the replies that depend on them (R1, R4).
 /// </summary>
-internal sealed class PersistQueue(ProtocolRules rules, Ready ready)
+internal sealed class PersistQueue(ProtocolRules rules, IClock clock, Ready ready)
 {
     private readonly Queue<HeldReply> _held = new();
+
+    /// <summary>The time since which the disk has had work and has completed none.</summary>
+    private Instant _busySince;
 
     /// <summary>The ticket of the last record that was handed to the disk.</summary>
     public long LastTicket { get; private set; }
@@ -13,22 +16,25 @@ internal sealed class PersistQueue(ProtocolRules rules, Ready ready)
     /// <summary>The ticket of the last record that is durable.</summary>
     public long Persisted { get; private set; }
 
+    /// <summary>How long the oldest outstanding write has waited; zero if there is none.</summary>
+    public TimeSpan Wait => Persisted == LastTicket ? TimeSpan.Zero : clock.Now - _busySince;
+
     public bool IsDurable(long ticket) => rules.IsDurable(ticket, Persisted);
 
     public void Append(Entry entry) =>
-        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Append, Ticket = ++LastTicket, Entry = entry });
+        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Append, Ticket = NextTicket(), Entry = entry });
 
     public void Truncate(LogIndex from) =>
-        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Truncate, Ticket = ++LastTicket, From = from });
+        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Truncate, Ticket = NextTicket(), From = from });
 
     public void Restart(LogPosition position) =>
-        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Restart, Ticket = ++LastTicket, Base = position });
+        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Restart, Ticket = NextTicket(), Base = position });
 
     public void Promise(Epoch epoch) =>
-        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Promise, Ticket = ++LastTicket, Promised = epoch });
+        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Promise, Ticket = NextTicket(), Promised = epoch });
 
-    public void SetIdentity(StoreMode mode, ClusterId cluster) =>
-        ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Identity, Ticket = ++LastTicket, Mode = mode, ClusterId = cluster });
+    public void SetIdentity(StoreMode mode, ClusterId cluster) => ready.Persist.Add(
+        new DurableRecord { Kind = DurableRecordKind.Identity, Ticket = NextTicket(), Mode = mode, ClusterId = cluster });
 
     /// <summary>Records that all records up to a ticket are durable. Returns false if that was already known.</summary>
     public bool TryAdvance(long ticket)
@@ -36,6 +42,7 @@ internal sealed class PersistQueue(ProtocolRules rules, Ready ready)
         Invariant.Holds(ticket <= LastTicket);
         if (ticket <= Persisted) return false;
         Persisted = ticket;
+        _busySince = clock.Now;
         return true;
     }
 
@@ -44,6 +51,12 @@ internal sealed class PersistQueue(ProtocolRules rules, Ready ready)
 
     /// <summary>Dequeues the oldest held reply if its records are durable.</summary>
     public bool TryRelease(out HeldReply reply) => _held.TryPeek(out reply) && IsDurable(reply.Ticket) && _held.TryDequeue(out reply);
+
+    private long NextTicket()
+    {
+        if (Persisted == LastTicket) _busySince = clock.Now;
+        return ++LastTicket;
+    }
 }
 
 /// <summary>The message that a <see cref="HeldReply"/> stands for.</summary>

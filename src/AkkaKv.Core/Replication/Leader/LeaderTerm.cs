@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Core.State;
 
@@ -22,6 +21,7 @@ internal sealed class LeaderTerm
     private readonly EntryBatcher _batcher;
     private readonly LogReplicator _replicator;
     private readonly LeaseGranter _leases;
+    private readonly HealthMonitor _health;
     private readonly ClockVotes _clockVotes;
     private readonly ReadIndexRounds _reads;
     private readonly ChecksumPoll _checksums;
@@ -62,6 +62,7 @@ internal sealed class LeaderTerm
         _batcher = new EntryBatcher(settings, clock, ready, _term, _replicas, takeover.Level);
         _replicator = new LogReplicator(settings, rules, clock, ready, _term, _replicas, _checksums, _best);
         _leases = new LeaseGranter(settings, rules, ready, _term, _replicas, takeover.LeasesEnd);
+        _health = new HealthMonitor(settings, _term, _replicas, _leases);
         _clockVotes = new ClockVotes(_time, _replicas);
     }
 
@@ -174,6 +175,7 @@ internal sealed class LeaderTerm
         foreach (var progress in _replicas.All) _replicator.SendEntries(progress, now);
         if (!IsAdopted) return;
         _replicator.AnnounceCommit();
+        _health.Sample(now);
         if (_reads.Awaited > _sequence && (_byMajority == _sequence || _heartbeatAt <= now)) SendHeartbeats(now);
         _leases.RevokeSlowHolders(now);
     }
@@ -202,6 +204,7 @@ internal sealed class LeaderTerm
         _clockVotes.OnVote(from, acknowledged.Clock);
         progress.Level = acknowledged.Levels.Known;
         progress.CommandMemoryBytesMax = acknowledged.CommandMemoryBytesMax;
+        _health.OnReport(from, acknowledged.Health);
         _checksums.OnReport(from, acknowledged.Sequence, acknowledged.Checksum, now);
         _batcher.OnLevelAgreed(acknowledged.Levels.Agreed);
         progress.AckSequence = Math.Max(progress.AckSequence, acknowledged.Sequence);
@@ -267,7 +270,7 @@ internal sealed class LeaderTerm
         _heartbeatAt = now + _settings.HeartbeatInterval;
         _clockVotes.Steer(now);
         _batcher.RaiseLevel(now);
-        var peers = Describe(now);
+        var peers = _health.Describe(now);
         var full = _replicas.AreDisksFull(now);
         var memory = _replicas.ClusterMemory(now);
         var checksums = _checksums.NextRound(_term.Commit, now);
@@ -291,18 +294,6 @@ internal sealed class LeaderTerm
         }
 
         _leases.OnHeartbeatsSent();
-    }
-
-    private ImmutableArray<PeerStatus> Describe(Instant now)
-    {
-        var peers = ImmutableArray.CreateBuilder<PeerStatus>(_replicas.All.Length);
-        foreach (var progress in _replicas.All)
-        {
-            var reachable = progress.HasPromised && now < progress.AckedAt + _settings.Lease;
-            peers.Add(new PeerStatus(progress.Id, progress.Match, _leases.MayHoldLease(progress.Id, now), reachable));
-        }
-
-        return peers.MoveToImmutable();
     }
 
     private bool HasLasted(Instant? since) => since is { } start && start + (_settings.TakeoverTimeout * 5) <= _clock.Now;

@@ -22,6 +22,8 @@ internal sealed class LeaseGranter(
 
     public bool MayHoldLease(ReplicaId replica, Instant now) => now < _holders[replica.Slot].LeaseUntil;
 
+    public bool IsSuspended(ReplicaId replica) => _holders[replica.Slot].IsSuspended;
+
     /// <summary>Returns the next time at which a lease expires or a slow holder is due to be revoked.</summary>
     public Instant NextWake(Instant now)
     {

@@ -1,0 +1,73 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>The leader's diagnosis of each replica in one term, which heartbeats distribute to all servers.</summary>
+internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, ProgressTracker replicas, LeaseGranter leases)
+{
+    /// <summary>The weight of older samples in the acknowledgement time, as in TCP's smoothed round-trip time.</summary>
+    private const int Smoothing = 8;
+
+    private readonly Peer[] _peers = [.. settings.Replicas.Select(static _ => new Peer())];
+
+    public void OnReport(ReplicaId from, ReplicaHealth health) => _peers[from.Slot].Health = health;
+
+    /// <summary>Times one entry after another for each replica, from its append to its acknowledgement.</summary>
+    public void Sample(Instant now)
+    {
+        foreach (var progress in replicas.All)
+        {
+            var peer = _peers[progress.Id.Slot];
+            if (peer.Timed is var (index, since) && index <= progress.Match)
+            {
+                peer.AckTime = peer.AckTime == TimeSpan.Zero ? now - since : peer.AckTime + ((now - since - peer.AckTime) / Smoothing);
+                peer.Timed = null;
+            }
+
+            if (!IsReachable(progress, now)) peer.Timed = null;
+            else if (progress.Match < term.Log.Last.Index) peer.Timed ??= (term.Log.Last.Index, now);
+        }
+    }
+
+    public ImmutableArray<PeerStatus> Describe(Instant now)
+    {
+        var statuses = ImmutableArray.CreateBuilder<PeerStatus>(_peers.Length);
+        foreach (var progress in replicas.All)
+        {
+            var (peer, isReachable) = (_peers[progress.Id.Slot], IsReachable(progress, now));
+            statuses.Add(new PeerStatus(progress.Id, progress.Match, leases.MayHoldLease(progress.Id, now), isReachable)
+            {
+                Condition = ConditionOf(progress, now),
+                AckTime = peer.AckTime,
+                DiskWait = isReachable ? peer.Health.DiskWait : TimeSpan.Zero,
+            });
+        }
+
+        return statuses.MoveToImmutable();
+    }
+
+    private bool IsReachable(Progress progress, Instant now) => progress.HasPromised && now < progress.AckedAt + settings.Lease;
+
+    private PeerCondition ConditionOf(Progress progress, Instant now)
+    {
+        if (progress.IsUninitialized) return PeerCondition.Uninitialized;
+        if (!IsReachable(progress, now)) return IsHeardByOthers(progress.Id, now) ? PeerCondition.CutOff : PeerCondition.Unreachable;
+        if (progress.DiskFull) return PeerCondition.DiskFull;
+        if (_peers[progress.Id.Slot].Health.DiskWait >= settings.Lease) return PeerCondition.DiskStalled;
+        if (progress.Mode == ProgressMode.Snapshot || settings.IsFarBehind(term.Log, progress.Match)) return PeerCondition.CatchingUp;
+        return leases.IsSuspended(progress.Id) ? PeerCondition.Slow : PeerCondition.Healthy;
+    }
+
+    private bool IsHeardByOthers(ReplicaId replica, Instant now) =>
+        Array.Exists(replicas.All, other => IsReachable(other, now) && _peers[other.Id.Slot].Health.Contacts.Contains(replica));
+
+    private sealed class Peer
+    {
+        public ReplicaHealth Health { get; set; }
+
+        public TimeSpan AckTime { get; set; }
+
+        /// <summary>The entry that is being timed, and when that began.</summary>
+        public (LogIndex Index, Instant Since)? Timed { get; set; }
+    }
+}

@@ -1,0 +1,76 @@
+using System.Runtime.Serialization;
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Actors.Tests.Wire;
+
+/// <summary>Heartbeats and their acknowledgements are read with each extension that older builds omit, and without it.</summary>
+public sealed class HeartbeatCodecTests
+{
+    /// <summary>The least length of the first extension: the memory limit, and the flag that no checksum follows.</summary>
+    private const int ChecksumBytesMin = sizeof(long) + 1;
+
+    private static readonly ChecksumSample Sample = new(new LogIndex(7), new StateChecksum(ulong.MaxValue - 1));
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Heartbeat_carries_checksums_and_health(bool flag)
+    {
+        var plain = (Message.Heartbeat)SampleMessages.Of(typeof(Message.Heartbeat));
+        var round = new ChecksumRound(new LogIndex(9), flag ? Sample : null, flag, !flag, [new ReplicaId(1), new ReplicaId(4)]);
+        var extended = plain with { Checksums = round, CommandMemoryBytesMax = 1 << 30 };
+        var peers = plain.Peers.Select(static peer =>
+            peer with { Condition = PeerCondition.CutOff, AckTime = TimeSpan.FromTicks(5), DiskWait = TimeSpan.FromTicks(6) });
+
+        AssertExtends(plain, extended, extended with { IsStalled = flag, IsStandby = !flag, Peers = [.. peers] });
+    }
+
+    [Theory]
+    [InlineData(Divergence.None)]
+    [InlineData(Divergence.Detected)]
+    [InlineData(Divergence.Repairing)]
+    public void Acknowledgement_carries_checksum_and_health(Divergence divergence)
+    {
+        var plain = (Message.HeartbeatAcknowledged)SampleMessages.Of(typeof(Message.HeartbeatAcknowledged));
+        var isHealthy = divergence == Divergence.None;
+        var report = new ChecksumReport(isHealthy ? Sample : null, divergence, Build: 99, isHealthy);
+        var extended = plain with { Checksum = report, CommandMemoryBytesMax = 1 << 30 };
+
+        AssertExtends(plain, extended, extended with { Health = new ReplicaHealth(TimeSpan.FromSeconds(3), new ReplicaSet(0x8000_0005)) });
+    }
+
+    /// <summary>Returns the least length of the fields that older builds omit from a message.</summary>
+    internal static int OptionalBytes(Message message) => HealthBytes(message) is > 0 and var health ? health + ChecksumBytesMin : 0;
+
+    private static int HealthBytes(Message message) => message switch
+    {
+        Message.Heartbeat heartbeat => 2 + (heartbeat.Peers.Length * 17),
+        Message.HeartbeatAcknowledged => 12,
+        _ => 0,
+    };
+
+    private static void AssertExtends(Message plain, Message withChecksums, Message withHealth)
+    {
+        var bytes = Encode(withHealth);
+        var ends = new Dictionary<int, Message>
+        {
+            [Encode(plain).Length - OptionalBytes(plain)] = plain,
+            [bytes.Length - HealthBytes(plain)] = withChecksums,
+            [bytes.Length] = withHealth,
+        };
+
+        for (var length = 0; length <= bytes.Length; length++)
+        {
+            if (ends.TryGetValue(length, out var expected))
+                Assert.Equal(DeepText.Of(expected), Decode(bytes[..length]));
+            else
+                Assert.Throws<SerializationException>(() => Decode(bytes[..length]));
+        }
+    }
+
+    private static byte[] Encode(Message message) => PeerMessageCodec.Encode(new PeerMessage(default, Part.Leader, message)).ToArray();
+
+    private static string Decode(byte[] bytes) => DeepText.Of(PeerMessageCodec.Decode(bytes, default)!.Message);
+}
