@@ -56,6 +56,7 @@ internal sealed class EntryBatcher(
         Operations.Server.RaiseLevel.Write(writer, level);
         var request = new ArrayBufferWriter<byte>();
         RequestCodec.Write(request, 0, 0, 0, writer.Count, writer.Written);
+        if (_requests.IsEmpty) _queuedAt = now;
         _requests.Add(request.WrittenMemory);
         _requests.Level = level;
         ready.Notices.Add(new Notice.LevelRaised(level));
