@@ -61,14 +61,18 @@ internal static class HeartbeatCodec
         };
     }
 
-    public static Message.HeartbeatAcknowledged ReadAcknowledged(ref WireReader reader, Epoch epoch) =>
-        new(epoch, reader.UInt64(), reader.Index(), reader.Index(), reader.Int64(), reader.Bool(), reader.Int64(),
-            new FeatureLevels(reader.Int32(), reader.Int32()))
+    public static Message.HeartbeatAcknowledged ReadAcknowledged(ref WireReader reader, Epoch epoch)
+    {
+        var acknowledged = new Message.HeartbeatAcknowledged(
+            epoch, reader.UInt64(), reader.Index(), reader.Index(), reader.Int64(), reader.Bool(), reader.Int64(),
+            new FeatureLevels(reader.Int32(), reader.Int32()));
+        return reader.IsAtEnd ? acknowledged : acknowledged with
         {
-            CommandMemoryBytesMax = reader.IsAtEnd ? 0 : reader.Int64(),
-            Checksum = reader.IsAtEnd ? null : ChecksumCodec.ReadReport(ref reader),
+            CommandMemoryBytesMax = reader.Int64(),
+            Checksum = ChecksumCodec.ReadReport(ref reader),
             Health = reader.IsAtEnd ? default : new ReplicaHealth(reader.Duration(), new ReplicaSet((uint)reader.Int32())),
         };
+    }
 
     /// <summary>A condition that only a later release knows is still not healthy, and must not make the heartbeat unreadable.</summary>
     private static PeerCondition ReadCondition(ref WireReader reader) =>

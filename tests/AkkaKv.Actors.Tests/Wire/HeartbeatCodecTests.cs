@@ -37,8 +37,9 @@ public sealed class HeartbeatCodecTests
         var isHealthy = divergence == Divergence.None;
         var report = new ChecksumReport(isHealthy ? Sample : null, divergence, Build: 99, isHealthy);
         var extended = plain with { Checksum = report, CommandMemoryBytesMax = 1 << 30 };
+        var health = new ReplicaHealth(TimeSpan.FromSeconds(3), new ReplicaSet(0x8000_0005));
 
-        AssertExtends(plain, extended, extended with { Health = new ReplicaHealth(TimeSpan.FromSeconds(3), new ReplicaSet(0x8000_0005)) });
+        AssertExtends(plain, extended, extended with { Health = health });
     }
 
     /// <summary>Returns the least length of the fields that older builds omit from a message.</summary>
