@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Runtime.InteropServices;
 using AkkaKv.Core;
 
@@ -11,34 +10,13 @@ namespace AkkaKv.Actors;
 /// </summary>
 internal sealed partial class BootClock : IClock
 {
-    /// <summary>The environment variable with a factor for the clock rate. Only for tests of clock drift between servers.</summary>
-    public const string RateVariable = "AKKAKV_TEST_CLOCK_RATE";
-
     private const int ClockBootTime = 7;
 
-    private readonly double _rate;
-
-    /// <param name="rate">The factor by which the clock runs fast; 1 for real time.</param>
-    public BootClock(double rate = 1) => _rate = rate;
-
     /// <inheritdoc/>
-    public Instant Now
-    {
-        get
-        {
-            var nanoseconds = OperatingSystem.IsLinux() ? BootTime() : Stopwatch.GetElapsedTime(0).Ticks * TimeSpan.NanosecondsPerTick;
-            return new Instant(_rate == 1 ? nanoseconds : (long)(nanoseconds * _rate));
-        }
-    }
+    public Instant Now => new(OperatingSystem.IsLinux() ? BootTime() : Stopwatch.GetElapsedTime(0).Ticks * TimeSpan.NanosecondsPerTick);
 
     /// <inheritdoc/>
     public long UnixMilliseconds => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-
-    /// <summary>Returns a clock that runs in real time, unless a test sets <see cref="RateVariable"/>.</summary>
-    public static BootClock FromEnvironment() =>
-        Environment.GetEnvironmentVariable(RateVariable) is { Length: > 0 } rate
-            ? new BootClock(double.Parse(rate, CultureInfo.InvariantCulture))
-            : new BootClock();
 
     private static long BootTime() => GetTime(ClockBootTime, out var time) == 0
         ? (time.Seconds * 1_000_000_000) + time.Nanoseconds

@@ -20,7 +20,6 @@ internal sealed class KeyValueActor : ReplicationShell
 {
     private readonly Reachability _reachability;
     private readonly SnapshotSchedule _schedule;
-    private readonly HeapCompactor _heap;
     private readonly List<Effect.OpenSnapshot> _waitingForSnapshot = [];
 
     // Null until the store is recovered.
@@ -38,7 +37,6 @@ internal sealed class KeyValueActor : ReplicationShell
     {
         _reachability = new Reachability(options.Servers, options.Servers[SelfId.Slot], options.View);
         _schedule = new SnapshotSchedule(options.SnapshotAfter, SelfId, options.Servers.Length, options.Clock);
-        _heap = new HeapCompactor(new ManagedHeap(), options.Clock);
     }
 
     /// <summary>
@@ -263,7 +261,7 @@ internal sealed class KeyValueActor : ReplicationShell
         }
 
         if (!replica.IsExecutingLargeEntry)
-            _heap.Step(replica.State);
+            Options.BetweenEntries?.Invoke(replica.State);
         if (replica.MustFlushAgain)
             RequestFlush();
         TickAt(replica.NextWake);

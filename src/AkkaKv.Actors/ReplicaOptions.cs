@@ -3,6 +3,7 @@ using System.Net;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors;
 
@@ -31,6 +32,9 @@ internal sealed record ReplicaOptions
     public required long SnapshotAfter { get; init; }
 
     public required IClock Clock { get; init; }
+
+    /// <summary>Called on the replication thread while no entry is being applied, so it may reallocate items.</summary>
+    public Action<KeyValueState>? BetweenEntries { get; init; }
 
     /// <summary>The view through which client sessions and the status page read the replica. It outlives the actors.</summary>
     public required ReplicaView View { get; init; }

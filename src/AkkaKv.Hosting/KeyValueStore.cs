@@ -7,6 +7,7 @@ using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 using AkkaKv.Gateway;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Polling;
@@ -73,6 +74,9 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public ReplicaView View { get; }
 
     internal ClusterPortGuard PortGuard { get; }
+
+    /// <inheritdoc cref="ReplicaOptions.BetweenEntries"/>
+    internal Action<KeyValueState>? BetweenEntries { get; set; }
 
     /// <summary>This server's TLS certificate; null without TLS.</summary>
     internal ServerCertificate? Certificate { get; }

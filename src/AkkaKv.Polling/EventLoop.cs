@@ -9,11 +9,6 @@ namespace AkkaKv.Polling;
 /// </summary>
 internal class EventLoop : IDisposable
 {
-    /// <summary>
-    /// An environment variable for tests. When it is set, a server on Linux uses the code paths for other operating systems.
-    /// </summary>
-    public const string PortableVariable = "AKKAKV_TEST_PORTABLE";
-
     private readonly Poller _poller;
     private readonly PriorityQueue<LoopMember, long> _timers = new();
     private List<LoopMember> _nextSlices = [];
@@ -41,8 +36,8 @@ internal class EventLoop : IDisposable
         _thread.Start();
     }
 
-    /// <summary>True if <see cref="PortableVariable"/> is set.</summary>
-    public static bool IsPortable { get; } = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(PortableVariable));
+    /// <summary>Whether the process uses the code paths for other operating systems even on Linux. Set before a server starts.</summary>
+    public static bool IsPortable { get; set; }
 
     /// <summary>The number of members assigned to this loop. Readable from any thread.</summary>
     public int Load => Volatile.Read(ref _load);

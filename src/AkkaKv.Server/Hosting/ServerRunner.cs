@@ -1,6 +1,8 @@
 using System.Runtime.InteropServices;
+using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Hosting;
+using AkkaKv.Polling;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Http;
 using AkkaKv.Storage;
@@ -13,6 +15,9 @@ namespace AkkaKv.Server.Hosting;
 /// </summary>
 internal sealed class ServerRunner
 {
+    /// <summary>An environment variable for tests, which sets <see cref="EventLoop.IsPortable"/>.</summary>
+    public const string PortableVariable = "AKKAKV_TEST_PORTABLE";
+
     private static readonly TimeSpan RejoinDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan ReadinessPollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -37,6 +42,7 @@ internal sealed class ServerRunner
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
 
+        EventLoop.IsPortable = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(PortableVariable));
         using var events = new RecentEvents();
         using var loggers = LoggerFactory.Create(log => ServerLog.Configure(log, events));
         using var traces = TraceExporter.Start(options);
@@ -58,6 +64,7 @@ internal sealed class ServerRunner
         // DotNetty would reserve a 16 MiB buffer pool for a few small messages per second, and has no other way to configure this.
         Environment.SetEnvironmentVariable("io.netty.allocator.type", "unpooled");
         GcPauseLimiter.Start();
+        _store.BetweenEntries = new HeapCompactor(new ManagedHeap(), new BootClock()).Step;
         try
         {
             _store.Open();

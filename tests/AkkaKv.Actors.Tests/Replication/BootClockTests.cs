@@ -36,21 +36,6 @@ public sealed class BootClockTests
         Assert.InRange(between.Nanoseconds, before.Nanoseconds, after.Nanoseconds);
     }
 
-    [Theory]
-    [InlineData(0.5)]
-    [InlineData(1.05)]
-    [InlineData(2)]
-    public void Rate_scales_the_clock(double rate)
-    {
-        var (clock, wrong) = (new BootClock(), new BootClock(rate));
-        var before = clock.Now;
-        var between = wrong.Now;
-        var after = clock.Now;
-
-        // The rounding error of the multiplication is far below a microsecond.
-        Assert.InRange(between.Nanoseconds / rate, before.Nanoseconds - 1000.0, after.Nanoseconds + 1000.0);
-    }
-
     [Fact]
     public void Wall_clock_is_in_a_plausible_range() =>
         Assert.InRange(

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using AkkaKv.Polling;
+using AkkaKv.Server.Hosting;
 using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
@@ -22,7 +22,7 @@ internal sealed partial class ServerProgram : IAsyncDisposable
     /// <param name="isPortable">True if the servers must use no Linux-specific I/O.</param>
     /// <param name="arguments">The command line.</param>
     public ServerProgram(bool isPortable, params string[] arguments)
-        : this(isPortable ? new() { [EventLoop.PortableVariable] = "1" } : new Dictionary<string, string>(), arguments)
+        : this(isPortable ? new() { [ServerRunner.PortableVariable] = "1" } : new Dictionary<string, string>(), arguments)
     {
     }
 

@@ -1,7 +1,8 @@
 using AkkaKv.Core;
 using AkkaKv.Core.State;
+using AkkaKv.Server.Hosting;
 
-namespace AkkaKv.Actors.Tests.Replication;
+namespace AkkaKv.Server.Tests.Hosting;
 
 public sealed class HeapCompactorTests
 {

@@ -1,7 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.State;
 
-namespace AkkaKv.Actors;
+namespace AkkaKv.Server.Hosting;
 
 /// <summary>
 /// Limits the heap size when keys are constantly replaced. The garbage collector lets the heap grow to more than twice the live data before
