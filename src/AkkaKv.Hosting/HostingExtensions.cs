@@ -1,8 +1,6 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
-using Akka.Cluster.Hosting;
 using Akka.Hosting;
-using AkkaKv.Actors;
 using AkkaKv.Hosting.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -15,19 +13,18 @@ public static class HostingExtensions
     public const string HealthCheck = "akkakv";
 
     /// <summary>
-    /// Runs a replica, a client gateway and the leader singleton in the actor system, and joins the system to the servers' Akka.NET
-    /// cluster. The actor system must have the same name on all servers.
+    /// Runs a replica, a client gateway and the leader singleton in the actor system, which must have the same name on all servers. The
+    /// order of this and other builder calls does not matter.
     /// </summary>
     /// <remarks>
-    /// <c>hocon/akka.conf</c> provides the Akka.NET defaults; the application's own settings override them. The defaults block all remote
-    /// messages that the store does not need. An application with remote actors of its own must restore Akka.NET's serializers and turn off
-    /// <c>untrusted-mode</c>.
+    /// If the application forms a cluster itself (see <see cref="KeyValueStoreOptions.UseApplicationCluster"/>), the store adds the role
+    /// <c>akkakv</c>, a dispatcher and its actors, and changes nothing else. Otherwise the servers form a cluster on their cluster ports,
+    /// with the defaults of <c>hocon/akka.conf</c>. Those block all remote messages that the store does not need.
     /// </remarks>
     /// <param name="akka">The builder of the actor system.</param>
     /// <param name="options">The cluster's settings and this server's id.</param>
     /// <param name="onFatal">See <see cref="KeyValueStore(KeyValueStoreOptions, Action{Exception})"/>.</param>
     /// <exception cref="ConfigurationProblemException">The options are invalid.</exception>
-    /// <exception cref="IOException">The cluster port cannot be bound.</exception>
     public static AkkaConfigurationBuilder WithKeyValueStore(
         this AkkaConfigurationBuilder akka, KeyValueStoreOptions options, Action<Exception>? onFatal = null) =>
         akka.WithKeyValueStore(new KeyValueStore(options, onFatal));
@@ -38,24 +35,23 @@ public static class HostingExtensions
     public static AkkaConfigurationBuilder WithKeyValueStore(this AkkaConfigurationBuilder akka, KeyValueStore store)
     {
         store.PortGuard.Enforce();
-        ServerActors.RequireClusterPort(store.Options);
-        store.Open();
-        ReplicaOptions? replica = null;
         akka.AddSetup(new StoreSetup(store));
         if (store.PeerCertificate is { } certificate)
             akka.AddSetup(certificate);
-        akka.AddHocon(AkkaConfigFactory.Fixed(store.Options), HoconAddMode.Prepend);
-        akka.AddHocon(AkkaConfigFactory.Defaults(store.Options), HoconAddMode.Append);
-        akka.WithActors((system, registry) =>
+        var isGuest = false;
+        DeferredConfig.Install(akka, application =>
         {
-            replica = ServerActors.OptionsFor(store, system);
-            ServerActors.Start(store, replica, system, registry);
+            isGuest = ApplicationCluster.Exists(application, store.Options);
+            if (isGuest)
+                ApplicationCluster.RequireMatchingTransport(application, store.Options);
+            else
+                ServerActors.RequireClusterPort(store.Options);
+            store.Open();
+            return isGuest
+                ? AkkaConfigFactory.ForApplicationCluster(store.Options, application)
+                : AkkaConfigFactory.ForOwnCluster(store.Options, application);
         });
-        akka.WithSingleton<Leader>(
-            ActorPaths.LeaderName,
-            (_, _, _) => LeaderActor.Props(replica!),
-            new ClusterSingletonOptions { TerminationMessage = LeaderActor.StandDown.Instance },
-            createProxyToo: false);
+        akka.WithActors((system, registry) => ServerActors.Start(store, system, registry, isGuest));
         return akka.AddStartup((system, registry) => ServerActors.RequireGatewayAsync(store, system, registry));
     }
 
@@ -75,9 +71,6 @@ public static class HostingExtensions
         provider.GetRequiredService<ActorSystem>().Settings.Setup.Get<StoreSetup>() is { HasValue: true } setup
             ? setup.Value.Store
             : throw new InvalidOperationException("The actor system has no key-value store. Call WithKeyValueStore in AddAkka.");
-
-    /// <summary>The key of the leader singleton in the actor registry.</summary>
-    private sealed class Leader;
 
     /// <summary>Makes the store available through the actor system's settings.</summary>
     private sealed class StoreSetup(KeyValueStore store) : Setup

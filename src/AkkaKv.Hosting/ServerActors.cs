@@ -16,7 +16,7 @@ internal static class ServerActors
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(4);
 
-    public static ReplicaOptions OptionsFor(KeyValueStore store, ActorSystem system)
+    private static ReplicaOptions OptionsFor(KeyValueStore store, ActorSystem system)
     {
         var options = store.Options;
         return new ReplicaOptions
@@ -36,20 +36,23 @@ internal static class ServerActors
         };
     }
 
-    public static void Start(KeyValueStore store, ReplicaOptions replica, ActorSystem system, IActorRegistry registry)
+    public static void Start(KeyValueStore store, ActorSystem system, IActorRegistry registry, bool isGuest)
     {
-        var (view, options) = (store.View, store.Options);
+        var (view, options, replica) = (store.View, store.Options, OptionsFor(store, system));
         if (store.PortGuard.Warning is { } warning)
             LogOf(system).Warning("{0}", warning);
         store.Certificate?.OnReloadFailed =
             problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones remain in use: {0}", problem);
         var keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
-        var gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), view, keyValue), "gateway");
+        var gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), view, keyValue), "akkakv-gateway");
         registry.Register<KeyValueActor>(keyValue);
         registry.Register<TcpGatewayActor>(gateway);
         store.AttachReplica(keyValue);
         RegisterShutdownSteps(system, view, keyValue, gateway);
-        system.ActorOf(MembershipActor.Props(replica.Servers, options.Self.Slot, replica.Clock), MembershipActor.Name);
+        if (!isGuest)
+            system.ActorOf(MembershipActor.Props(replica.Servers, options.Self.Slot, replica.Clock), MembershipActor.Name);
+        var placement = isGuest ? SingletonPlacement.InApplicationCluster : SingletonPlacement.InOwnCluster;
+        placement.StartManager(system, LeaderActor.Props(replica), LeaderActor.StandDown.Instance);
     }
 
     /// <summary>Messages on the actor system's own logger are attributed to Akka.NET, whose warnings the server filters out.</summary>

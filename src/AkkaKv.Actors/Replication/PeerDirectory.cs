@@ -168,7 +168,7 @@ internal sealed class PeerDirectory : IDisposable
 internal static class ActorPaths
 {
     /// <summary>The name of every server's <see cref="KeyValueActor"/>.</summary>
-    public const string ReplicaName = "key-value";
+    public const string ReplicaName = "akkakv-replica";
 
     /// <summary>The name of the leader's singleton manager, and of the leader actor that is its child.</summary>
     public const string LeaderName = "leader";

@@ -1,28 +1,50 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
+using Akka.Cluster.Tools.Singleton;
 using Akka.Configuration;
+using AkkaKv.Actors;
 
 namespace AkkaKv.Hosting.Configuration;
 
-/// <summary>
-/// Builds a server's Akka.NET configuration. In order of precedence: the addresses from <c>akkakv.servers</c>, the application's settings,
-/// the user's <c>akka</c> section, and <c>hocon/akka.conf</c>.
-/// </summary>
+/// <summary>Builds a server's Akka.NET configuration.</summary>
 internal static class AkkaConfigFactory
 {
+    /// <summary>
+    /// Returns the configuration for a cluster that the servers form themselves. In order of precedence: the addresses from
+    /// <c>akkakv.servers</c>, the application's settings, the user's <c>akka</c> section, and <c>hocon/akka.conf</c>.
+    /// </summary>
+    public static Config ForOwnCluster(KeyValueStoreOptions options, Config application) => WithRole(
+        Fixed(options).WithFallback(application).WithFallback(options.AkkaConfig).WithFallback(LoadEmbedded("akka.conf")),
+        SingletonPlacement.InOwnCluster.Role);
+
+    /// <summary>Returns the application's configuration with the store's role and dispatcher, and the user's <c>akka</c> section.</summary>
+    public static Config ForApplicationCluster(KeyValueStoreOptions options, Config application) => WithRole(
+        application.WithFallback(options.AkkaConfig).WithFallback(Extract(LoadEmbedded("akka.conf"), ReplicationThread.Dispatcher)),
+        SingletonPlacement.InApplicationCluster.Role);
+
     /// <summary>Returns the Akka.NET addresses of all servers, in slot order.</summary>
     /// <param name="options">The options that list the servers.</param>
     /// <param name="system">The name of the actor system, which is the same on every server.</param>
     public static ImmutableArray<Address> AddressesOf(KeyValueStoreOptions options, string system) =>
         [.. options.Servers.Select(server => Address.Parse($"akka.tcp://{system}@{server.FormatAddress(server.ClusterPort)}"))];
 
+    /// <summary>Parses one of the <c>hocon/</c> files that are embedded in this assembly.</summary>
+    public static Config LoadEmbedded(string name) => ConfigurationFactory.ParseString(ReadEmbeddedText(name));
+
+    /// <summary>Returns the text of an embedded <c>hocon/</c> file.</summary>
+    public static string ReadEmbeddedText(string name)
+    {
+        using var reader = new StreamReader(typeof(AkkaConfigFactory).Assembly.GetManifestResourceStream(name)!);
+        return reader.ReadToEnd();
+    }
+
     /// <summary>
     /// Returns the settings that cannot be overridden. <c>min-nr-of-members</c> is 1 so that the founder is up immediately. Otherwise two
     /// joining members could each consider itself the oldest, and the singleton manager of the one that yields would never start a leader
-    /// again. <see cref="Actors.MembershipActor"/> waits for a majority instead.
+    /// again. <see cref="MembershipActor"/> waits for a majority instead.
     /// </summary>
-    public static Config Fixed(KeyValueStoreOptions options)
+    private static Config Fixed(KeyValueStoreOptions options)
     {
         // "any" is a placeholder. The downing provider substitutes the name of its own actor system.
         var servers = string.Join(", ", AddressesOf(options, "any").Select(address => $"\"{address}\""));
@@ -46,16 +68,16 @@ internal static class AkkaConfigFactory
             """));
     }
 
-    /// <summary>Returns the settings that an application may override.</summary>
-    public static Config Defaults(KeyValueStoreOptions options) => options.AkkaConfig.WithFallback(LoadEmbedded("akka.conf"));
-
-    /// <summary>Parses one of the <c>hocon/</c> files that are embedded in this assembly.</summary>
-    public static Config LoadEmbedded(string name) => ConfigurationFactory.ParseString(ReadEmbeddedText(name));
-
-    /// <summary>Returns the text of an embedded <c>hocon/</c> file.</summary>
-    public static string ReadEmbeddedText(string name)
+    /// <summary>Adds a role to the configured ones, and the defaults of the singleton that runs on that role.</summary>
+    private static Config WithRole(Config config, string role)
     {
-        using var reader = new StreamReader(typeof(AkkaConfigFactory).Assembly.GetManifestResourceStream(name)!);
-        return reader.ReadToEnd();
+        var roles = config.GetStringList("akka.cluster.roles", []).Append(role).Distinct().Select(name => $"\"{name}\"");
+        return ConfigurationFactory.ParseString($"akka.cluster.roles = [{string.Join(", ", roles)}]")
+            .WithFallback(config)
+            .WithFallback(ClusterSingleton.DefaultConfig());
     }
+
+    /// <summary>Returns a configuration that contains only the given path.</summary>
+    private static Config Extract(Config config, string path) =>
+        Enumerable.Reverse(path.Split('.')).Aggregate(config.GetConfig(path), (inner, key) => inner.Root.AtKey(key));
 }

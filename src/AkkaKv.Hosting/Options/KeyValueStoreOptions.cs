@@ -59,6 +59,12 @@ public sealed record KeyValueStoreOptions
     /// </summary>
     public bool InsecureCluster { get; init; }
 
+    /// <summary>
+    /// Whether the application joins its Akka.NET cluster in code, so that the store must not form one. Seed nodes and Akka.Management's
+    /// cluster bootstrap are recognized without this option.
+    /// </summary>
+    public bool UseApplicationCluster { get; init; }
+
     /// <summary>How long a server may be unreachable before the majority removes it from the Akka.NET cluster.</summary>
     public TimeSpan DownAfter { get; init; } = TimeSpan.FromMilliseconds(1500);
 

@@ -55,6 +55,5 @@ public sealed class AkkaConfigFactoryTests
         Assert.Equal("keep-majority", config.GetString("akka.cluster.split-brain-resolver.active-strategy"));
     }
 
-    private static Config ConfigOf(KeyValueStoreOptions options) =>
-        AkkaConfigFactory.Fixed(options).WithFallback(AkkaConfigFactory.Defaults(options));
+    private static Config ConfigOf(KeyValueStoreOptions options) => AkkaConfigFactory.ForOwnCluster(options, Config.Empty);
 }

@@ -1,0 +1,27 @@
+using Akka.Actor;
+using Akka.Cluster.Tools.Singleton;
+
+namespace AkkaKv.Actors;
+
+/// <summary>Where the leader singleton runs. All servers of a cluster must agree on both names.</summary>
+/// <param name="Role">The cluster role of the members that host a server.</param>
+/// <param name="ManagerName">The name of the singleton manager.</param>
+internal sealed record SingletonPlacement(string Role, string ManagerName)
+{
+    /// <summary>The names in a cluster that the servers form themselves. Earlier releases use the same ones.</summary>
+    public static SingletonPlacement InOwnCluster { get; } = new("kv", ActorPaths.LeaderName);
+
+    /// <summary>The names in an application's cluster, where they must not collide with the application's roles and actors.</summary>
+    public static SingletonPlacement InApplicationCluster { get; } = new("akkakv", "akkakv-leader");
+
+    /// <summary>
+    /// Starts this member's singleton manager. It ignores the application's <c>use-lease</c>, because the store may provide that lease.
+    /// </summary>
+    public void StartManager(ActorSystem system, Props singleton, object terminationMessage)
+    {
+        var defaults = ClusterSingletonManagerSettings.Create(system);
+        var settings = new ClusterSingletonManagerSettings(
+            ActorPaths.LeaderName, Role, defaults.RemovalMargin, defaults.HandOverRetryInterval, considerAppVersion: false);
+        system.ActorOf(ClusterSingletonManager.Props(singleton, terminationMessage, settings), ManagerName);
+    }
+}
