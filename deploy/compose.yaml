@@ -1,6 +1,6 @@
 # Runs three servers on this machine, each with its own volume:
 #   dotnet publish -c Release src/AkkaKv.Server --os linux /t:PublishContainer && docker compose -f deploy/compose.yaml up
-# Clients connect to 7001, 7002 and 7003.
+# Clients connect to 7001, 7002 and 7003, or to the sentinels on 26379, 26380 and 26381.
 x-server: &server
   image: akkakv:latest
   user: root # New Docker volumes belong to root.
@@ -15,19 +15,19 @@ services:
     <<: *server
     hostname: kv1
     command: [serve, --config, /etc/akkakv/akkakv.conf, --server, "1", --data, /data]
-    ports: ["7001:6379", "8001:8080"]
+    ports: ["7001:6379", "8001:8080", "26379:26379"]
     volumes: [kv1:/data]
   kv2:
     <<: *server
     hostname: kv2
     command: [serve, --config, /etc/akkakv/akkakv.conf, --server, "2", --data, /data]
-    ports: ["7002:6379", "8002:8080"]
+    ports: ["7002:6379", "8002:8080", "26380:26379"]
     volumes: [kv2:/data]
   kv3:
     <<: *server
     hostname: kv3
     command: [serve, --config, /etc/akkakv/akkakv.conf, --server, "3", --data, /data]
-    ports: ["7003:6379", "8003:8080"]
+    ports: ["7003:6379", "8003:8080", "26381:26379"]
     volumes: [kv3:/data]
 
 configs:

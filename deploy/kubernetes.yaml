@@ -8,9 +8,9 @@ data:
   akkakv.conf: |
     akkakv {
       servers = [
-        { id = 1, host = "akkakv-1.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080 }
-        { id = 2, host = "akkakv-2.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080 }
-        { id = 3, host = "akkakv-3.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080 }
+        { id = 1, host = "akkakv-1.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080, sentinel-port = 26379 }
+        { id = 2, host = "akkakv-2.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080, sentinel-port = 26379 }
+        { id = 3, host = "akkakv-3.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080, sentinel-port = 26379 }
       ]
       # Safe only if the network plugin enforces the NetworkPolicy below.
       insecure-cluster = on
@@ -28,7 +28,7 @@ spec:
     matchLabels: { app: akkakv }
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: 6379 }, { port: 8080 }]
+    - ports: [{ port: 6379 }, { port: 26379 }, { port: 8080 }]
     - from:
         - podSelector:
             matchLabels: { app: akkakv }
@@ -42,6 +42,7 @@ spec:
   selector: { app: akkakv }
   ports:
     - { name: clients, port: 6379 }
+    - { name: sentinel, port: 26379 }
 ---
 # The headless service gives each server a DNS name before it is ready, so that the servers can find each other.
 apiVersion: v1

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Akka.Actor;
@@ -11,6 +12,7 @@ using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Scripting;
+using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
@@ -140,6 +142,9 @@ internal sealed class GatewayContext
     /// <summary>The listening port, once the gateway is bound.</summary>
     public int Port { get; set; }
 
+    /// <summary>The sentinel; null if the server has no Sentinel port. It is set before the first client is accepted.</summary>
+    public SentinelService? Sentinel { get; set; }
+
     /// <summary>The <c>run_id</c> of INFO: 40 random hexadecimal digits that identify this run of the server.</summary>
     public string RunId { get; } = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20));
 
@@ -216,7 +221,7 @@ internal sealed class GatewayContext
 
     /// <summary>The client endpoint of the leader's server; null while no leader is known.</summary>
     public string? LeaderEndpoint =>
-        View.Status.Leader is { } leader && leader.Slot < Settings.ClientEndpoints.Length ? Settings.ClientEndpoints[leader.Slot] : null;
+        View.Status.Leader is { } leader && leader.Slot < Settings.Servers.Length ? Settings.Servers[leader.Slot].ClientEndpoint : null;
 
     /// <summary>Sends this server's notify-keyspace-events value to all other servers.</summary>
     public void BroadcastNotifiedEvents() =>
@@ -246,6 +251,8 @@ internal sealed class GatewayContext
     /// <summary>Returns the client with this ID; null if it is unknown or can no longer receive messages.</summary>
     public ClientState? Find(long id) =>
         Clients.TryGetValue(id, out var client) && !client.Connection.IsDisconnected && !client.IsClosing ? client : null;
+
+    public bool IsSentinelPort(EndPoint? local) => local is IPEndPoint endpoint && endpoint.Port == Sentinel?.Endpoint.Port;
 
     public long NextClientId() => Interlocked.Increment(ref _nextClientId);
 

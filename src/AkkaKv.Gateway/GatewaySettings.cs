@@ -12,14 +12,19 @@ namespace AkkaKv.Gateway;
 /// <summary>The startup settings of a gateway. The default limits suit a server on a trusted network.</summary>
 internal sealed record GatewaySettings
 {
+    public const string DefaultSentinelName = "mymaster";
+
     /// <summary>The endpoint to listen on. Port 0 selects a free port, which <see cref="GatewayMessage.GetBound"/> returns.</summary>
     public required IPEndPoint Endpoint { get; init; }
 
-    /// <summary>The client endpoint (<c>host:port</c>) of every server, in slot order. INFO reports these.</summary>
-    public ImmutableArray<string> ClientEndpoints { get; init; } = [];
+    /// <summary>The endpoint for the Sentinel protocol; null if it is not served.</summary>
+    public IPEndPoint? SentinelEndpoint { get; init; }
 
-    /// <summary>The configured ID of every server, in slot order.</summary>
-    public ImmutableArray<int> ServerIds { get; init; } = [];
+    /// <summary>The name under which Sentinel clients look up the cluster.</summary>
+    public string SentinelName { get; init; } = DefaultSentinelName;
+
+    /// <summary>Every server of the cluster, in slot order.</summary>
+    public ImmutableArray<ServerListing> Servers { get; init; } = [];
 
     /// <summary>The maximum number of connections. Further connections get an error and are closed.</summary>
     public int MaxClients { get; init; } = 10_000;

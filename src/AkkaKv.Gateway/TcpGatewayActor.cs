@@ -7,6 +7,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.Connections;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
@@ -15,7 +16,7 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway;
 
 /// <summary>
-/// Owns the listening socket and tracks every connection. The actor accepts clients up to the limit, checks their deadlines, announces
+/// Owns the listening sockets and tracks every connection. The actor accepts clients up to the limit, checks their deadlines, announces
 /// leader changes to subscribers, and drains the connections when the server stops. The connections themselves run on event loop threads.
 /// </summary>
 internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
@@ -43,8 +44,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly Action<ClientConnection, Exception?> _onConnectionEnded;
     private readonly Dictionary<long, ClientConnection> _connections = [];
     private readonly PendingHandshakes _handshakes;
+    private readonly List<Socket> _listeners = [];
     private ClientLoopGroup? _loops;
-    private Socket? _listener;
     private UserList? _users;
     private GatewayMessage _bound = new GatewayMessage.NotBound("not started yet");
     private IActorRef? _drainRequester;
@@ -72,6 +73,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         Receive<GatewayMessage.Drain>(OnDrain);
         Receive<DrainExpired>(_ => AbortAll());
         Receive<CheckLeader>(_ => OnCheckLeader());
+        Receive<RefreshSentinel>(_ => OnRefreshSentinel());
     }
 
     /// <inheritdoc/>
@@ -87,9 +89,12 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     protected override void PreStart()
     {
+        IPEndPoint endpoint;
         try
         {
-            _listener = Listen(_gateway.Settings.Endpoint);
+            endpoint = Listen(_gateway.Settings.Endpoint);
+            if (_gateway.Settings.SentinelEndpoint is { } sentinel)
+                _gateway.Sentinel = new SentinelService(_gateway, Listen(sentinel));
             var threads = _gateway.Settings.Threads > 0 ? _gateway.Settings.Threads : ThreadsForThisMachine;
             _loops = new ClientLoopGroup(threads, _gateway.Settings.IsPortable);
             _gateway.Statistics.Loops = _loops;
@@ -98,21 +103,23 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         {
             // The failure is reported through GetBound; the server decides whether to continue without a gateway.
             StopAccepting();
-            _bound = new GatewayMessage.NotBound($"cannot listen on {_gateway.Settings.Endpoint}: {failure.Message}");
-            _log.Error("The gateway cannot listen on {0}: {1}", _gateway.Settings.Endpoint, failure.Message);
+            _bound = new GatewayMessage.NotBound(failure.Message);
+            _log.Error("The gateway has not started: {0}", failure.Message);
             return;
         }
 
-        var endpoint = (IPEndPoint)_listener.LocalEndPoint!;
         _gateway.Port = endpoint.Port;
         _bound = new GatewayMessage.Bound(endpoint);
         StartRelays(Context.ActorOf(PublicationActor.Props(_gateway), "publications"));
-        _ = AcceptAsync(_listener, Self);
+        foreach (var listener in _listeners)
+            _ = AcceptAsync(listener, Self);
         _leader = _gateway.View.Status.Leader;
         _gateway.View.Changes.Add(_gateway.BlockedClients);
         _gateway.View.Changes.Add(_gateway.AbsentKeys);
         Timers.StartPeriodicTimer(nameof(SweepTick), SweepTick.Instance, SweepInterval);
         _log.Info("Clients can connect to {0}", endpoint);
+        if (_gateway.Sentinel is { Endpoint: var sentinelEndpoint })
+            _log.Info("Sentinel clients can look up '{0}' at {1}", _gateway.Settings.SentinelName, sentinelEndpoint);
     }
 
     /// <inheritdoc/>
@@ -139,19 +146,20 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway.View.Changes.Subscribers = new ScriptMessages(_gateway.Channels, publisher);
     }
 
-    private static Socket Listen(IPEndPoint endpoint)
+    /// <summary>Opens a listening socket, and returns the endpoint that it is bound to.</summary>
+    private IPEndPoint Listen(IPEndPoint endpoint)
     {
-        var listener = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            var listener = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            _listeners.Add(listener);
             listener.Bind(endpoint);
             listener.Listen(ListenBacklog);
-            return listener;
+            return (IPEndPoint)listener.LocalEndPoint!;
         }
-        catch (SocketException)
+        catch (SocketException failure)
         {
-            listener.Dispose();
-            throw;
+            throw new IOException($"cannot listen on {endpoint}: {failure.Message}", failure);
         }
     }
 
@@ -308,6 +316,15 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         }
 
         AnnounceLeaderChange();
+        OnRefreshSentinel();
+    }
+
+    /// <summary>Between sweeps, the status is polled only while a client waits for Sentinel events, so an idle server sleeps.</summary>
+    private void OnRefreshSentinel()
+    {
+        _gateway.Sentinel?.Refresh();
+        if (_gateway.Sentinel is { Channels.IsEmpty: false })
+            Timers.StartSingleTimer(nameof(RefreshSentinel), RefreshSentinel.Instance, LeaderCheckInterval);
     }
 
     /// <summary>Announces a leader change. The first leader is not announced, because the clients have not seen another one.</summary>
@@ -370,8 +387,9 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private void StopAccepting()
     {
-        _listener?.Dispose();
-        _listener = null;
+        foreach (var listener in _listeners)
+            listener.Dispose();
+        _listeners.Clear();
     }
 
     private sealed record Accepted(Socket Socket);
@@ -390,6 +408,11 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private sealed record CheckLeader
     {
         public static readonly CheckLeader Instance = new();
+    }
+
+    private sealed record RefreshSentinel
+    {
+        public static readonly RefreshSentinel Instance = new();
     }
 
     private sealed record DrainExpired

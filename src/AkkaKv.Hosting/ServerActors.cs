@@ -65,8 +65,9 @@ internal static class ServerActors
         return new GatewaySettings
         {
             Endpoint = self.ResolveEndpoint(self.ClientPort),
-            ClientEndpoints = [.. options.Servers.Select(server => server.FormatAddress(server.ClientPort))],
-            ServerIds = [.. options.Servers.Select(server => server.Id)],
+            SentinelEndpoint = self.SentinelPort == 0 ? null : self.ResolveEndpoint(self.SentinelPort),
+            SentinelName = options.SentinelName,
+            Servers = [.. options.Servers.Select(server => server.Listing)],
             MaxClients = options.MaxClients,
             MaxClientsPerAddress = options.MaxClientsPerAddress,
             Threads = options.ClientThreads,

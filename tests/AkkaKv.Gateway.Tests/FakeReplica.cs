@@ -83,6 +83,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>The status of every server, as reported by the leader.</summary>
     public ImmutableArray<PeerStatus> Peers { get; set; } = [];
 
+    public bool IsReady { get; set; } = true;
+
     public bool HasLargeCommands { get; set; }
 
     public KeyValueState State { get; } = new(Cluster);
@@ -122,7 +124,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         Last = State.Applied,
         Snapshot = LogIndex.Zero,
         LeaseValid = HasLease,
-        Ready = true,
+        Ready = IsReady,
         HasLargeCommands = HasLargeCommands,
         ConfiguredMemoryLimit = ConfiguredMemoryLimit,
         IsOutOfMemory = State.MemoryBytes > MemoryBytesMax,

@@ -29,7 +29,7 @@ internal sealed class GatewayFixture : IDisposable
         var settings = new GatewaySettings
         {
             Endpoint = new IPEndPoint(IPAddress.Loopback, 0),
-            ClientEndpoints = ["127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"],
+            Servers = [.. Enumerable.Range(1, 3).Select(id => new ServerListing(id, $"127.0.0.1:700{id}", $"kv{id}", 6379, 26379))],
         };
         if (certificates?.Write("server") is var (certificate, key))
             settings = settings with { Certificate = new ServerCertificate(certificate, key, certificates.AuthorityFile) };
@@ -55,9 +55,10 @@ internal sealed class GatewayFixture : IDisposable
     /// <summary>Returns the TLS options for a client, or null for plain TCP.</summary>
     public SslClientAuthenticationOptions? Tls() => _certificates?.ClientOptions();
 
-    public RawClient Connect()
+    /// <param name="endpoint">One of the gateway's endpoints; null for the client port.</param>
+    public RawClient Connect(IPEndPoint? endpoint = null)
     {
-        var client = new RawClient(Endpoint, Tls());
+        var client = new RawClient(endpoint ?? Endpoint, Tls());
         _clients.Add(client);
         return client;
     }

@@ -33,6 +33,10 @@ public sealed class LibraryFixture : IAsyncLifetime
     /// </summary>
     public static IReadOnlyList<string> Servers { get; private set; } = [];
 
+    /// <summary>The options by which StackExchange.Redis finds the cluster through its sentinels. A single Redis server has none.</summary>
+    public static string SentinelConfiguration => ExternalRedis
+        ?? $"{string.Join(',', _cluster!.Servers.Select(static server => $"{server.Host}:{server.SentinelPort}"))},serviceName=mymaster";
+
     public async Task InitializeAsync()
     {
         ClassBarrier.AddParticipant();
@@ -41,7 +45,7 @@ public sealed class LibraryFixture : IAsyncLifetime
         {
             if (Servers.Count == 0)
             {
-                _cluster = ExternalRedis is null ? await ProcessCluster.StartAsync() : null;
+                _cluster = ExternalRedis is null ? await ProcessCluster.StartAsync(new ProcessClusterOptions(Sentinel: true)) : null;
                 await FindServersAsync();
             }
         }

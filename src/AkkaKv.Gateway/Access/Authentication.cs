@@ -7,7 +7,8 @@ namespace AkkaKv.Gateway.Access;
 /// The user of one client. The user is looked up once after each receive or wait, and applies to all buffered commands. Changed by the
 /// thread that owns the <see cref="CommandProcessor"/>; any thread may read <see cref="User"/>.
 /// </summary>
-internal sealed class Authentication(GatewayContext gateway, long connectedAt)
+/// <param name="isOptional">True if the client may stay unauthenticated, as on the Sentinel port.</param>
+internal sealed class Authentication(GatewayContext gateway, long connectedAt, bool isOptional)
 {
     /// <summary>The list in which <see cref="User"/> was looked up; null if it must be looked up again.</summary>
     private UserList? _users;
@@ -16,8 +17,11 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt)
     /// <summary>The authenticated user, which determines the permissions; null before authentication.</summary>
     public User? User { get; private set; } = gateway.ImplicitUser;
 
+    /// <summary>True if the client must authenticate before it can do anything else.</summary>
+    public bool IsPending => User is null && !isOptional;
+
     /// <summary>The time by which the client must authenticate. Activity does not extend it.</summary>
-    public long LoginDeadline => User is null ? Deadline.After(_unauthenticatedSince, gateway.Settings.LoginDeadline) : Deadline.Never;
+    public long LoginDeadline => IsPending ? Deadline.After(_unauthenticatedSince, gateway.Settings.LoginDeadline) : Deadline.Never;
 
     /// <summary>True if <see cref="TryRefresh"/> must be called before the next command.</summary>
     public bool IsStale => _users is null;

@@ -67,13 +67,7 @@ internal static class CommandTable
             || parent.Subcommands.Any(entry => entry.Name == rule.Name));
 
     /// <summary>Returns the command or subcommand of a request; null if the command is unknown.</summary>
-    public static CommandSpec? Find(RequestArguments arguments)
-    {
-        var command = Find(arguments[0]);
-        return command is LocalCommand { Subcommands.IsEmpty: false } parent && arguments.Count > 1
-            ? Subcommands.Find(parent, arguments[1]) ?? parent
-            : command;
-    }
+    public static CommandSpec? Find(RequestArguments arguments) => Subcommands.Resolve(Find(arguments[0]), arguments);
 
     /// <summary>Looks up a name case-insensitively, without allocating. Returns null if the command is unknown.</summary>
     public static CommandSpec? Find(ReadOnlySpan<byte> name)

@@ -75,7 +75,7 @@ internal static class ConnectionCommands
             }
         }
 
-        if (context.Client.User is null)
+        if (context.Client.Authentication.IsPending)
         {
             replies.Error("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH "
                 + "<user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time");
@@ -83,7 +83,8 @@ internal static class ConnectionCommands
         }
 
         context.Client.IsResp3 = replies.IsResp3 = version == 3;
-        replies.Map(7);
+        var isSentinel = context.Client.IsSentinel;
+        replies.Map(isSentinel ? 6 : 7);
         replies.Bulk("server"u8);
         replies.Bulk("redis"u8);
         replies.Bulk("version"u8);
@@ -93,9 +94,13 @@ internal static class ConnectionCommands
         replies.Bulk("id"u8);
         replies.Integer(context.Client.Id);
         replies.Bulk("mode"u8);
-        replies.Bulk("standalone"u8);
-        replies.Bulk("role"u8);
-        replies.Bulk("master"u8);
+        replies.Bulk(isSentinel ? "sentinel"u8 : "standalone"u8);
+        if (!isSentinel)
+        {
+            replies.Bulk("role"u8);
+            replies.Bulk("master"u8);
+        }
+
         replies.Bulk("modules"u8);
         replies.Array(0);
     }
@@ -122,7 +127,7 @@ internal static class ConnectionCommands
 
         if (user > 0 && Authenticate(context, arguments[user], arguments[user + 1]) is { } error)
             return error;
-        return name < 0 || context.Client.User is null ? null : ClientCommands.SetName(context, arguments[name]);
+        return name < 0 || context.Client.Authentication.IsPending ? null : ClientCommands.SetName(context, arguments[name]);
     }
 
     private static void Auth(CommandContext context, RequestArguments arguments)

@@ -33,10 +33,14 @@ internal static class InfoCommand
     public static bool IsExpensive(CommandContext _, RequestArguments arguments) =>
         IsWanted(arguments, "Commandstats") || IsWanted(arguments, "Latencystats");
 
-    public static void Run(CommandContext context, RequestArguments arguments)
+    public static void Run(CommandContext context, RequestArguments arguments) => WriteSections(context, arguments, Sections);
+
+    /// <summary>Replies with those of the sections that the request selects.</summary>
+    public static void WriteSections(
+        CommandContext context, RequestArguments arguments, (string Heading, Action<GatewayContext, StringBuilder> Write)[] sections)
     {
         var text = new StringBuilder();
-        foreach (var (heading, write) in Sections)
+        foreach (var (heading, write) in sections)
         {
             if (!IsWanted(arguments, heading))
                 continue;
@@ -170,7 +174,7 @@ internal static class InfoCommand
     private static void AkkaKv(GatewayContext gateway, StringBuilder text)
     {
         var status = gateway.View.Status;
-        int IdOf(ReplicaId server) => gateway.Settings.ServerIds is { Length: > 0 } ids ? ids[server.Slot] : server.Slot + 1;
+        int IdOf(ReplicaId server) => gateway.Settings.Servers is { Length: > 0 } servers ? servers[server.Slot].Id : server.Slot + 1;
 
         Field(text, "server", IdOf(status.Id));
         Field(text, "state", status.Role.ToString().ToLowerInvariant());
@@ -185,8 +189,8 @@ internal static class InfoCommand
         Field(text, "commit_index", status.Commit.Value);
         Field(text, "last_log_index", status.Last.Index.Value);
         Field(text, "snapshot_index", status.Snapshot.Value);
-        foreach (var (slot, endpoint) in gateway.Settings.ClientEndpoints.Index())
-            Field(text, string.Create(CultureInfo.InvariantCulture, $"member{IdOf(new ReplicaId((byte)slot))}"), endpoint);
+        foreach (var server in gateway.Settings.Servers)
+            Field(text, string.Create(CultureInfo.InvariantCulture, $"member{server.Id}"), server.ClientEndpoint);
         foreach (var peer in status.Peers)
         {
             Field(text, string.Create(CultureInfo.InvariantCulture, $"peer{IdOf(peer.Id)}"), string.Create(

@@ -21,6 +21,12 @@ internal static class Subcommands
         .. commands.Where(command => command.Parent is not null).GroupBy(command => command.Parent!).Select(ParentOf),
     ];
 
+    /// <summary>Returns the subcommand that a request names, or the command itself if there is none.</summary>
+    public static CommandSpec? Resolve(CommandSpec? command, RequestArguments arguments) =>
+        command is LocalCommand { Subcommands.IsEmpty: false } parent && arguments.Count > 1
+            ? Find(parent, arguments[1]) ?? parent
+            : command;
+
     public static CommandSpec? Find(LocalCommand parent, ReadOnlySpan<byte> name)
     {
         foreach (var command in parent.Subcommands)
@@ -37,10 +43,13 @@ internal static class Subcommands
         ArgumentText.Is(arguments[1], "HELP"u8) ? null : Errors.UnknownSubcommand(arguments, parent.Name);
 
     /// <summary>Returns the lines of a command's HELP: the syntax and summary of each subcommand.</summary>
-    public static string[] HelpFor(CommandSpec parent) =>
+    public static string[] HelpFor(CommandSpec parent) => HelpFor(parent, CommandCatalog.SubcommandsOf(parent));
+
+    /// <inheritdoc cref="HelpFor(CommandSpec)"/>
+    public static string[] HelpFor(CommandSpec parent, ImmutableArray<CommandSpec> subcommands) =>
     [
         $"{parent.Name.ToUpperInvariant()} <subcommand> [<argument> ...], where <subcommand> is one of:",
-        .. CommandCatalog.SubcommandsOf(parent).SelectMany(LinesOf),
+        .. subcommands.SelectMany(LinesOf),
     ];
 
     private static LocalCommand ParentOf(IGrouping<string, CommandSpec> commands)

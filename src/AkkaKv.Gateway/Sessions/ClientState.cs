@@ -38,7 +38,10 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
 
     public string LocalAddress { get; } = local?.ToString() ?? "?:0";
 
-    public Authentication Authentication { get; } = new(gateway, EventLoop.Clock);
+    /// <summary>True if the client has connected to the Sentinel port.</summary>
+    public bool IsSentinel { get; } = gateway.IsSentinelPort(local);
+
+    public Authentication Authentication { get; } = new(gateway, EventLoop.Clock, isOptional: gateway.IsSentinelPort(local));
 
     /// <inheritdoc cref="Authentication.User"/>
     public User? User => Authentication.User;
@@ -160,7 +163,8 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public bool IsOrigin(IClientReplySink? sink) => sink is ReplicaCall call && call.Client == this;
 
     /// <summary>Looks up the user again. Returns false if it was deleted, or may no longer access a subscribed channel.</summary>
-    public bool IsStillAuthorized() => User is null || (Authentication.TryRefresh() && Subscriptions?.AreAllowed(User) != false);
+    public bool IsStillAuthorized() =>
+        User is null || (Authentication.TryRefresh() && (IsSentinel || Subscriptions?.AreAllowed(User) != false));
 
     /// <summary>Creates the message queue if it does not exist yet. Callable from any thread.</summary>
     public void ExpectMessages()
@@ -173,7 +177,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public Subscriptions ExpectSubscriptions()
     {
         ExpectMessages();
-        return Subscriptions ??= new Subscriptions(gateway.Channels, this);
+        return Subscriptions ??= new Subscriptions(IsSentinel ? gateway.Sentinel!.Channels : gateway.Channels, this);
     }
 
     /// <summary>

@@ -52,7 +52,7 @@ internal sealed class CommandProcessor : IDisposable
     public CommandProcessor(GatewayContext gateway, ClientState client, ILoopResources loop)
     {
         (_gateway, Client, _loop) = (gateway, client, loop);
-        Requests = new RequestCursor(gateway);
+        Requests = new RequestCursor(gateway, client.IsSentinel);
         Call = new ReplicaCall(gateway, client, loop);
         Pushes = new PushWriter(gateway.Channels);
         _context = new CommandContext(gateway, client, loop);
@@ -306,8 +306,12 @@ internal sealed class CommandProcessor : IDisposable
             return ReadOnReplica(Continuation.AfterUserSync, (ReadScope.WholeStore, default), null);
         }
 
-        if (_gateway.Pause is { } pause && !IsDraining && pause.Delays(command, arguments, Client.Transaction, _loop.Now))
+        if (_gateway.Pause is { } pause && !IsDraining && !Client.IsSentinel
+            && pause.Delays(command, arguments, Client.Transaction, _loop.Now))
+        {
             return _writes.IsEmpty ? WaitFor(WaitReason.Pause, pause.Until) : Submit();
+        }
+
         return null;
     }
 
@@ -577,7 +581,7 @@ internal sealed class CommandProcessor : IDisposable
     private ProcessorStep EndCommand(bool isRejected)
     {
         var command = Requests.Command!;
-        if (_gateway.Monitors.IsActive && !isRejected)
+        if (_gateway.Monitors.IsActive && !isRejected && !Client.IsSentinel)
             _gateway.Monitors.Publish(Client, command, Requests.Arguments);
         Client.EndCommand(command);
         _context.Condition.End();

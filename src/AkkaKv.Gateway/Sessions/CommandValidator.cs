@@ -41,6 +41,8 @@ internal static class CommandValidator
 
     private static string? CheckPermissions(CommandContext context, CommandSpec command, RequestArguments arguments, bool logsDenial)
     {
+        if (context.Client.IsSentinel)
+            return null; // Its commands are open to anonymous clients, so a user must not be allowed less.
         if (context.Client.User is not { } user)
             return command.Is(CommandFlags.NoAuth) ? null : "NOAUTH Authentication required.";
         if (user.Authorize(command, arguments) is not { } denial)

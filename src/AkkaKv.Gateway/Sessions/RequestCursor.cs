@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Polling;
 using AkkaKv.Resp;
 
@@ -10,7 +11,8 @@ namespace AkkaKv.Gateway.Sessions;
 /// A client's unprocessed input, positioned at the current request. A request stays in the buffer until its command has completed, so
 /// waiting and retrying copy nothing. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class RequestCursor(GatewayContext gateway) : IDisposable
+/// <param name="isSentinel">True to look up commands in the table of the Sentinel port.</param>
+internal sealed class RequestCursor(GatewayContext gateway, bool isSentinel) : IDisposable
 {
     /// <summary>The space that is reserved after a long argument, so that the options which follow it need no larger buffer.</summary>
     private const int SlackBytes = 64 * 1024;
@@ -73,7 +75,7 @@ internal sealed class RequestCursor(GatewayContext gateway) : IDisposable
         if (status == RequestStatus.NeedMoreData && Input.UnreadBytes > RequestBudget.FreeBytesMax && !TryReserve())
             return Skip();
         if (status == RequestStatus.Complete && Arguments is { Count: > 0 } arguments)
-            Command = CommandTable.Find(arguments) ?? CommandTable.Unknown;
+            Command = (isSentinel ? SentinelCommandTable.Find(arguments) : CommandTable.Find(arguments)) ?? CommandTable.Unknown;
         return status;
     }
 

@@ -14,7 +14,11 @@ public static class SettingsReader
 {
     private const string Section = "akkakv";
 
-    private static readonly string[] ServerKeys = ["id", "host", "cluster-port", "stream-port", "client-port", "http-host", "http-port"];
+    private static readonly string[] ServerKeys =
+    [
+        "id", "host", "cluster-port", "stream-port", "client-port", "http-host", "http-port",
+        "sentinel-port", "announce-host", "announce-client-port", "announce-sentinel-port",
+    ];
 
     /// <summary>Reads the configuration that all servers share. Use <see cref="KeyValueStoreOptions.For"/> to select one server.</summary>
     /// <param name="file">A file that sets at least <c>akkakv.servers</c>.</param>
@@ -62,6 +66,7 @@ public static class SettingsReader
         InsecureCluster = ReadBoolean(section, "insecure-cluster"),
         RequestTimeout = ReadDuration(section, "request-timeout"),
         DownAfter = ReadDuration(section, "down-after"),
+        SentinelName = ReadString(section, "sentinel-name"),
         MaxClients = ReadInteger(section, "max-clients"),
         MaxClientsPerAddress = ReadInteger(section, "max-clients-per-address"),
         ClientThreads = ReadInteger(section, "client-threads"),
@@ -160,10 +165,16 @@ public static class SettingsReader
             ReadInteger(server, "client-port", key))
         {
             HttpPort = ReadInteger(server, "http-port", key),
+            SentinelPort = ReadOptionalPort("sentinel-port"),
+            AnnounceHost = server.HasPath("announce-host") ? ReadString(server, "announce-host", key) : null,
+            AnnounceClientPort = ReadOptionalPort("announce-client-port"),
+            AnnounceSentinelPort = ReadOptionalPort("announce-sentinel-port"),
         };
         if (server.HasPath("http-host"))
             endpoint = endpoint with { HttpHost = ReadNonEmptyString(server, "http-host", key) };
         return server.HasPath("stream-port") ? endpoint with { StreamPort = ReadInteger(server, "stream-port", key) } : endpoint;
+
+        int ReadOptionalPort(string name) => server.HasPath(name) ? ReadInteger(server, name, key) : 0;
     }
 
     private static TlsOptions ReadTls(Config section, Config user)

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using Akka.Configuration;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Gateway;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Hosting.Configuration;
 
@@ -67,6 +68,9 @@ public sealed record KeyValueStoreOptions
 
     /// <summary>How long a server may be unreachable before the majority removes it from the Akka.NET cluster.</summary>
     public TimeSpan DownAfter { get; init; } = TimeSpan.FromMilliseconds(1500);
+
+    /// <summary>The name under which clients look up the cluster at a <see cref="ServerEndpoint.SentinelPort"/>.</summary>
+    public string SentinelName { get; init; } = GatewaySettings.DefaultSentinelName;
 
     /// <summary>The maximum number of client connections.</summary>
     public int MaxClients { get; init; } = 10_000;

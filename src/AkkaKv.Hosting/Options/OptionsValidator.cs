@@ -27,6 +27,7 @@ internal static class OptionsValidator
         RequireDurationInRange(options.HeartbeatInterval, TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10), "heartbeat-interval");
         RequireDurationInRange(options.RequestTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "request-timeout");
         RequireDurationInRange(options.DownAfter, TimeSpan.FromMilliseconds(500), TimeSpan.FromHours(1), "down-after");
+        RequireToken(options.SentinelName, $"{Section}.sentinel-name");
         RequireInRange(options.MaxClients, 1, 1_000_000, $"{Section}.max-clients");
         RequireInRange(options.MaxClientsPerAddress, 0, 1_000_000, $"{Section}.max-clients-per-address");
         RequireInRange(options.ClientThreads, 0, 64, $"{Section}.client-threads");
@@ -53,6 +54,14 @@ internal static class OptionsValidator
     {
         if (value < min || value > max)
             throw ConfigurationProblemException.ForKey(key, $"must be between {min} and {max}, but is {value}");
+    }
+
+    /// <summary>Checks a value that appears in Sentinel events, whose fields are separated by spaces.</summary>
+    /// <exception cref="ConfigurationProblemException">The value is empty, or has a space or a special character.</exception>
+    public static void RequireToken(string value, string key)
+    {
+        if (value.Length == 0 || value.AsSpan().ContainsAnyExceptInRange('!', '~'))
+            throw ConfigurationProblemException.ForKey(key, $"must be printable ASCII without spaces, but is '{value}'");
     }
 
     private static void ValidateServers(KeyValueStoreOptions options)

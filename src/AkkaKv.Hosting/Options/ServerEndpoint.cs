@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using AkkaKv.Core;
+using AkkaKv.Gateway;
 
 namespace AkkaKv.Hosting;
 
@@ -27,11 +28,28 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     /// </summary>
     public string HttpHost { get; init; } = Host;
 
+    /// <summary>The port for the Redis Sentinel protocol; 0 disables it.</summary>
+    public int SentinelPort { get; init; }
+
+    /// <summary>The host that Sentinel clients are sent to, if they cannot connect to <see cref="Host"/>; otherwise null.</summary>
+    public string? AnnounceHost { get; init; }
+
+    /// <summary>The port at which Sentinel clients reach <see cref="ClientPort"/>, if it is mapped to another one; otherwise 0.</summary>
+    public int AnnounceClientPort { get; init; }
+
+    /// <summary>The port at which Sentinel clients reach <see cref="SentinelPort"/>, if it is mapped to another one; otherwise 0.</summary>
+    public int AnnounceSentinelPort { get; init; }
+
     /// <summary>The zero-based position of the server when sorted by id. The replication protocol identifies servers by slot.</summary>
     public ReplicaId Slot { get; internal init; }
 
     /// <summary>All ports that the server listens on.</summary>
-    public IEnumerable<int> Ports => [ClusterPort, StreamPort, ClientPort, .. HttpPort == 0 ? (int[])[] : [HttpPort]];
+    public IEnumerable<int> Ports => [ClusterPort, StreamPort, ClientPort, .. new[] { HttpPort, SentinelPort }.Where(port => port != 0)];
+
+    /// <summary>This server's addresses as the gateway reports them.</summary>
+    internal ServerListing Listing => new(
+        Id, FormatAddress(ClientPort), AnnounceHost ?? Host, AnnounceClientPort == 0 ? ClientPort : AnnounceClientPort,
+        AnnounceSentinelPort == 0 ? SentinelPort : AnnounceSentinelPort);
 
     /// <summary>This server's part of the configuration hash that servers compare.</summary>
     internal string ClusterAddress => $"{Id}={Host}:{ClusterPort}:{StreamPort}";
@@ -89,6 +107,13 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
         OptionsValidator.RequireInRange(StreamPort, 1, PortMax, $"{key}.stream-port");
         OptionsValidator.RequireInRange(ClientPort, 1, PortMax, $"{key}.client-port");
         OptionsValidator.RequireInRange(HttpPort, 0, PortMax, $"{key}.http-port");
+        OptionsValidator.RequireInRange(SentinelPort, 0, PortMax, $"{key}.sentinel-port");
+        OptionsValidator.RequireInRange(AnnounceClientPort, 0, PortMax, $"{key}.announce-client-port");
+        OptionsValidator.RequireInRange(AnnounceSentinelPort, 0, PortMax, $"{key}.announce-sentinel-port");
+        if (AnnounceHost is not null)
+            OptionsValidator.RequireToken(AnnounceHost, $"{key}.announce-host");
+        if (AnnounceSentinelPort != 0 && SentinelPort == 0)
+            throw ConfigurationProblemException.ForKey($"{key}.announce-sentinel-port", "requires sentinel-port");
         return this;
     }
 }

@@ -114,7 +114,8 @@ internal static class ClusterCommand
         var server = child.Server;
         await child.Ready.WaitAsync(stop).ConfigureAwait(false);
         var status = server.HttpPort == 0 ? "" : $", status at http://{server.HttpAddress}/";
-        output.WriteLine($"server {server.Id} is ready: clients at {server.FormatAddress(server.ClientPort)}{status}");
+        var sentinel = server.SentinelPort == 0 ? "" : $", Sentinel at {server.FormatAddress(server.SentinelPort)}";
+        output.WriteLine($"server {server.Id} is ready: clients at {server.FormatAddress(server.ClientPort)}{status}{sentinel}");
     }
 
     /// <summary>

@@ -42,7 +42,7 @@ public class SessionBenchmarks
     {
         var next = 0;
         _system = ActorSystem.Create("benchmark");
-        var settings = new GatewaySettings { Endpoint = new IPEndPoint(IPAddress.Loopback, 0), ClientEndpoints = ["127.0.0.1:7001"] };
+        var settings = new GatewaySettings { Endpoint = new IPEndPoint(IPAddress.Loopback, 0) };
         var gateway = _system.ActorOf(
             TcpGatewayActor.Props(settings, new LeasedView(Entries.CreateState(out _, ref next)), ActorRefs.Nobody), "gateway");
         var bound = (GatewayMessage.Bound)gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), BindTimeout).GetAwaiter().GetResult();

@@ -8,7 +8,9 @@ namespace AkkaKv.Faults.Tests.Processes;
 /// <param name="SmallDisks">The number of servers, counted from the last, that get a small tmpfs, if the machine allows it.</param>
 /// <param name="Setting">An extra line for the servers' configuration.</param>
 /// <param name="Hook">The <see cref="ServerUnderTest.Hook"/> of the first server.</param>
-internal sealed record ProcessClusterOptions(bool Network = false, int SmallDisks = 0, string Setting = "", string? Hook = null);
+/// <param name="Sentinel">Whether each server gets a Sentinel port.</param>
+internal sealed record ProcessClusterOptions(
+    bool Network = false, int SmallDisks = 0, string Setting = "", string? Hook = null, bool Sentinel = false);
 
 /// <summary>
 /// Three real server processes in a temporary directory. Disposing always ends the processes and removes the network and the mounts. After
@@ -45,6 +47,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
             id, _network?.Address(id) ?? "127.0.0.1", ports.AsSpan((id - 1) * 3, 3), config, Folder, _network?.Namespace(id))
         {
             Hook = id == 1 ? options.Hook : null,
+            SentinelPort = options.Sentinel ? FreePorts.Take(1)[0] : 0,
         })];
         File.WriteAllText(config, Configuration(options.Setting));
         if (options.SmallDisks > 0)
@@ -166,7 +169,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         foreach (var server in Servers)
         {
             text.Append($"    {{ id = {server.Id}, host = \"{server.Host}\", cluster-port = {server.ClusterPort}, ")
-                .Append($"client-port = {server.ClientPort}, http-port = {server.HttpPort} }}\n");
+                .Append($"client-port = {server.ClientPort}, http-port = {server.HttpPort}, sentinel-port = {server.SentinelPort} }}\n");
         }
 
         return text.Append("  ]\n}\n").ToString();

@@ -58,6 +58,8 @@ internal sealed class ServerUnderTest : IDisposable
 
     public int HttpPort { get; }
 
+    public int SentinelPort { get; init; }
+
     public string DataDirectory { get; }
 
     public string LogFile { get; }

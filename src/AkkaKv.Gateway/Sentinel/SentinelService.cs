@@ -1,0 +1,79 @@
+using System.Net;
+using System.Text;
+using AkkaKv.Core;
+using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Polling;
+
+namespace AkkaKv.Gateway.Sentinel;
+
+/// <summary>A gateway's sentinel: feeds the replica's status to the <see cref="SentinelPolicy"/>, and delivers its events.</summary>
+internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoint)
+{
+    private readonly Lock _lock = new();
+    private readonly SentinelPolicy _policy = new(gateway.View.Status.Id);
+
+    /// <summary>The endpoint that the Sentinel port is bound to.</summary>
+    public IPEndPoint Endpoint => endpoint;
+
+    /// <summary>The subscriptions of the Sentinel port. They are separate, so that PUBLISH cannot forge events.</summary>
+    public Channels Channels { get; } = new(gateway);
+
+    /// <summary>Returns the current view, after publishing the events that led to it. Callable from any thread.</summary>
+    public SentinelView Refresh()
+    {
+        lock (_lock)
+        {
+            foreach (var change in _policy.Observe(gateway.View.Status, EventLoop.Clock))
+                Deliver(change);
+            return _policy.View;
+        }
+    }
+
+    private void Deliver(SentinelEvent change)
+    {
+        var name = gateway.Settings.SentinelName;
+        switch (change)
+        {
+            case SentinelEvent.ServerDown down:
+                Publish("+sdown"u8, down.WasPrimary ? $"master {name} {AddressOf(down.Server)}" : DescribeReplica(down.Server));
+                break;
+            case SentinelEvent.ServerUp up:
+                var isPrimary = up.Server == _policy.View.Primary;
+                Publish("-sdown"u8, isPrimary ? $"master {name} {AddressOf(up.Server)}" : DescribeReplica(up.Server));
+                break;
+            case SentinelEvent.PrimarySwitched switched:
+                Publish("+switch-master"u8, $"{name} {AddressOf(switched.From)} {AddressOf(switched.To)}");
+                break;
+            case SentinelEvent.ContactLost lost:
+                Disconnect(includesDataClients: lost.WasPrimary);
+                break;
+        }
+    }
+
+    /// <summary>
+    /// Closes connections after the replies to their pending requests. Most clients query the sentinels only when they reconnect, and would
+    /// otherwise stay with a server that is cut off from the majority.
+    /// </summary>
+    private void Disconnect(bool includesDataClients)
+    {
+        foreach (var (_, client) in gateway.Clients)
+        {
+            if (client.IsSentinel ? client.Subscriptions is { Total: > 0 } : includesDataClients)
+                client.Connection.Signal(ClientSignals.Drain);
+        }
+    }
+
+    private void Publish(ReadOnlySpan<byte> channel, string message) =>
+        Channels.Publish(ChannelKind.Channel, channel, Encoding.UTF8.GetBytes(message));
+
+    private string DescribeReplica(ReplicaId replica) =>
+        $"slave {SentinelInstances.NameOf(gateway.Settings.Servers[replica.Slot])} {AddressOf(replica)} "
+        + $"@ {gateway.Settings.SentinelName} {AddressOf(_policy.View.Primary!.Value)}";
+
+    private string AddressOf(ReplicaId server)
+    {
+        var listing = gateway.Settings.Servers[server.Slot];
+        return $"{listing.AnnouncedHost} {listing.AnnouncedClientPort}";
+    }
+}

@@ -1,0 +1,103 @@
+using System.Globalization;
+using AkkaKv.Core;
+using AkkaKv.Gateway.Sentinel;
+
+namespace AkkaKv.Gateway.Tests.Sentinel;
+
+/// <summary>
+/// Each step is <c>time servers =&gt; primary events</c>, as the sentinel of server <c>a</c> sees it. The servers are three characters, for
+/// <c>a</c>, <c>b</c> and <c>c</c>: <c>L</c> leads, <c>f</c> follows, <c>-</c> is unreachable, <c>d</c> follows with diverged data, and
+/// <c>D</c> leads with diverged data. <c>unready</c> stands for an unready server, and <c>?</c> for no primary.
+/// </summary>
+public sealed class SentinelPolicyTests
+{
+    private static readonly ReplicaStatus Template = new FakeReplica().Status;
+
+    private readonly SentinelPolicy _policy = new(new ReplicaId(0));
+
+    [Theory]
+    [InlineData("0 Lff => a", "9000 Lff => a")]
+    [InlineData("0 fLf => b")]
+    [InlineData("0 unready => ?", "9000 unready => ?", "9001 ffL => c")]
+    [InlineData("0 fDf => a down(b)")]
+    [InlineData("0 dDf => c down(a) down(b)")]
+    public void Leader_is_announced_unless_it_cannot_serve(params string[] steps) => Run(steps);
+
+    [Theory]
+    [InlineData("0 fLf => b", "500 ffL => c", "1000 Lff => a")]
+    [InlineData("0 fLf => b", "50 f-L => c", "100 f-L => c", "149 ffL => c", "500 ffL => c")]
+    [InlineData("0 fLf => b", "400 unready => b", "2399 unready => b", "2400 fLf => b", "4000 unready => b")]
+    [InlineData("0 fLf => b", "500 fL- => b down(c)", "1000 fL- => b", "1500 fLf => b up(c)")]
+    [InlineData("0 fLf => b", "500 fLd => b down(c)")]
+    public void Clients_stay_while_their_server_serves(params string[] steps) => Run(steps);
+
+    [Theory]
+    [InlineData("0 fLf => b", "400 unready => b", "600 f-L => c down(b) switch(b>c)", "650 f-L => c", "900 ffL => c up(b)")]
+    [InlineData("0 fLf => b", "50 f-L => c", "150 f-L => c down(b) switch(b>c)")]
+    [InlineData("0 fLf => b", "500 ffL => c", "9000 f-L => c down(b) switch(b>c)", "9500 ffL => c up(b)", "9900 f-L => c down(b)")]
+    [InlineData("0 fLf => b", "500 fDf => a down(b) switch(b>a)")]
+    public void Clients_move_when_a_server_that_was_announced_is_down(params string[] steps) => Run(steps);
+
+    [Theory]
+    [InlineData("0 fLf => b", "400 unready => b", "2400 unready => ? lost", "9000 unready => ?", "9500 fLf => b")]
+    [InlineData("0 fLf => b", "400 unready => b", "2400 unready => ? lost", "9000 f-L => c down(b) switch(b>c)")]
+    [InlineData("0 Lff => a", "400 unready => a", "2400 unready => ? lost(primary)", "2900 unready => ?", "3000 fLf => b")]
+    [InlineData("0 Lff => a", "500 fLf => b", "900 unready => b", "2900 unready => ? lost(primary)")]
+    [InlineData("0 Lff => a", "60000 unready => a", "60050 Lff => a")]
+    public void Server_that_stays_unready_announces_no_primary(params string[] steps) => Run(steps);
+
+    [Theory]
+    [InlineData(PeerCondition.Healthy, false)]
+    [InlineData(PeerCondition.Slow, false)]
+    [InlineData(PeerCondition.DiskFull, false)]
+    [InlineData(PeerCondition.Unreachable, true)]
+    [InlineData(PeerCondition.CutOff, true)]
+    [InlineData(PeerCondition.DiskStalled, true)]
+    [InlineData(PeerCondition.CatchingUp, true)]
+    [InlineData(PeerCondition.Uninitialized, true)]
+    public void Condition_decides_whether_a_server_is_down(PeerCondition condition, bool isDown)
+    {
+        var status = StatusOf("Lff");
+
+        _policy.Observe(status with { Peers = status.Peers.SetItem(1, status.Peers[1] with { Condition = condition }) }, 0);
+
+        Assert.Equal(isDown, _policy.View.Down.Contains(new ReplicaId(1)));
+    }
+
+    [Fact]
+    public void New_epoch_without_a_report_changes_nothing()
+    {
+        Run(["0 fLf => b"]);
+
+        Assert.Empty(_policy.Observe(StatusOf("ffL") with { Peers = [] }, 500));
+        Assert.Equal(new ReplicaId(1), _policy.View.Primary);
+    }
+
+    private void Run(string[] steps)
+    {
+        foreach (var step in steps)
+        {
+            var (time, servers) = (step.Split(' ')[0], step.Split(' ')[1]);
+            var events = _policy.Observe(StatusOf(servers), long.Parse(time, CultureInfo.InvariantCulture));
+            Assert.Equal(step, string.Join(' ', [time, servers, "=>", NameOf(_policy.View.Primary), .. events.Select(Describe)]));
+        }
+    }
+
+    /// <summary>An unready server gets a report that would move the primary if it were trusted.</summary>
+    private static ReplicaStatus StatusOf(string servers) => servers == "unready" ? StatusOf("L--") with { Ready = false } : Template with
+    {
+        Leader = new ReplicaId((byte)servers.IndexOfAny(['L', 'D'])),
+        Peers = [.. servers.Select((state, slot) => new PeerStatus(new ReplicaId((byte)slot), default, false, state != '-'))],
+        DivergedPeers = [.. servers.Index().Where(server => server.Item is 'd' or 'D').Select(server => new ReplicaId((byte)server.Index))],
+    };
+
+    private static string NameOf(ReplicaId? server) => server is { Slot: var slot } ? $"{(char)('a' + slot)}" : "?";
+
+    private static string Describe(SentinelEvent change) => change switch
+    {
+        SentinelEvent.ServerDown down => $"down({NameOf(down.Server)})",
+        SentinelEvent.ServerUp up => $"up({NameOf(up.Server)})",
+        SentinelEvent.PrimarySwitched switched => $"switch({NameOf(switched.From)}>{NameOf(switched.To)})",
+        _ => ((SentinelEvent.ContactLost)change).WasPrimary ? "lost(primary)" : "lost",
+    };
+}
