@@ -17,6 +17,9 @@ public sealed class ConfigurationProblemException : Exception
     {
     }
 
+    /// <summary>The path of the invalid setting; null if the problem is not one of a single setting.</summary>
+    internal string? Key { get; private init; }
+
     /// <summary>Creates an exception whose message starts with the key of the invalid setting.</summary>
-    public static ConfigurationProblemException ForKey(string key, string problem) => new($"{key}: {problem}");
+    public static ConfigurationProblemException ForKey(string key, string problem) => new($"{key}: {problem}") { Key = key };
 }

@@ -39,7 +39,7 @@ internal static class ServerActors
     public static void Start(KeyValueStore store, ActorSystem system, IActorRegistry registry, bool isGuest)
     {
         var (view, options, replica) = (store.View, store.Options, OptionsFor(store, system));
-        if (store.PortGuard.Warning is { } warning)
+        foreach (var warning in options.Source.Warnings.Append(store.PortGuard.Warning).OfType<string>())
             LogOf(system).Warning("{0}", warning);
         store.Certificate?.OnReloadFailed =
             problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones remain in use: {0}", problem);

@@ -1,5 +1,3 @@
-using Akka.Configuration;
-
 namespace AkkaKv.Hosting.Configuration;
 
 /// <summary>The settings that earlier releases knew under another name. Both names are accepted, but not in the same file.</summary>
@@ -13,20 +11,19 @@ internal static class RenamedSettings
 
     public static bool IsFormerPath(string path) => FormerPaths.ContainsValue(path);
 
-    /// <summary>Returns the key under which a renamed setting is to be read: the former one if the user's file sets it.</summary>
-    /// <param name="user">The user's file, without the defaults.</param>
-    /// <param name="parent">The path of the section that contains the setting.</param>
+    /// <summary>Returns the key under which a renamed setting is to be read: the former one if only the user's file sets it.</summary>
+    /// <param name="section">The section that contains the setting.</param>
     /// <param name="key">The current key within that section.</param>
     /// <exception cref="ConfigurationProblemException">The file sets both names.</exception>
-    public static string ResolveKey(Config user, string parent, string key)
+    public static string ResolveKey(SettingsSection section, string key)
     {
-        var path = $"{parent}.{key}";
-        var formerPath = FormerPaths[path];
-        if (!user.HasPath(formerPath))
+        var formerPath = FormerPaths[$"{section.Path}.{key}"];
+        var formerKey = formerPath[(section.Path.Length + 1)..];
+        if (section.FromFile(formerKey) is null || section.FromVariable(key) is not null)
             return key;
 
-        return user.HasPath(path)
-            ? throw ConfigurationProblemException.ForKey(path, $"its former name {formerPath} is also set; remove one of the two")
-            : formerPath[(parent.Length + 1)..];
+        return section.FromFile(key) is null
+            ? formerKey
+            : throw section.Problem(key, $"its former name {formerPath} is also set; remove one of the two");
     }
 }

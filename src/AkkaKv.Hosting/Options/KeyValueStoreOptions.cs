@@ -171,6 +171,9 @@ public sealed record KeyValueStoreOptions
         DataDirectory = Path.GetFullPath(directory ?? Path.Combine(DataDirectory, $"{id}")),
     };
 
+    /// <summary>What <see cref="SettingsReader"/> found out about these options.</summary>
+    internal SettingsSource Source { get; init; } = SettingsSource.Code;
+
     /// <summary>Whether servers use mutual TLS with each other.</summary>
     internal bool UsesPeerTls => Tls.CertificateFile.Length > 0 && !InsecureCluster;
 

@@ -164,7 +164,7 @@ public sealed class SettingsReaderTests
     [InlineData(3, "akkakv {\n  // [\n  servers = [ @ ]\n}\n")]
     [InlineData(2, "akkakv {\n  data-directory = C:\\data\n}\n")]
     [InlineData(3, "akkakv {\n  lease = 1s\n  data-directory = a=b\n  reads = lease\n}\n")]
-    [InlineData(2, "akkakv {\n  data-directory = ${HOME}\n  reads = lease\n}\n")]
+    [InlineData(2, "akkakv {\n  data-directory = ${NO_SUCH_VARIABLE}\n  reads = lease\n}\n")]
     public void Syntax_error_names_the_line(int line, string text) =>
         Assert.StartsWith($"test: line {line}: ", ErrorOf(text), StringComparison.Ordinal);
 
