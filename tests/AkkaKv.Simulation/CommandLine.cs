@@ -17,7 +17,7 @@ internal static class CommandLine
           --seed X [--mutant NAME] [--without FAULT,...] [--trace] [OPTIONS]
                             replay one schedule; NAME is the start of a mutant's name
           --mutants         find a seed that catches each mutant
-          --new-mutants     do so only for mutants that have no recorded seed
+          --new-mutants     do so only for mutants that have neither a recorded seed nor a scenario
           model [...]       run the model checker
         Options:
           --steps M         events in the phase with faults
@@ -91,7 +91,7 @@ internal static class CommandLine
         var uncaught = 0;
         foreach (var mutant in MutantCatalog.All)
         {
-            if (mutant.CatchingSeed is not null && !all) continue;
+            if (!all && (mutant.CatchingSeed is not null || ScenarioTests.HasScenario(mutant))) continue;
             var (seed, failure) = Schedules.FindCatchingSeed(mutant, 1, SeedsPerMutant);
             if (failure is null) uncaught++;
             output.WriteLine($"{mutant.Name}: {(failure is null ? "not caught" : $"seed {seed}: {failure.Message.Split('\n')[0]}")}");

@@ -1,8 +1,8 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// The decisions on which safety depends, one method each. The simulation overrides them one at a time to prove that its checkers detect
-/// the violation. The product always uses <see cref="Default"/>.
+/// The decisions on which safety and progress depend, one method each. The simulation overrides them one at a time to prove that its
+/// checkers detect the violation. The product always uses <see cref="Default"/>.
 /// </summary>
 internal class ProtocolRules
 {
@@ -112,4 +112,25 @@ internal class ProtocolRules
         if (incarnation < knownIncarnation) return known;
         return knownIncarnation < incarnation ? reported : LogIndex.Max(known, reported);
     }
+
+    // Rules that keep one slow or distant server from delaying writes.
+
+    /// <summary>
+    /// R10: returns how long after the majority a replica may acknowledge an entry. That is as long as the majority took, which covers
+    /// servers that share a disk or CPUs, but at least 2 ms; plus the transfer time.
+    /// </summary>
+    public virtual TimeSpan LatenessTolerated(TimeSpan majorityTime, long bytes) =>
+        new TimeSpan(Math.Max(majorityTime.Ticks, 2 * TimeSpan.TicksPerMillisecond)) + ReplicationSettings.SlowestTransfer(bytes);
+
+    /// <summary>R10: a suspended replica keeps up only if it has not been late, and is near enough to be on time.</summary>
+    public virtual bool KeepsUp(bool wasLate, bool isTooDistant) => !wasLate && !isTooDistant;
+
+    /// <summary>R10: a readmitted replica keeps the lateness that it has not made up for.</summary>
+    public virtual TimeSpan ScoreAfterReadmission(TimeSpan belowLimit) => belowLimit;
+
+    /// <summary>R18: writes are throttled for a replica that is far behind only if that lets it catch up.</summary>
+    public virtual bool ThrottlesFor(bool isGaining) => isGaining;
+
+    /// <summary>R18: only the network's round trip widens the window. More entries would not make a slow disk faster.</summary>
+    public virtual EntryWindow WindowFor(TimeSpan roundTrip) => EntryWindow.For(roundTrip);
 }

@@ -715,7 +715,7 @@ internal sealed class Replica : IReplicaView
         var hasLargeCommands = IsExecutingLargeEntry || now < _applier.BusyUntil + _settings.RequestTimeout;
 
         // The backlog behind a large command does not make a ready server unready.
-        var isCaughtUp = _leader.Commit - Applied <= _settings.EntriesInFlightMax || (hasLargeCommands && _status.Ready);
+        var isCaughtUp = _leader.Commit - Applied <= _settings.EntriesInFlightOnLongLinkMax || (hasLargeCommands && _status.Ready);
         var role = isLeaderActive && _acceptor.Promised.Leader == _settings.Self ? ReplicaRole.Leader : ReplicaRole.Follower;
         return new ReplicaStatus
         {

@@ -86,7 +86,7 @@ internal sealed record ReplicationSettings
     /// <summary>How long a suspended holder must keep up before it gets a lease again. It doubles with each suspension.</summary>
     public TimeSpan ReadmitAfter { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The upper bound for <see cref="ReadmitAfter"/>.</summary>
+    /// <summary>The upper bound for <see cref="ReadmitAfter"/>. The doubling starts over after this long without a suspension.</summary>
     public TimeSpan ReadmitAfterMax { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>A parked read requests the commit index from the leader after this delay (hazard H29).</summary>
@@ -95,8 +95,11 @@ internal sealed record ReplicationSettings
     /// <summary>A leader stops leading after this long without a reply from its own replica or from a majority (rule R13).</summary>
     public TimeSpan LeaderSilence { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The most uncommitted entries. Further requests accumulate in the next entry.</summary>
+    /// <summary>The most uncommitted entries on a fast network. Further requests accumulate in the next entry.</summary>
     public int EntriesInFlightMax { get; init; } = 3;
+
+    /// <summary>The most uncommitted entries on any network.</summary>
+    public int EntriesInFlightOnLongLinkMax => EntriesInFlightMax + EntryWindow.EntriesMax;
 
     /// <summary>
     /// The bytes of queued requests that justify a new entry while another is uncommitted. Smaller batches wait and grow, because every
@@ -140,7 +143,7 @@ internal sealed record ReplicationSettings
     /// Returns true if the entries after an index exceed, in both number and size, what is in flight in normal operation.
     /// </summary>
     internal bool IsFarBehind(ReplicaLog log, LogIndex after) =>
-        log.Last.Index - after > 8 * EntriesInFlightMax && log.BytesAfter(after) > MessageBytes;
+        log.Last.Index - after > 2 * EntriesInFlightOnLongLinkMax && log.BytesAfter(after) > MessageBytes;
 
     /// <summary>Returns the size of the next batch of entries, which is at least 1 byte.</summary>
     internal int BatchBytes(CatchUpThrottle throttle) => throttle.IsActive ? Math.Max(1, MessageBytes / throttle.Divisor) : MessageBytes;

@@ -32,13 +32,14 @@ public sealed class LargeRequestTests
     }
 
     /// <summary>
-    /// Large requests are throttled while a replica lacks 16 MiB. Every replica initially lacks a value of more than that size.
+    /// Large requests are throttled while a replica lacks 16 MiB. Every replica initially lacks a value of more than that size. A replica
+    /// whose disk hangs does not gain, which ends the throttling after a second.
     /// </summary>
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(3, false)]
-    [InlineData(1, true)]
-    public void Small_write_does_not_wait_while_large_values_are_throttled(int times, bool isOneBehind)
+    [InlineData(1, false, 0, 500)]
+    [InlineData(3, false, 1_500, 5_000)]
+    [InlineData(1, true, 500, 1_500)]
+    public void Small_write_does_not_wait_while_large_values_are_throttled(int times, bool isOneBehind, int totalMin, int totalMax)
     {
         var cluster = StartedCluster();
         cluster.Servers[2].DiskHangs = isOneBehind;
@@ -57,7 +58,7 @@ public sealed class LargeRequestTests
         }
 
         Assert.All(values, static value => Assert.Equal(ReplyStatus.Committed, value.Status));
-        Assert.Equal(times > 1 || isOneBehind, milliseconds >= 1500);
+        Assert.InRange(milliseconds, totalMin, totalMax);
     }
 
     [Fact]

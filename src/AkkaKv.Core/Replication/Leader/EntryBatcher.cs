@@ -4,11 +4,11 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Turns forwarded requests into log entries. Requests accumulate while entries are uncommitted, and entries are throttled while a replica
-/// is far behind (R18).
+/// Turns forwarded requests into log entries. Requests accumulate while entries are uncommitted, for less time on a long link, and entries
+/// are throttled while a replica that is far behind catches up (R18).
 /// </summary>
 internal sealed class EntryBatcher(
-    ReplicationSettings settings, IClock clock, Ready ready, TermLog term, ProgressTracker replicas, int initialLevel)
+    ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, TermLog term, ProgressTracker replicas, int initialLevel)
 {
     private readonly RequestQueue _requests = new(settings.ReplicaCount, settings.Operations) { Level = initialLevel };
 
@@ -24,11 +24,20 @@ internal sealed class EntryBatcher(
     /// <summary>The earliest time for the next entry with a long request, while a replica is far behind.</summary>
     private Instant _sealLongFrom = LeaderTerm.LongAgo;
 
-    /// <summary>Returns the next time at which a throttled request may be appended.</summary>
+    /// <summary>The time at which the last entry was appended.</summary>
+    private Instant _sealedAt = LeaderTerm.LongAgo;
+
+    /// <summary>The payload bytes of all entries of this term.</summary>
+    private long _bytesAppended;
+
+    /// <summary>Returns the next time at which a waiting request may be appended without a commit.</summary>
     public Instant NextWake(Instant now)
     {
         if (_requests.IsEmpty) return Instant.Never;
-        return Instant.Min(now < _sealFrom ? _sealFrom : Instant.Never, now < _sealLongFrom ? _sealLongFrom : Instant.Never);
+        var spaced = _sealedAt + rules.WindowFor(replicas.RoundTripToMajority(now)).Spacing;
+        return Instant.Min(IfLater(spaced), Instant.Min(IfLater(_sealFrom), IfLater(_sealLongFrom)));
+
+        Instant IfLater(Instant time) => now < time ? time : Instant.Never;
     }
 
     public void OnForward(ReplicaId from, Message.Forward forward)
@@ -68,16 +77,16 @@ internal sealed class EntryBatcher(
         var committed = LogIndex.Max(term.Commit, term.Barrier.Previous);
         while (!_requests.IsEmpty && _sealFrom <= now)
         {
-            var inFlight = term.Log.Last.Index - committed;
-            if (inFlight >= settings.EntriesInFlightMax || (inFlight > 0 && _requests.Bytes < settings.OverlapBytes)) return;
-            var mayBeLong = _sealLongFrom <= now && term.Log.BytesAfter(committed) <= Limits.BytesBeforeLongRequestMax;
-            var payload = _requests.Take(mayBeLong);
+            var isBacklogShort = term.Log.BytesAfter(committed) <= Limits.BytesBeforeLongRequestMax;
+            if (!MayAppend(term.Log.Last.Index - committed, isBacklogShort, now)) return;
+            var payload = _requests.Take(mayBeLong: _sealLongFrom <= now && isBacklogShort);
             if (payload.IsEmpty) return;
             term.Append(EntryKind.Requests, payload);
             settings.Times.Queue.Add(_queuedAt, now);
             _uncommitted.Enqueue((term.Log.Last.Index, now));
-            _queuedAt = now;
-            if (!IsAnyReplicaFarBehind(now)) continue;
+            _queuedAt = _sealedAt = now;
+            _bytesAppended += payload.Length;
+            if (!IsAnyReplicaCatchingUp(now)) continue;
             var next = now + ReplicationSettings.SlowestTransfer(payload.Length);
             if (payload.Length > Limits.EntryBytesTarget) _sealLongFrom = next;
             else _sealFrom = next;
@@ -85,17 +94,37 @@ internal sealed class EntryBatcher(
     }
 
     /// <summary>
-    /// Returns true if a responding replica lags by more than half of the log tail. It would soon need a snapshot, so new entries are
-    /// limited to the slowest supported transfer rate. Only long requests wait for the transfer time of a long value.
+    /// Returns true if another entry may join the uncommitted ones. A long link allows more of them only while the backlog is short enough
+    /// for a long request, which would otherwise never get its turn.
     /// </summary>
-    private bool IsAnyReplicaFarBehind(Instant now)
+    private bool MayAppend(long inFlight, bool isBacklogShort, Instant now)
     {
+        if (inFlight == 0 || (inFlight < settings.EntriesInFlightMax && _requests.Bytes >= settings.OverlapBytes)) return true;
+        var window = rules.WindowFor(replicas.RoundTripToMajority(now));
+        return window.Entries > 0 && inFlight < settings.EntriesInFlightMax + window.Entries && isBacklogShort
+            && _sealedAt + window.Spacing <= now;
+    }
+
+    /// <summary>
+    /// Returns true if a responding replica lags by more than half of the log tail, but is gaining. It would soon need a snapshot, so new
+    /// entries are limited to the slowest supported transfer rate. Only long requests wait for the transfer time of a long value.
+    /// </summary>
+    private bool IsAnyReplicaCatchingUp(Instant now)
+    {
+        var isAnyCatchingUp = false;
         foreach (var progress in replicas.All)
         {
-            if (!progress.HasPromised || progress.DiskFull || progress.Match == LogIndex.Zero || !replicas.IsAlive(progress, now)) continue;
-            if (term.Log.BytesAfter(progress.Match) > settings.LogTailBytes / 2) return true;
+            var responds = progress.HasPromised && !progress.DiskFull && progress.Match != LogIndex.Zero && replicas.IsAlive(progress, now);
+            if (!responds || term.Log.BytesAfter(progress.Match) <= settings.LogTailBytes / 2)
+            {
+                progress.Gain.Reset();
+                continue;
+            }
+
+            progress.Gain.OnFarBehind(_bytesAppended, now);
+            isAnyCatchingUp |= rules.ThrottlesFor(progress.Gain.IsGaining);
         }
 
-        return false;
+        return isAnyCatchingUp;
     }
 }

@@ -59,7 +59,7 @@ internal sealed class LeaderTerm
         _checksums = new ChecksumPoll(settings, rules);
         _term = new TermLog(rules, clock, _time, takeover);
         _replicas = new ProgressTracker(settings, rules, clock, _term, takeover);
-        _batcher = new EntryBatcher(settings, clock, ready, _term, _replicas, takeover.Level);
+        _batcher = new EntryBatcher(settings, rules, clock, ready, _term, _replicas, takeover.Level);
         _replicator = new LogReplicator(settings, rules, clock, ready, _term, _replicas, _checksums, _best);
         _leases = new LeaseGranter(settings, rules, ready, _term, _replicas, takeover.LeasesEnd);
         _health = new HealthMonitor(settings, _term, _replicas, _leases);
@@ -200,6 +200,7 @@ internal sealed class LeaderTerm
         if (!progress.HasPromised || acknowledged.Sequence > _sequence) return;
         var now = _clock.Now;
         progress.AckedAt = now;
+        progress.RoundTrip.OnAcknowledged(acknowledged.Sequence, now);
         progress.DiskFullSince = acknowledged.DiskFull ? progress.DiskFullSince ?? now : null;
         _clockVotes.OnVote(from, acknowledged.Clock);
         progress.Level = acknowledged.Levels.Known;
@@ -270,6 +271,7 @@ internal sealed class LeaderTerm
         _heartbeatAt = now + _settings.HeartbeatInterval;
         _clockVotes.Steer(now);
         _batcher.RaiseLevel(now);
+        _leases.OnHeartbeatDue(now);
         var peers = _health.Describe(now);
         var full = _replicas.AreDisksFull(now);
         var memory = _replicas.ClusterMemory(now);
@@ -282,6 +284,7 @@ internal sealed class LeaderTerm
                 continue;
             }
 
+            progress.RoundTrip.OnSent(_sequence, now);
             var grant = _leases.GrantFor(progress, _byMajority, now);
             progress.SentCommit = LogIndex.Max(progress.SentCommit, _term.Commit);
             _ready.ToReplica(progress.Id, new Message.Heartbeat(
@@ -292,8 +295,6 @@ internal sealed class LeaderTerm
             });
             if (memory.Max > 0) _ready.ToReplica(progress.Id, new Message.LimitMemory(_term.Epoch, memory));
         }
-
-        _leases.OnHeartbeatsSent();
     }
 
     private bool HasLasted(Instant? since) => since is { } start && start + (_settings.TakeoverTimeout * 5) <= _clock.Now;

@@ -7,8 +7,8 @@ internal sealed class LogReplicator(
     ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, TermLog term, ProgressTracker replicas,
     ChecksumPoll checksums, ReplicaId best)
 {
-    /// <summary>The most unacknowledged messages with entries per replica.</summary>
-    private const int MessagesInFlightMax = 8;
+    /// <summary>The most unacknowledged messages with entries per replica. Each uncommitted entry may need its own.</summary>
+    private const int MessagesInFlightMax = EntryWindow.EntriesMax + 4;
 
     private long _transfers;
     private Message.Replicate? _newest;
@@ -112,6 +112,7 @@ internal sealed class LogReplicator(
         if (match > progress.Match)
         {
             progress.Match = match;
+            progress.Gain.OnDurable(match);
             progress.LastProgressAt = clock.Now;
             progress.Retries = 0;
             progress.Transfer = 0;

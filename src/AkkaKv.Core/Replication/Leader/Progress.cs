@@ -88,7 +88,12 @@ internal sealed class Progress(ReplicaId id)
     /// <summary>The bytes of the unacknowledged entries.</summary>
     public long BytesInFlight { get; private set; }
 
+    /// <summary>Whether the replica gains on the log while it is far behind.</summary>
+    public GainMeter Gain { get; } = new();
+
     // Heartbeats (R6).
+
+    public RoundTripMeter RoundTrip { get; } = new();
 
     /// <summary>The highest heartbeat that the replica has acknowledged.</summary>
     public ulong AckSequence { get; set; }
@@ -101,6 +106,7 @@ internal sealed class Progress(ReplicaId id)
         Next = last.Next;
         _inFlight.Enqueue((last, bytes));
         BytesInFlight += bytes;
+        Gain.OnSent(last, bytes);
     }
 
     /// <summary>Records that the replica has the entries up to <paramref name="upTo"/>.</summary>

@@ -81,6 +81,16 @@ internal sealed class ProgressTracker(ReplicationSettings settings, ProtocolRule
         return Quorum.Acknowledged(sequences);
     }
 
+    /// <summary>Returns the network's round trip to the nearest majority that responds; zero if there is none.</summary>
+    public TimeSpan RoundTripToMajority(Instant now)
+    {
+        Span<TimeSpan> roundTrips = stackalloc TimeSpan[All.Length];
+        for (var i = 0; i < All.Length; i++) roundTrips[i] = IsAlive(All[i], now) ? All[i].RoundTrip.Shortest : TimeSpan.MaxValue;
+        roundTrips.Sort();
+        var roundTrip = roundTrips[settings.Majority - 1];
+        return roundTrip == TimeSpan.MaxValue ? TimeSpan.Zero : roundTrip;
+    }
+
     /// <summary>R22: returns the highest feature level that all servers support; 0 while one is not responding.</summary>
     public int SupportedLevel(Instant now) => All.Min(progress => progress.HasPromised && IsAlive(progress, now) ? progress.Level : 0);
 

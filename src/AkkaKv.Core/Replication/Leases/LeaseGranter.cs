@@ -7,7 +7,8 @@ namespace AkkaKv.Core.Replication;
 internal sealed class LeaseGranter(
     ReplicationSettings settings, ProtocolRules rules, Ready ready, TermLog term, ProgressTracker replicas, Instant oldLeasesEnd)
 {
-    private readonly Holder[] _holders = [.. settings.Replicas.Select(_ => new Holder { ReadmitAfter = settings.ReadmitAfter })];
+    private readonly Holder[] _holders = [.. settings.Replicas.Select(_ => new Holder())];
+    private readonly LatenessMonitor _lateness = new(rules, settings.ReplicaCount);
 
     /// <summary>The time by which the leases of older epochs have expired. Nothing commits before it (R3).</summary>
     private Instant _notBefore = oldLeasesEnd;
@@ -15,13 +16,17 @@ internal sealed class LeaseGranter(
     /// <summary>The time since which a majority has had the next entry to commit; null if it does not have it.</summary>
     private Instant? _agreedAt;
 
-    /// <summary>The commit index at the previous heartbeat. A replica that has this entry is keeping up.</summary>
-    private LogIndex _commitAtHeartbeat;
+    /// <summary>The last entry that a majority had one heartbeat interval ago. A replica that lacks this entry is stalled.</summary>
+    private LogIndex _agreedEarlier;
+
+    /// <summary>The next value of <see cref="_agreedEarlier"/>, and the time at which it was taken.</summary>
+    private (LogIndex Index, Instant At) _agreedRecently = (LogIndex.Zero, LeaderTerm.LongAgo);
 
     private long _revocations;
 
     public bool MayHoldLease(ReplicaId replica, Instant now) => now < _holders[replica.Slot].LeaseUntil;
 
+    /// <summary>Returns true if the replica has lost its lease for slowness, and has not been readmitted (R10).</summary>
     public bool IsSuspended(ReplicaId replica) => _holders[replica.Slot].IsSuspended;
 
     /// <summary>Returns the next time at which a lease expires or a slow holder is due to be revoked.</summary>
@@ -72,8 +77,12 @@ internal sealed class LeaseGranter(
             holder.Candidate = new Candidate(acknowledged.Sequence, acknowledged.Incarnation, lastSent, now);
     }
 
-    /// <summary>Records that a round of heartbeats, with its grants, has been sent.</summary>
-    public void OnHeartbeatsSent() => _commitAtHeartbeat = term.Commit;
+    /// <summary>Prepares a round of heartbeats. Reads without a lease may cause many rounds within one heartbeat interval.</summary>
+    public void OnHeartbeatDue(Instant now)
+    {
+        if (now < _agreedRecently.At + settings.HeartbeatInterval) return;
+        (_agreedEarlier, _agreedRecently) = (_agreedRecently.Index, (replicas.MatchedByMajority(), now));
+    }
 
     /// <summary>Cancels the next grant. An earlier grant may still be in flight, so the assumed end of the lease does not change.</summary>
     public void OnDeclineLease(ReplicaId from) => _holders[from.Slot].Candidate = null;
@@ -120,28 +129,53 @@ internal sealed class LeaseGranter(
         }
 
         // Under load a replica may always be slightly behind a majority that does not wait for it. Waiting for it as if it held a lease
-        // lets it catch up, and the next heartbeat grants the lease.
-        if (term.IsBarrierCommitted && _commitAtHeartbeat <= replicas.Held(progress)) holder.LeaseUntil = until;
+        // lets it catch up, and the next heartbeat grants the lease. If it is too slow for that, it is suspended like a holder.
+        if (term.IsBarrierCommitted && _agreedEarlier <= replicas.Held(progress)) holder.LeaseUntil = until;
         return default;
     }
 
-    /// <summary>R10: revokes the lease of each possible holder that lacks an entry which a majority has had for too long.</summary>
+    /// <summary>R10: revokes the lease of each possible holder that stalls a write or is consistently late.</summary>
     public void RevokeSlowHolders(Instant now)
     {
-        if (_agreedAt is not { } agreed || now < agreed + settings.SlowHolder || now < _notBefore) return;
+        if (now < _notBefore) return;
+        MeasureLateness(now);
         foreach (var progress in replicas.All)
         {
             var holder = _holders[progress.Id.Slot];
-            if (holder.IsSuspended || holder.LeaseUntil <= now || term.NextToCommit <= replicas.Held(progress)) continue;
-            var missingBytes = Math.Min(term.Log.BytesAfter(replicas.Held(progress)), Limits.EntryBytesInFlightMax);
-            if (now < agreed + settings.SlowHolder + ReplicationSettings.SlowestTransfer(missingBytes)) continue;
-            holder.IsSuspended = true;
-            holder.Revocation = ++_revocations;
-            holder.CaughtUpSince = null;
-            holder.Candidate = null;
-            ready.ToReplica(progress.Id, new Message.Revoke(term.Epoch, holder.Revocation));
-            ready.Notices.Add(new Notice.HolderSuspended(progress.Id, holder.ReadmitAfter));
+            if (holder.IsSuspended || holder.LeaseUntil <= now) continue;
+            if (_lateness.IsConsistentlyLate(progress.Id) || StallsWrite(progress, now)) Suspend(progress.Id, holder, now);
         }
+    }
+
+    /// <summary>Measures holders and suspended replicas. Any other replica delays no write, and counts as being on time.</summary>
+    private void MeasureLateness(Instant now)
+    {
+        if (!term.IsBarrierCommitted) return;
+        Span<LogIndex> held = stackalloc LogIndex[_holders.Length];
+        for (var slot = 0; slot < held.Length; slot++)
+            held[slot] = _holders[slot].IsSuspended || now < _holders[slot].LeaseUntil ? replicas.Held(replicas.All[slot]) : LogIndex.End;
+        _lateness.OnProgress(replicas.MatchedByMajority(), held, now);
+        if (term.Commit < term.Log.Last.Index) _lateness.OnLogEnd(term.Log.Last.Index, term.Log.BytesAfter(term.Commit), now);
+    }
+
+    /// <summary>Returns true if the replica lacks an entry that a majority has had for too long.</summary>
+    private bool StallsWrite(Progress progress, Instant now)
+    {
+        if (_agreedAt is not { } agreed || term.NextToCommit <= replicas.Held(progress)) return false;
+        var missingBytes = Math.Min(term.Log.BytesAfter(replicas.Held(progress)), Limits.EntryBytesInFlightMax);
+        return agreed + settings.SlowHolder + ReplicationSettings.SlowestTransfer(missingBytes) <= now;
+    }
+
+    private void Suspend(ReplicaId replica, Holder holder, Instant now)
+    {
+        var wait = now < holder.ReadmittedAt + settings.ReadmitAfterMax ? holder.ReadmitAfter * 2 : settings.ReadmitAfter;
+        holder.ReadmitAfter = wait < settings.ReadmitAfterMax ? wait : settings.ReadmitAfterMax;
+        holder.IsSuspended = true;
+        holder.Revocation = ++_revocations;
+        holder.CaughtUpSince = null;
+        holder.Candidate = null;
+        ready.ToReplica(replica, new Message.Revoke(term.Epoch, holder.Revocation));
+        ready.Notices.Add(new Notice.HolderSuspended(replica, holder.ReadmitAfter));
     }
 
     private void ConsiderReadmission(Progress progress, Holder holder, Instant now)
@@ -149,7 +183,9 @@ internal sealed class LeaseGranter(
         if (holder.Revocation != 0 && now < holder.LeaseUntil)
             ready.ToReplica(progress.Id, new Message.Revoke(term.Epoch, holder.Revocation));
 
-        if (replicas.Held(progress) < _commitAtHeartbeat || !replicas.IsAlive(progress, now))
+        var wasLate = holder.CaughtUpSince < _lateness.LastLateAt(progress.Id);
+        var isTooDistant = _lateness.IsTooDistant(progress.RoundTrip.Shortest, replicas.RoundTripToMajority(now));
+        if (replicas.Held(progress) < _agreedEarlier || !replicas.IsAlive(progress, now) || !rules.KeepsUp(wasLate, isTooDistant))
         {
             holder.CaughtUpSince = null;
             return;
@@ -159,8 +195,8 @@ internal sealed class LeaseGranter(
         if (now < holder.CaughtUpSince.Value + holder.ReadmitAfter) return;
         holder.IsSuspended = false;
         holder.Revocation = 0;
-        var doubled = holder.ReadmitAfter * 2;
-        holder.ReadmitAfter = doubled < settings.ReadmitAfterMax ? doubled : settings.ReadmitAfterMax;
+        holder.ReadmittedAt = now;
+        _lateness.OnReadmitted(progress.Id);
         ready.Notices.Add(new Notice.HolderReadmitted(progress.Id));
     }
 
@@ -192,6 +228,9 @@ internal sealed class LeaseGranter(
 
         /// <summary>How long the replica must keep up before it is readmitted.</summary>
         public TimeSpan ReadmitAfter { get; set; }
+
+        /// <summary>The end of the last suspension.</summary>
+        public Instant ReadmittedAt { get; set; } = LeaderTerm.LongAgo;
 
         /// <summary>The time since which a suspended replica has kept up.</summary>
         public Instant? CaughtUpSince { get; set; }
