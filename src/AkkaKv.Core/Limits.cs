@@ -30,17 +30,8 @@ internal static class Limits
     /// <summary>The payload size up to which requests are batched into one entry. A larger request gets its own entry.</summary>
     public const int EntryBytesTarget = 1024 * 1024;
 
-    /// <summary>
-    /// A longer request gets its own entry and yields to shorter ones, because it occupies disks and network longer than all of them
-    /// together.
-    /// </summary>
+    /// <summary>A longer request yields to shorter ones at its origin, because it occupies disks and network for longer.</summary>
     public const int ShortRequestBytesMax = EntryBytesTarget / 4;
-
-    /// <summary>
-    /// The maximum bytes of uncommitted entries when an entry with a long request starts. Other requests thus never wait behind several
-    /// long ones.
-    /// </summary>
-    public const int BytesBeforeLongRequestMax = 2 * 1024 * 1024;
 
     /// <summary>
     /// The bytes of values and replies that the commands of one entry may produce before the rest is deferred to a later entry. This takes
@@ -161,13 +152,8 @@ internal static class Limits
     /// <summary>The bytes of recent entries kept in memory for lagging followers. Older entries are read from disk.</summary>
     public const int LogTailBytes = 32 * 1024 * 1024;
 
-    /// <summary>The bytes of queued client requests at which a server replies Busy, unless a single request is larger.</summary>
+    /// <summary>The bytes of queued short requests at which a server replies Busy.</summary>
     public const int PendingRequestBytesMax = 64 * 1024 * 1024;
-
-    /// <summary>
-    /// Additional queue capacity for short requests, so that clients with large values cannot cause all others to be rejected.
-    /// </summary>
-    public const int ShortRequestsReserveBytes = 8 * 1024 * 1024;
 
     /// <summary>The number of queued client requests at which a server replies Busy: several for each of 10,000 clients.</summary>
     public const int PendingRequestsMax = 64 * 1024;

@@ -127,12 +127,6 @@ internal sealed class GatewayContext
     /// </summary>
     public ConcurrencyLimiter LargeReads { get; } = new(1);
 
-    /// <summary>
-    /// Limits the writes of more than 1 MiB that are in flight. Four keep the leader busy (rule R18); more would only be copied and then
-    /// queued or rejected there.
-    /// </summary>
-    public ConcurrencyLimiter LargeWrites { get; } = new(4);
-
     /// <summary>Runs the CPU-intensive part of TLS handshakes.</summary>
     public HandshakeScheduler HandshakePool { get; } = HandshakeScheduler.ForThisMachine();
 

@@ -50,6 +50,9 @@ internal class ProtocolRules
     /// <summary>R7: a read waits for every entry in the log that touches its key.</summary>
     public virtual LogIndex ReadIndexOf(LogIndex pending) => pending;
 
+    /// <summary>R8: the marks show which keys change up to a read index only if this log matches the leader's that far.</summary>
+    public virtual bool KnowsMarksUpTo(LogIndex readIndex, LogIndex received) => readIndex <= received;
+
     /// <summary>R27: a request is resubmitted as a large command only if none of its commands was executed.</summary>
     public virtual bool MayResubmit(int replyBytes) => replyBytes == 0;
 

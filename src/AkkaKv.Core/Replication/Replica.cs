@@ -223,7 +223,7 @@ internal sealed class Replica : IReplicaView
         else if ((IsOutOfMemory() || IsStagingOutOfMemory(request)) && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
             request.Sink.OnReply(new ClientReply(ReplyStatus.OutOfMemory, default));
         else if (State.Level >= FeatureLevel.V3 && _forwarder.LargeCommands.NeedsUpload(request))
-            _forwarder.LargeCommands.AddUpload(request);
+            _forwarder.AddUpload(request);
         else _forwarder.Add(request, ServiceTime(_clock.Now));
     }
 
@@ -251,6 +251,7 @@ internal sealed class Replica : IReplicaView
         AdvanceCommit();
         var serviceTime = ServiceTime(now);
         if (_leases.IsValid(now)) _reads.OnLease(State, serviceTime);
+        _reads.OnLogReceived(_follower.Received, State, serviceTime);
         _forwarder.StartLargeCommand(Applied, serviceTime);
         if (_leader.IsActive)
         {

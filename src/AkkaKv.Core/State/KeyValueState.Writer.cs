@@ -133,13 +133,17 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>Returns true if a marked entry contains a large command, and should be executed off the replication thread.</summary>
-    internal bool IsLarge(Entry entry)
+    /// <param name="isUpload">True if the first such command is the commit of an upload.</param>
+    internal bool IsLarge(Entry entry, out bool isUpload)
     {
+        isUpload = false;
         if (entry.Index > _lastLarge || entry.Kind != EntryKind.Requests) return false;
         for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
         {
             var commands = request.Commands;
-            if (_reader.TryRead(ref commands, out var first) && first.Operation is LargeCommand or UploadCommit) return true;
+            if (!_reader.TryRead(ref commands, out var first) || first.Operation is not (LargeCommand or UploadCommit)) continue;
+            isUpload = first.Operation is UploadCommit;
+            return true;
         }
 
         return false;

@@ -24,7 +24,7 @@ internal delegate void CommandFailed(int index, ReadOnlySpan<byte> error, bool i
 internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed, Action<bool> onRead)
 {
     /// <summary>
-    /// A batch of at least this many commands ends before it would become a large request, which is throttled (rule R18).
+    /// A batch of at least this many commands ends before it would become a long request, which has low priority (rule R18).
     /// </summary>
     private const int SplitCommandsMin = 8;
 

@@ -197,7 +197,7 @@ internal sealed class CommandProcessor : IDisposable
             case Continuation.Submit:
                 return Submit();
             case Continuation.AfterSubmission:
-                _writes.ReleasePermit();
+                _writes.ReleaseBuffer();
                 if (_writes.HasSlowReplies)
                     return RunOnThreadPool(Continuation.WriteReplies);
                 WriteReplies();
@@ -481,8 +481,6 @@ internal sealed class CommandProcessor : IDisposable
         {
             case WriteOutcome.BatchFull:
                 return Submit();
-            case WriteOutcome.NeedsPermit:
-                return Suspend(Continuation.AfterPermit);
             case WriteOutcome.NeedsBuffer:
                 return RunOnThreadPool(Continuation.ReserveBuffer);
             default:
@@ -536,7 +534,7 @@ internal sealed class CommandProcessor : IDisposable
     {
         Wait = (reason, until);
         _reads.ReleasePermit(); // A waiting client must not hold a permit that others need.
-        _writes.ReleasePermit();
+        _writes.ReleaseBuffer();
         return ProcessorStep.Wait;
     }
 
@@ -586,7 +584,7 @@ internal sealed class CommandProcessor : IDisposable
         Client.EndCommand(command);
         _context.Condition.End();
         _reads.EndCommand();
-        _writes.ReleasePermit();
+        _writes.ReleaseBuffer();
         _progress = RoutingFlags.None;
         Requests.Consume();
         return ProcessorStep.Continue;

@@ -20,9 +20,6 @@ internal enum WriteOutcome : byte
 
     /// <summary>The command is large: <see cref="WriteExecutor.ReserveBuffer"/> must run on the thread pool first.</summary>
     NeedsBuffer,
-
-    /// <summary>The command is large, and the client must suspend until it is granted a permit.</summary>
-    NeedsPermit,
 }
 
 /// <summary>
@@ -44,9 +41,6 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     private readonly GatewayContext _gateway = context.Gateway;
     private readonly ClientState _client = context.Client;
     private readonly WriteBatch _batch = new(context.Gateway, recorder.CountBatchedError, recorder.CountBatchedLookup);
-
-    /// <summary>Held from the reservation for a large command until the command is queued or has its reply.</summary>
-    private readonly Permit _permit = new(context.Gateway.LargeWrites, context.Client.Connection);
 
     /// <summary>The buffer that a large command needs: in a transaction's queue, or in the batch if that is null.</summary>
     private (TransactionQueue? Queue, int Bytes) _reservation;
@@ -192,10 +186,10 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         return !isEmpty && !_batch.HasDeferred;
     }
 
-    /// <summary>Releases the permit and any unused reservation, unless a large command waits in the batch.</summary>
-    public void ReleasePermit()
+    /// <summary>Releases an unused reservation, unless a large command waits in the batch.</summary>
+    public void ReleaseBuffer()
     {
-        if (_permit.IsHeld && _batch.Bytes <= InlineCopyBytesMax)
+        if (_isBufferReserved && _batch.Bytes <= InlineCopyBytesMax)
             Dispose();
     }
 
@@ -203,7 +197,6 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     {
         (_reservation, _isBufferReserved) = (default, false);
         _batch.CancelReservation();
-        _permit.Release();
     }
 
     /// <summary>Returns what prevents a command of this size from joining the batch, or null.</summary>
@@ -216,13 +209,13 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         return _batch.IsFull(bytes) || call.Observer != tracker ? WriteOutcome.BatchFull : Reserve(null, bytes, 0);
     }
 
-    /// <summary>Returns what a copy needs first if it is too large for the loop's thread, or null.</summary>
+    /// <summary>Returns <see cref="WriteOutcome.NeedsBuffer"/> if a copy is too large for the loop's thread, or null.</summary>
     /// <param name="movedBytes">The existing bytes that growing the buffer would also copy.</param>
     private WriteOutcome? Reserve(TransactionQueue? queue, int bytes, int movedBytes)
     {
         if (bytes + movedBytes <= InlineCopyBytesMax || _isBufferReserved)
             return null;
         _reservation = (queue, bytes + CommandOverheadBytes);
-        return _permit.TryAcquire() ? WriteOutcome.NeedsBuffer : WriteOutcome.NeedsPermit;
+        return WriteOutcome.NeedsBuffer;
     }
 }

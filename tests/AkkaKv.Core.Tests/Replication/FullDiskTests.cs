@@ -78,8 +78,8 @@ public sealed class FullDiskTests
         _cluster.Run(50);
         Fill(0, 1, 2);
 
-        Assert.All(sent[..4], static reply => Assert.Null(reply.Status));
-        Assert.All(sent[4..], static reply => Assert.Equal(ReplyStatus.DiskFull, reply.Status));
+        Assert.All(sent[..3], static reply => Assert.Null(reply.Status));
+        Assert.All(sent[3..], static reply => Assert.Equal(ReplyStatus.DiskFull, reply.Status));
     }
 
     [Fact]

@@ -114,6 +114,42 @@ public sealed class LargeCommandTests
     }
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void Without_leases_only_reads_of_its_keys_and_of_later_writes_wait_for_it(int slot)
+    {
+        var cluster = TestCluster.Running(configure: static settings => settings with { Reads = ReadMode.ReadIndex });
+        cluster.Put(1, "other", "v");
+        cluster.Run(100);
+        BeginHeld(cluster);
+        cluster.Put(1, "later", "w");
+        cluster.Run(100);
+        TestRead[] reads = [cluster.Get(slot, "other"), cluster.Get(slot, "count"), cluster.Get(slot, "later")];
+        cluster.Run(100);
+        Assert.Equal(["v", null, null], reads.Select(static read => read.Value));
+
+        Complete(cluster);
+        Assert.Equal(["v", "1", "w"], reads.Select(static read => read.Value));
+    }
+
+    [Fact]
+    public void A_read_with_a_read_index_waits_until_the_log_has_reached_it()
+    {
+        var cluster = TestCluster.Running(configure: static settings => settings with { Reads = ReadMode.ReadIndex });
+        BeginHeld(cluster);
+        cluster.Drops = static (_, outgoing) => outgoing is { To.Slot: 2, Message: Message.Replicate };
+        cluster.Put(1, "later", "w");
+        cluster.Run(100);
+        var (other, later) = (cluster.Get(2, "other"), cluster.Get(2, "later"));
+        cluster.Run(100);
+        Assert.Equal((null, null), (other.Value, later.Value));
+
+        cluster.Heal();
+        cluster.Run(1000);
+        Assert.Equal(("(none)", null), (other.Value, later.Value));
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void The_next_large_command_rests_only_while_others_write(bool othersWrite)
@@ -129,6 +165,29 @@ public sealed class LargeCommandTests
         Assert.Equal(othersWrite ? "1" : "2", cluster.LocalGet(1, "count"));
         cluster.Run(1000);
         Assert.Equal("2", cluster.LocalGet(1, "count"));
+    }
+
+    [Fact]
+    public void An_upload_does_not_wait_for_queued_large_commands_or_their_pause()
+    {
+        var cluster = TestCluster.Running();
+        BeginHeld(cluster, count: 3);
+        var upload = cluster.Put(1, "long", new string('v', 5 << 20));
+        cluster.Run(2000);
+        Complete(cluster);
+
+        Assert.Equal((ReplyStatus.Committed, "1"), (upload.Status, cluster.LocalGet(1, "count")));
+    }
+
+    [Fact]
+    public void A_series_that_delayed_no_write_causes_no_long_pause()
+    {
+        var (throttle, now, took) = (new LargeCommandThrottle(replicas: 3), new Instant(1), TimeSpan.FromSeconds(5));
+        for (var i = 0; i < 100; i++) throttle.OnApplied(now, took);
+        Assert.True(throttle.MayStart(now));
+
+        throttle.OnOtherWrite();
+        Assert.Equal(now + (3 * took), throttle.NextStart);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -43,6 +44,41 @@ public sealed class UploadTests
 
         cluster.Run(3000);
         Assert.Equal("+OK\r\n", TextOf(upload));
+    }
+
+    [Fact]
+    public void Three_chunks_share_a_round_trip()
+    {
+        var cluster = TestCluster.Running();
+        cluster.Latency = TimeSpan.FromMilliseconds(10);
+        MillisecondsOf("opens the session");
+        var roundTrip = MillisecondsOf("v");
+
+        // Six chunks and the commit.
+        Assert.InRange(MillisecondsOf(Value), 2 * roundTrip, 4 * roundTrip);
+
+        int MillisecondsOf(string value)
+        {
+            var (reply, milliseconds) = (cluster.Put(1, "key", value), 0);
+            for (; reply.Status is null; milliseconds++) cluster.Run(1);
+            Assert.Equal("+OK\r\n", TextOf(reply));
+            return milliseconds;
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(5)]
+    public void Chunks_that_overtake_a_lost_one_are_sent_again(int lost)
+    {
+        var (cluster, chunks) = (TestCluster.Running(), 0);
+        cluster.Drops = (_, outgoing) => outgoing.Message is Message.Forward { Requests.Length: > MiB } && ++chunks == lost;
+        var reply = cluster.Put(1, "long", Value);
+        cluster.Run(2000);
+
+        Assert.Equal("+OK\r\n", TextOf(reply));
+        Assert.True(Value == cluster.LocalGet(2, "long"));
     }
 
     [Fact]

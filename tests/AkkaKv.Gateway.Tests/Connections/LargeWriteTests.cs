@@ -5,17 +5,17 @@ namespace AkkaKv.Gateway.Tests.Connections;
 /// <summary>Tests that multi-megabyte writes are queued rather than rejected, and that they do not delay other clients.</summary>
 public sealed class LargeWriteTests
 {
-    private const int ConcurrencyMax = 4;
+    private const int Writers = 12;
 
     private static readonly string Value = new('v', 1_500_000);
     private static readonly string Set = $"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${Value.Length}\r\n{Value}\r\n";
 
     [Fact]
-    public void Large_writes_run_with_limited_concurrency_and_all_complete()
+    public void Other_clients_are_served_while_large_writes_wait_and_all_complete()
     {
         using var fixture = new GatewayFixture(settings => settings with { Threads = 1 });
         using var held = fixture.Replica.LargeSubmissions = [];
-        var writers = Enumerable.Range(0, 3 * ConcurrencyMax).Select(_ => fixture.Connect()).ToArray();
+        var writers = Enumerable.Range(0, Writers).Select(_ => fixture.Connect()).ToArray();
         foreach (var writer in writers)
             writer.Send(Set);
 
@@ -24,7 +24,6 @@ public sealed class LargeWriteTests
         {
             Assert.Equal($"{i}", other.Do("INCR", "n"));
             Assert.True(held.TryTake(out var request, RawClient.Timeout));
-            Assert.InRange(held.Count, 0, ConcurrencyMax - 1);
             request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, "+OK\r\n"u8.ToArray()));
         }
 
@@ -32,17 +31,17 @@ public sealed class LargeWriteTests
     }
 
     [Fact]
-    public void Killed_client_releases_its_permit_or_queue_position()
+    public void Clients_with_large_writes_in_flight_can_be_killed()
     {
         using var fixture = new GatewayFixture();
         using var held = fixture.Replica.LargeSubmissions = [];
-        for (var i = 0; i < 3 * ConcurrencyMax; i++)
+        for (var i = 0; i < Writers; i++)
             fixture.Connect().Send(Set);
-        Assert.True(SpinWait.SpinUntil(() => held.Count == ConcurrencyMax, RawClient.Timeout));
+        Assert.True(SpinWait.SpinUntil(() => held.Count == Writers, RawClient.Timeout));
         fixture.Replica.LargeSubmissions = null;
 
         var other = fixture.Connect();
-        Assert.Equal($"{3 * ConcurrencyMax}", other.Do("CLIENT", "KILL", "TYPE", "normal"));
+        Assert.Equal($"{Writers}", other.Do("CLIENT", "KILL", "TYPE", "normal"));
         Assert.Equal("OK", other.Do("SET", "k", Value));
     }
 
@@ -51,33 +50,13 @@ public sealed class LargeWriteTests
     [InlineData("", "SET # v", "ERR key")]
     [InlineData("MULTI", "SET k #", "QUEUED")]
     [InlineData("MULTI", "SET # v", "ERR key")]
-    public void Command_that_does_not_reach_the_log_releases_its_permit(string before, string command, string reply)
+    public void Large_command_that_does_not_reach_the_log_gets_its_reply(string before, string command, string reply)
     {
         using var fixture = new GatewayFixture();
-        for (var i = 0; i <= ConcurrencyMax; i++)
-        {
-            var client = fixture.Connect();
-            if (before.Length > 0)
-                Assert.Equal("OK", client.Do(before));
-            Assert.Contains(reply, client.Do(command.Replace("#", Value, StringComparison.Ordinal).Split(' ')), StringComparison.Ordinal);
-        }
-    }
-
-    [Fact]
-    public void Client_that_does_not_read_releases_its_permit()
-    {
-        using var fixture = new GatewayFixture();
-        var other = fixture.Connect();
-        Assert.Equal("OK", other.Do("SET", "k", new string('o', 8_000_000)));
-        for (var i = 0; i <= ConcurrencyMax; i++)
-        {
-            var stalled = fixture.Connect();
-            Assert.Equal("1", other.Do("COPY", "k", "d", "REPLACE"));
-            stalled.Send($"*3\r\n$6\r\nGETSET\r\n$1\r\nd\r\n${Value.Length}\r\n{Value}\r\n");
-            stalled.Expect("$8000000\r\n");
-        }
-
-        Assert.Equal("OK", other.Do("SET", "k", Value));
+        var client = fixture.Connect();
+        if (before.Length > 0)
+            Assert.Equal("OK", client.Do(before));
+        Assert.Contains(reply, client.Do(command.Replace("#", Value, StringComparison.Ordinal).Split(' ')), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -55,7 +55,7 @@ internal sealed record Mutant(string Name)
     /// <summary>The seeds that <c>--mutants</c> found. Run it again when the random draws of a plan change.</summary>
     private static SortedDictionary<string, ulong> CatchingSeeds { get; } = new(StringComparer.Ordinal)
     {
-        ["1 lease counted from the grant"] = 120,
+        ["1 lease counted from the grant"] = 329,
         ["2 grant without evidence"] = 14,
         ["4 new leader does not wait"] = 7,
         ["4b a majority of promises counts as all"] = 7,
@@ -66,6 +66,8 @@ internal sealed record Mutant(string Name)
         ["10 grant to a lagging replica"] = 1,
         ["11 leader expires leases early"] = 1,
         ["13 read ignores pending entries"] = 1,
+        ["13b read with a read index ignores pending entries"] = 2,
+        ["13c read trusts the marks of a log that lacks its read index"] = 2,
         ["14 lease survives a promise"] = 1,
         ["15 commit announced before lease holders acknowledge"] = 1,
         ["16 uninitialized store votes"] = 1,

@@ -56,6 +56,10 @@ internal static class MutantCatalog
             },
         },
         WithRules("13 read ignores pending entries", new MutantRules { ReadsIgnorePending = true }, CommonFaults),
+        WithRules("13b read with a read index ignores pending entries",
+            new MutantRules { ReadsIgnorePending = true }, CommonFaults, reads: ReadMode.ReadIndex),
+        WithRules("13c read trusts the marks of a log that lacks its read index",
+            new MutantRules { TrustsMarksOfShortLog = true }, CommonFaults, reads: ReadMode.ReadIndex),
         WithRules("14 lease survives a promise", new MutantRules { LeaseSurvivesPromise = true }, CompetingLeaders),
         new("15 commit announced before lease holders acknowledge")
         {

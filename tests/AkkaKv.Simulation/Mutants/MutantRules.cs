@@ -28,6 +28,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool ReadsIgnorePending { get; init; }
 
+    public bool TrustsMarksOfShortLog { get; init; }
+
     public bool ResubmitsExecutedCommands { get; init; }
 
     public bool UploadsMarkNoKeys { get; init; }
@@ -79,6 +81,9 @@ internal sealed class MutantRules : ProtocolRules
     public override bool RevokeForgetsAnchors => !RevokeKeepsAnchors;
 
     public override long FirstReadId(long nonce) => ReusesReadIds ? 0 : base.FirstReadId(nonce);
+
+    public override bool KnowsMarksUpTo(LogIndex readIndex, LogIndex received) =>
+        TrustsMarksOfShortLog || base.KnowsMarksUpTo(readIndex, received);
 
     public override bool MayResubmit(int replyBytes) => ResubmitsExecutedCommands || base.MayResubmit(replyBytes);
 

@@ -20,6 +20,9 @@ internal sealed class LargeEntry
             _results.Origins[(request.SessionId, request.Sequence)] = origins.OriginOf(request.SessionId, request.Sequence);
     }
 
+    /// <summary>True if the first large command of the entry is the commit of an upload (rule R28).</summary>
+    public bool IsUpload { get; init; }
+
     /// <summary>Executes the entry. Call it once, on any thread, and then call <see cref="Replica.OnLargeEntryExecuted"/>.</summary>
     public void Execute() => _state.Execute(_entry, _results);
 

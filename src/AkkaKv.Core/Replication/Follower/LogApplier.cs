@@ -70,9 +70,9 @@ internal sealed class LogApplier(
         {
             var entry = log[index];
             tracer.OnApplying(index, began);
-            if (State.IsLarge(entry))
+            if (State.IsLarge(entry, out var isUpload))
             {
-                BeginLarge(entry);
+                BeginLarge(entry, isUpload);
                 break;
             }
 
@@ -83,7 +83,7 @@ internal sealed class LogApplier(
 
         var now = clock.Now;
         settings.Times.Apply.Add(began, now);
-        if (LargeRequestQueue.SlowThreshold <= now - began) forwarder.PauseLargeRequests(ServiceClock.At(now), now - began);
+        if (LowPriorityQueue.SlowThreshold <= now - began) forwarder.PauseLowPriority(ServiceClock.At(now), now - began);
         log.Trim(Applied, settings.LogTailBytes / TailDivisor);
         if (isFarBehind) _throttle.EndBatch(clock.Now, Applied, announced);
         return true;
@@ -95,13 +95,13 @@ internal sealed class LogApplier(
         var now = BusyUntil = clock.Now;
         var took = ServiceClock.Resume(now);
         _large!.Complete(forwarder);
+        forwarder.LargeCommands.OnApplied(ServiceClock.At(now), took, _large.IsUpload);
         _large = null;
-        forwarder.LargeCommands.OnApplied(ServiceClock.At(now), took);
     }
 
-    private void BeginLarge(Entry entry)
+    private void BeginLarge(Entry entry, bool isUpload)
     {
-        _large = new LargeEntry(State, entry, forwarder);
+        _large = new LargeEntry(State, entry, forwarder) { IsUpload = isUpload };
         ServiceClock.Pause(clock.Now);
         ready.Effects.Add(new Effect.ExecuteLargeEntry(_large));
     }

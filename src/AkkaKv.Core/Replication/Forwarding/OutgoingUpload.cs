@@ -5,8 +5,8 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// The origin's side of rule R28. It splits one long command into a series of requests: its chunks, and then the commit. Each is sent when
-/// the one before it has been applied, and has its own timeout, so the command's deadline follows its progress.
+/// The origin's side of rule R28. It splits one long command into a series of requests: its chunks, a few at a time, and the commit once
+/// all of them have been applied. Each has its own timeout, so the command's deadline follows its progress.
 /// </summary>
 /// <param name="request">A request with one command.</param>
 /// <param name="id">A positive number that no other upload of this incarnation has.</param>
@@ -14,42 +14,90 @@ namespace AkkaKv.Core.Replication;
 internal sealed class OutgoingUpload(
     ReplicationSettings settings, ProtocolRules rules, ClientRequest request, long id, LogIndex from, LargeCommandLimits limits)
 {
+    /// <summary>Enough chunks to keep network, disks and apply busy together. Each one more would only delay other writes.</summary>
+    private const int ChunksInFlightMax = 3;
+
+    private readonly List<Part> _inFlight = [];
+
+    /// <summary>The offset of the next chunk.</summary>
     private int _offset;
-    private uint _checksum;
+
+    /// <summary>The number of bytes that are known to be in the replicas' buffer.</summary>
+    private int _applied;
+
+    /// <summary>The checksum of the bytes that have been sent at least once, and their number.</summary>
+    private (uint Value, int Length) _checksum;
+
+    /// <summary>True if a chunk has overtaken an earlier one and was rejected. The later chunks in flight will be rejected too.</summary>
+    private bool _isOutOfOrder;
 
     public ClientRequest Request => request;
 
     /// <summary>True once <see cref="Next"/> has returned the commit. Until then the command cannot take effect.</summary>
     public bool IsCommitting { get; private set; }
 
-    /// <summary>Returns the next request.</summary>
+    /// <summary>True once the client has its reply.</summary>
+    public bool IsAnswered { get; private set; }
+
+    /// <summary>True if the next upload may begin. A first chunk that is still in flight would replace its buffer.</summary>
+    public bool IsFinished => IsAnswered && _inFlight.Count == 0;
+
+    /// <summary>True if <see cref="Next"/> may be called.</summary>
+    public bool HasNext => !IsAnswered
+        && (_inFlight.Count == 0 || (_inFlight.Count < ChunksInFlightMax && _offset < request.Commands.Length && !_isOutOfOrder));
+
+    /// <summary>Returns the next chunk or the commit.</summary>
     public ClientRequest Next()
     {
-        var writer = new OperationWriter();
-        var rest = request.Commands.Span[_offset..];
-        IsCommitting = rest.IsEmpty;
-        if (IsCommitting)
-        {
-            WriteCommit(writer);
-        }
-        else
-        {
-            var chunk = rest[..Math.Min(rest.Length, settings.UploadChunkBytes)];
-            UploadChunk.Write(writer, id, request.Commands.Length, limits.MemoryBytes, _offset, chunk);
-            _offset += chunk.Length;
-            _checksum = Crc32C.Append(_checksum, chunk);
-        }
-
-        return new ClientRequest(writer.Take(), 1, request.Sink);
+        if (_inFlight.Count == 0) (_offset, _isOutOfOrder) = (_applied, false);
+        var (writer, mayOvertake) = (new OperationWriter(), _offset > _applied);
+        IsCommitting = _applied == request.Commands.Length;
+        if (IsCommitting) WriteCommit(writer);
+        else WriteChunk(writer);
+        var part = new ClientRequest(writer.Take(), 1, request.Sink);
+        _inFlight.Add(new Part(part, _offset, mayOvertake));
+        return part;
     }
 
-    /// <summary>Handles the reply to the last request. Returns the client's reply, or null if the upload continues.</summary>
-    public ClientReply? OnReply(ClientReply reply)
+    public bool IsInFlight(ClientRequest part) => IndexOf(part) >= 0;
+
+    /// <summary>Handles the reply to a request in flight, and replies to the client unless the upload continues.</summary>
+    public void OnReply(ClientRequest part, ClientReply reply)
     {
-        // The outcome of a chunk does not matter to the client: without the commit, its command is never executed.
-        if (reply.Results.Span.SequenceEqual(UploadCommit.LostReply) || (!IsCommitting && reply.Status == ReplyStatus.Uncertain))
-            return new ClientReply(ReplyStatus.TryAgain, default);
-        return !IsCommitting && reply.Results.Span.StartsWith("+"u8) ? null : reply;
+        var index = IndexOf(part);
+        var (_, end, mayOvertake) = _inFlight[index];
+        _inFlight.RemoveAt(index);
+        if (IsAnswered) return;
+
+        // The client needs no outcome of a chunk: without the commit, its command is never executed.
+        var isLost = reply.Results.Span.SequenceEqual(UploadCommit.LostReply);
+        if (isLost && mayOvertake) _isOutOfOrder = true;
+        else if (isLost || (!IsCommitting && reply.Status == ReplyStatus.Uncertain)) Answer(new ClientReply(ReplyStatus.TryAgain, default));
+        else if (!IsCommitting && reply.Results.Span.StartsWith("+"u8)) _applied = Math.Max(_applied, end);
+        else Answer(reply);
+    }
+
+    /// <summary>Ends the upload with a reply to the client.</summary>
+    public void Answer(ClientReply reply)
+    {
+        IsAnswered = true;
+        request.Sink.OnReply(reply);
+    }
+
+    private int IndexOf(ClientRequest part)
+    {
+        var index = _inFlight.Count - 1;
+        while (index >= 0 && _inFlight[index].Request != part) index--;
+        return index;
+    }
+
+    private void WriteChunk(OperationWriter writer)
+    {
+        var rest = request.Commands.Span[_offset..];
+        var chunk = rest[..Math.Min(rest.Length, settings.UploadChunkBytes)];
+        UploadChunk.Write(writer, id, request.Commands.Length, limits.MemoryBytes, _offset, chunk);
+        if (_offset == _checksum.Length) _checksum = (Crc32C.Append(_checksum.Value, chunk), _offset + chunk.Length);
+        _offset += chunk.Length;
     }
 
     private void WriteCommit(OperationWriter writer)
@@ -65,9 +113,17 @@ internal sealed class OutgoingUpload(
         }
 
         if (keys.IsFull) scope |= WriteScope.AllKeys;
-        var manifest = new UploadManifest(id, request.Commands.Length, _checksum, commands, from, scope, limits);
+
+        // Storing the command's own bytes does not count toward max-command-time.
+        var raised = limits with { WorkBytes = Math.Min(limits.WorkBytes + request.Commands.Length, LargeCommandLimits.WorkBytesMax) };
+        var manifest = new UploadManifest(id, request.Commands.Length, _checksum.Value, commands, from, scope, raised);
         UploadCommit.Write(writer, manifest, keys.IsFull || !rules.UploadMarksKeys ? [] : keys.Keys);
     }
+
+    /// <summary>A chunk or the commit, in flight.</summary>
+    /// <param name="End">The offset after the chunk.</param>
+    /// <param name="MayOvertake">True if an earlier chunk was still in flight when this one was sent.</param>
+    private readonly record struct Part(ClientRequest Request, int End, bool MayOvertake);
 
     /// <summary>Collects keys while the commit stays a short request. With more, it marks all keys.</summary>
     private sealed class KeyList : IKeySink

@@ -9,11 +9,8 @@ internal sealed class PendingRequest(ClientRequest request, Instant deadline)
 
     public int Length => Request.Commands.Length;
 
-    /// <summary>Whether the request is large or expensive, and so goes through the <see cref="LargeRequestQueue"/>.</summary>
-    public bool IsLarge => Request.IsLowPriority || Length > Limits.ShortRequestBytesMax;
-
-    /// <summary>The time at which a large request left its queue.</summary>
-    public Instant StartedAt { get; set; }
+    /// <summary>Whether the request goes through the <see cref="LowPriorityQueue"/>.</summary>
+    public bool IsLowPriority { get; init; }
 
     public bool Sent { get; set; }
 

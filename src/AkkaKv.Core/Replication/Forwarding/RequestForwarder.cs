@@ -21,7 +21,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
 
     private readonly PendingWindow<PendingRequest> _pending = new(WindowMax);
 
-    private readonly LargeRequestQueue _large = new();
+    private readonly LowPriorityQueue _lowPriority = new();
     private readonly OperationWriter _commands = new();
 
     /// <summary>Requests that were not executed because earlier requests in their entry exhausted its budget (rule R18).</summary>
@@ -29,9 +29,9 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
 
     private long _session;
     private Instant _opened = LongAgo;
-    private long _pendingBytes;
 
-    /// <summary>The bytes of short requests in flight.</summary>
+    /// <summary>The bytes of the unanswered requests that have normal priority, and of those that have low priority.</summary>
+    private (long Normal, long Low) _bytes;
     private long _bytesInFlight;
     private int _sendRound = 1;
     private Epoch _epoch;
@@ -42,21 +42,21 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     private Instant _proposedAt;
     private long _proposal = 1;
 
-    public LargeCommandQueue LargeCommands { get; } = new(settings, rules);
+    public LargeCommandScheduler LargeCommands { get; } = new(settings, rules);
 
-    public int Count => _pending.Count + _large.Count + LargeCommands.Count;
+    public int Count => _pending.Count + _lowPriority.Count + LargeCommands.Count;
 
     /// <summary>The bytes of all unanswered requests.</summary>
-    public long Bytes => _pendingBytes + LargeCommands.Bytes;
+    public long Bytes => _bytes.Normal + _bytes.Low + LargeCommands.Bytes;
 
     /// <summary>Returns the time at which <see cref="Expire"/> or, if there is a leader, <see cref="Send"/> is due.</summary>
     public Instant NextWake(bool hasLeader)
     {
         if (Count == 0) return Instant.Never;
-        var deadline = Instant.Min(_large.NextDeadline, LargeCommands.NextStart);
+        var deadline = Instant.Min(_lowPriority.NextDeadline, LargeCommands.NextStart);
         if (_pending.Count > 0) deadline = Instant.Min(deadline, _pending[_pending.Low]!.Deadline);
         if (!hasLeader || Count == LargeCommands.Count) return deadline;
-        deadline = Instant.Min(deadline, _large.NextStart);
+        deadline = Instant.Min(deadline, _lowPriority.NextStart);
         return Instant.Min(deadline, (_session == 0 ? _opened : _sweptAt) + settings.RetryInterval);
     }
 
@@ -66,26 +66,38 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     /// <summary>Queues a request, or refuses it if too many are pending.</summary>
     public void Add(ClientRequest request, Instant now)
     {
-        var pending = new PendingRequest(request, now + settings.RequestTimeout);
-        var bytesMax = Limits.PendingRequestBytesMax + (pending.IsLarge ? 0 : Limits.ShortRequestsReserveBytes);
-
-        // A single request always fits, because the largest value with its key exceeds the limit.
-        var isTooMuch = Count > 0 && Bytes - LargeCommands.UploadBytes + request.Commands.Length > bytesMax;
-        if (_pending.IsFull || (isTooMuch && !LargeCommands.IsInFlight(request)))
+        // Large commands and their chunks were admitted, and are throttled, by their own scheduler.
+        var (length, isScheduled) = (request.Commands.Length, LargeCommands.IsInFlight(request));
+        var isLowPriority = !isScheduled && (request.IsLowPriority || length > Limits.ShortRequestBytesMax);
+        var fits = isLowPriority ? FitsBesideLongRequests(length) : _bytes.Normal + length <= Limits.PendingRequestBytesMax;
+        if (_pending.IsFull || !(fits || isScheduled))
         {
             Reply(request, new ClientReply(ReplyStatus.Busy, default));
             return;
         }
 
-        _pendingBytes += request.Commands.Length;
-        if (pending.IsLarge) _large.Add(pending);
+        var pending = new PendingRequest(request, now + settings.RequestTimeout) { IsLowPriority = isLowPriority };
+        CountBytes(pending, 1);
+        if (isLowPriority) _lowPriority.Add(pending);
         else _pending.Add(pending);
     }
 
-    /// <summary>Submits the next large command or chunk if it may start. Without a leader it times out like any request.</summary>
+    /// <summary>Queues a request that is too long for one entry (rule R28), or refuses it if there is not enough memory.</summary>
+    public void AddUpload(ClientRequest request)
+    {
+        var length = request.Commands.Length;
+        if (length > Math.Min(LargeCommands.MemoryBytesMax, Limits.UploadBytesMax))
+            request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, LargeCommandBudget.MemoryErrorReply));
+        else if (FitsBesideLongRequests(length))
+            LargeCommands.Add(request);
+        else
+            request.Sink.OnReply(new ClientReply(ReplyStatus.Busy, default));
+    }
+
+    /// <summary>Submits the large commands and chunks that may start. Without a leader they time out like any request.</summary>
     public void StartLargeCommand(LogIndex applied, Instant now)
     {
-        if (LargeCommands.TryBegin(applied, now, out var request)) Add(request, now);
+        while (LargeCommands.TryBegin(applied, now, out var request)) Add(request, now);
     }
 
     /// <summary>Forwards new requests, or all requests if the epoch has changed, and retransmits those that have timed out.</summary>
@@ -101,7 +113,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         }
 
         ResubmitDisplaced(now);
-        while (!_pending.IsFull && _large.TryBegin(now, out var next)) _pending.Add(next);
+        while (!_pending.IsFull && _lowPriority.TryBegin(now, out var next)) _pending.Add(next);
 
         if (_pending.Count == 0) return;
         if (_session == 0)
@@ -116,10 +128,10 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     }
 
     /// <summary>
-    /// Delays the next large request by as long as the last entries took to apply. Otherwise a client that repeats expensive requests would
-    /// take nearly all the time of every server.
+    /// Delays the next low-priority request by as long as the last entries took to apply. Otherwise a client that repeats expensive
+    /// requests would take nearly all the time of every server.
     /// </summary>
-    public void PauseLargeRequests(Instant now, TimeSpan took) => _large.Pause(now + took);
+    public void PauseLowPriority(Instant now, TimeSpan took) => _lowPriority.Pause(now + took);
 
     /// <summary>Resends all pending requests, because a snapshot has replaced entries whose results this replica never saw.</summary>
     public void OnOutcomesMissed()
@@ -170,7 +182,6 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             return;
         }
 
-        if (sessionId != _session || _pending[sequence] is { IsLarge: false }) _large.OnOtherWrite();
         var isTooLarge = results.Span.EndsWith(LargeCommand.Mark);
         if (!isTooLarge) LargeCommands.OnOtherWrite();
         if (sessionId != _session) return;
@@ -205,8 +216,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             Complete(_pending.Low, new ClientReply(StatusOf(oldest, majorityReachable), default));
         }
 
-        if (_large.NextDeadline > now) return;
-        foreach (var waiting in _large.RemoveWhere(waiting => waiting.Deadline <= now))
+        if (_lowPriority.NextDeadline > now) return;
+        foreach (var waiting in _lowPriority.RemoveWhere(waiting => waiting.Deadline <= now))
         {
             Refuse(waiting, StatusOf(waiting, majorityReachable));
         }
@@ -232,13 +243,13 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             Complete(sequence, new ClientReply(status, default));
         }
 
-        foreach (var waiting in _large.RemoveWhere(waiting => reader.AnyIs(waiting.Request.Commands.Span, flags)))
+        foreach (var waiting in _lowPriority.RemoveWhere(waiting => reader.AnyIs(waiting.Request.Commands.Span, flags)))
         {
             refused++;
             Refuse(waiting, status);
         }
 
-        refused += RefuseLargeCommands(waiting => reader.AnyIs(waiting.Commands.Span, flags), status);
+        refused += LargeCommands.Refuse(waiting => reader.AnyIs(waiting.Commands.Span, flags), status);
         if (LargeCommands.Committing is { } uploaded && reader.AnyIs(uploaded.Commands.Span, flags)) sent++;
         return (refused, sent);
     }
@@ -251,8 +262,21 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             Complete(_pending.Low, new ClientReply(StatusOf(_pending[_pending.Low]!, majorityReachable), default));
         }
 
-        foreach (var waiting in _large.RemoveWhere(static _ => true)) Refuse(waiting, StatusOf(waiting, majorityReachable));
-        RefuseLargeCommands(static _ => true, majorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas);
+        foreach (var waiting in _lowPriority.RemoveWhere(static _ => true)) Refuse(waiting, StatusOf(waiting, majorityReachable));
+        LargeCommands.Refuse(static _ => true, majorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas);
+    }
+
+    /// <summary>
+    /// Long requests have their own capacity, so that they cannot cause short ones to be refused. It covers what the gateway buffers.
+    /// </summary>
+    private bool FitsBesideLongRequests(int length) =>
+        _bytes.Low + LargeCommands.Bytes is var held
+        && (held == 0 || held + length <= settings.CommandMemoryBytesMax + Limits.PendingRequestBytesMax);
+
+    private void CountBytes(PendingRequest request, int sign)
+    {
+        if (request.IsLowPriority) _bytes.Low += sign * request.Length;
+        else _bytes.Normal += sign * request.Length;
     }
 
     private static ReplyStatus StatusOf(PendingRequest request, bool majorityReachable)
@@ -325,24 +349,23 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         ready.ToLeader(epoch.Leader, new Message.Forward(epoch, buffer.WrittenMemory, SkipDeduplication: true));
     }
 
-    /// <summary>Sends the requests from the cursor on that fit in one message. A large request is sent alone.</summary>
+    /// <summary>Sends the requests from the cursor on that fit in one message, and at least one.</summary>
     private void Forward(Ready ready, Instant now)
     {
         var end = _cursor;
         var bytes = 0;
-        for (var isAlone = false; end < _pending.Next && !isAlone; end++)
+        for (; end < _pending.Next; end++)
         {
             if (_pending[end] is not { } request) continue;
             var length = RequestCodec.HeaderBytes + request.Length;
-            if (bytes > 0 && (request.IsLarge || bytes + length > Limits.EntryBytesTarget)) break;
+            if (bytes > 0 && bytes + length > Limits.EntryBytesTarget) break;
             bytes += length;
-            isAlone = request.IsLarge;
         }
 
         var requests = new byte[bytes];
         var destination = requests.AsSpan();
         var skipDeduplication = _cursor < _missedBefore;
-        var inFlight = _bytesInFlight + _large.Bytes + bytes;
+        var inFlight = _bytesInFlight + bytes;
         for (; _cursor < end; _cursor++)
         {
             if (_pending[_cursor] is not { } request) continue;
@@ -381,7 +404,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         commands.CopyTo(destination[RequestCodec.HeaderBytes..]);
         request.Sent = true;
         request.SentAt = now;
-        if (request.SendRound != _sendRound && !request.IsLarge) _bytesInFlight += request.Length;
+        if (request.SendRound != _sendRound) _bytesInFlight += request.Length;
         request.SendRound = _sendRound;
         return RequestCodec.HeaderBytes + commands.Length;
     }
@@ -393,39 +416,22 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
 
     private void Reply(ClientRequest request, ClientReply reply)
     {
-        if (!LargeCommands.IsInFlight(request))
-        {
-            request.Sink.OnReply(reply);
-            return;
-        }
-
-        if (LargeCommands.End(reply) is not { } final) return;
-        request.Sink.OnReply(final);
-
-        // Waiting large commands have no deadline of their own. They fail when the one before them finds the cluster unavailable.
-        if (reply.Status is ReplyStatus.Uncertain or ReplyStatus.TryAgain or ReplyStatus.NoReplicas)
-            RefuseLargeCommands(static _ => true, reply.Status == ReplyStatus.NoReplicas ? reply.Status : ReplyStatus.TryAgain);
-    }
-
-    private int RefuseLargeCommands(Predicate<ClientRequest> match, ReplyStatus status)
-    {
-        var refused = LargeCommands.RemoveWhere(match);
-        foreach (var request in refused) request.Sink.OnReply(new ClientReply(status, default));
-        return refused.Count;
+        if (LargeCommands.IsInFlight(request)) LargeCommands.OnReply(request, reply);
+        else request.Sink.OnReply(reply);
     }
 
     private void Refuse(PendingRequest request, ReplyStatus status)
     {
-        _pendingBytes -= request.Length;
+        CountBytes(request, -1);
         Reply(request.Request, new ClientReply(status, default));
     }
 
     private PendingRequest? Take(long sequence)
     {
         if (_pending.Take(sequence) is not { } request) return null;
-        _pendingBytes -= request.Length;
-        if (request.IsLarge) _large.End(request);
-        else if (request.SendRound == _sendRound) _bytesInFlight -= request.Length;
+        CountBytes(request, -1);
+        if (request.IsLowPriority) _lowPriority.End(request);
+        if (request.SendRound == _sendRound) _bytesInFlight -= request.Length;
         return request;
     }
 

@@ -4,21 +4,18 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// The forwarded requests that are not in an entry yet. The batch grows while the limit of uncommitted entries is reached. Duplicates
-/// within an epoch are dropped here only to keep the log short; exactly-once execution is decided when an entry is applied. Long requests
-/// have their own queue, and the two queues alternate.
+/// within an epoch are dropped here only to keep the log short; exactly-once execution is decided when an entry is applied.
 /// </summary>
 internal sealed class RequestQueue(int replicas, OperationSet known)
 {
-    private readonly Queue<ReadOnlyMemory<byte>> _short = new();
-    private readonly Queue<ReadOnlyMemory<byte>> _long = new();
+    private readonly Queue<ReadOnlyMemory<byte>> _queue = new();
     private readonly SeenRequests[] _seen = [.. Enumerable.Range(0, replicas).Select(static _ => new SeenRequests())];
     private readonly OperationReader _reader = new(known);
-    private bool _isLongNext;
 
     /// <summary>The cluster's feature level. Commands of a higher level are rejected (rule R22).</summary>
     public int Level { get; set; } = 1;
 
-    public bool IsEmpty => _short.Count == 0 && _long.Count == 0;
+    public bool IsEmpty => _queue.Count == 0;
 
     /// <summary>The bytes of all queued requests.</summary>
     public long Bytes { get; private set; }
@@ -51,26 +48,14 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         return true;
     }
 
-    /// <summary>Returns the payload of the next entry: one long request, or as many short ones as fit.</summary>
-    /// <param name="mayBeLong">Whether a long request may be taken.</param>
-    /// <returns>The payload; empty if no request is eligible.</returns>
-    public ReadOnlyMemory<byte> Take(bool mayBeLong)
+    /// <summary>Returns the payload of the next entry: as many requests as fit, and at least one.</summary>
+    public ReadOnlyMemory<byte> Take()
     {
-        var isLong = mayBeLong && _long.Count > 0 && (_isLongNext || _short.Count == 0);
-        _isLongNext = !isLong;
-        if (!isLong) return _short.Count > 0 ? TakeShort() : default;
-        var request = _long.Dequeue();
-        Bytes -= request.Length;
-        return request;
-    }
-
-    private ReadOnlyMemory<byte> TakeShort()
-    {
-        var first = _short.Dequeue();
+        var first = _queue.Dequeue();
         Bytes -= first.Length;
         var length = first.Length;
         var count = 0;
-        foreach (var requests in _short)
+        foreach (var requests in _queue)
         {
             if (length + requests.Length > Limits.EntryBytesTarget) break;
             length += requests.Length;
@@ -83,7 +68,7 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         var at = first.Length;
         for (; count > 0; count--)
         {
-            var requests = _short.Dequeue();
+            var requests = _queue.Dequeue();
             Bytes -= requests.Length;
             requests.CopyTo(payload.AsMemory(at));
             at += requests.Length;
@@ -96,7 +81,7 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
     public void Add(ReadOnlyMemory<byte> requests)
     {
         if (requests.IsEmpty) return;
-        (requests.Length > Limits.ShortRequestBytesMax ? _long : _short).Enqueue(requests);
+        _queue.Enqueue(requests);
         Bytes += requests.Length;
     }
 

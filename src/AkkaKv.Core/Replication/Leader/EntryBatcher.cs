@@ -10,6 +10,9 @@ namespace AkkaKv.Core.Replication;
 internal sealed class EntryBatcher(
     ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, TermLog term, ProgressTracker replicas, int initialLevel)
 {
+    /// <summary>Beyond this many uncommitted bytes, throughput limits a long link, and more entries would not hide its latency.</summary>
+    private const int ShortBacklogBytesMax = 2 * 1024 * 1024;
+
     private readonly RequestQueue _requests = new(settings.ReplicaCount, settings.Operations) { Level = initialLevel };
 
     /// <summary>The uncommitted entries, with the time at which each was appended.</summary>
@@ -20,9 +23,6 @@ internal sealed class EntryBatcher(
 
     /// <summary>The earliest time for the next entry, while a replica is far behind.</summary>
     private Instant _sealFrom = LeaderTerm.LongAgo;
-
-    /// <summary>The earliest time for the next entry with a long request, while a replica is far behind.</summary>
-    private Instant _sealLongFrom = LeaderTerm.LongAgo;
 
     /// <summary>The time at which the last entry was appended.</summary>
     private Instant _sealedAt = LeaderTerm.LongAgo;
@@ -35,7 +35,7 @@ internal sealed class EntryBatcher(
     {
         if (_requests.IsEmpty) return Instant.Never;
         var spaced = _sealedAt + rules.WindowFor(replicas.RoundTripToMajority(now)).Spacing;
-        return Instant.Min(IfLater(spaced), Instant.Min(IfLater(_sealFrom), IfLater(_sealLongFrom)));
+        return Instant.Min(IfLater(spaced), IfLater(_sealFrom));
 
         Instant IfLater(Instant time) => now < time ? time : Instant.Never;
     }
@@ -77,26 +77,19 @@ internal sealed class EntryBatcher(
         var committed = LogIndex.Max(term.Commit, term.Barrier.Previous);
         while (!_requests.IsEmpty && _sealFrom <= now)
         {
-            var isBacklogShort = term.Log.BytesAfter(committed) <= Limits.BytesBeforeLongRequestMax;
+            var isBacklogShort = term.Log.BytesAfter(committed) <= ShortBacklogBytesMax;
             if (!MayAppend(term.Log.Last.Index - committed, isBacklogShort, now)) return;
-            var payload = _requests.Take(mayBeLong: _sealLongFrom <= now && isBacklogShort);
-            if (payload.IsEmpty) return;
+            var payload = _requests.Take();
             term.Append(EntryKind.Requests, payload);
             settings.Times.Queue.Add(_queuedAt, now);
             _uncommitted.Enqueue((term.Log.Last.Index, now));
             _queuedAt = _sealedAt = now;
             _bytesAppended += payload.Length;
-            if (!IsAnyReplicaCatchingUp(now)) continue;
-            var next = now + ReplicationSettings.SlowestTransfer(payload.Length);
-            if (payload.Length > Limits.EntryBytesTarget) _sealLongFrom = next;
-            else _sealFrom = next;
+            if (IsAnyReplicaCatchingUp(now)) _sealFrom = now + ReplicationSettings.SlowestTransfer(payload.Length);
         }
     }
 
-    /// <summary>
-    /// Returns true if another entry may join the uncommitted ones. A long link allows more of them only while the backlog is short enough
-    /// for a long request, which would otherwise never get its turn.
-    /// </summary>
+    /// <summary>Returns true if another entry may join the uncommitted ones. A long link allows more while they are small.</summary>
     private bool MayAppend(long inFlight, bool isBacklogShort, Instant now)
     {
         if (inFlight == 0 || (inFlight < settings.EntriesInFlightMax && _requests.Bytes >= settings.OverlapBytes)) return true;
@@ -107,7 +100,7 @@ internal sealed class EntryBatcher(
 
     /// <summary>
     /// Returns true if a responding replica lags by more than half of the log tail, but is gaining. It would soon need a snapshot, so new
-    /// entries are limited to the slowest supported transfer rate. Only long requests wait for the transfer time of a long value.
+    /// entries are limited to the slowest supported transfer rate.
     /// </summary>
     private bool IsAnyReplicaCatchingUp(Instant now)
     {

@@ -4,20 +4,21 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Reads that could not be served at once (rules R7 and R8). A read first waits for its read index, which comes from the local log under a
-/// lease and from the leader otherwise. It is then parked until that index is applied. One request to the leader covers all reads that
-/// arrived before it was sent. All times are <see cref="ServiceClock"/> times.
+/// lease and from the leader otherwise. It is then parked until that index is applied, unless it reads one key that no unapplied entry
+/// marks. One request to the leader covers all reads that arrived before it was sent.
+/// All times are <see cref="ServiceClock"/> times.
 /// </summary>
 internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rules, long nonce)
 {
     private readonly PriorityQueue<PendingRead, long> _parked = new();
+
+    /// <summary>Reads of one key by the leader's read index, until the log reaches that index and its marks are known.</summary>
+    private readonly PriorityQueue<PendingRead, long> _aheadOfLog = new();
     private readonly Queue<PendingRead> _byDeadline = new();
     private readonly List<PendingRead> _waiting = [];
 
     private long _requestId = rules.FirstReadId(nonce);
     private int _covered;
-
-    /// <summary>Whether a read may be parked at the leader's read index, which covers all keys.</summary>
-    private bool _hasLeaderIndexes;
     private Instant _requestedAt;
     private Instant _commitRequestedAt;
 
@@ -56,9 +57,6 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     /// <summary>Takes the read index of all waiting reads from the local log, because the replica holds a lease (R7).</summary>
     public void OnLease(KeyValueState state, Instant now)
     {
-        // A read that arrived during a gap in the lease need not wait for a large command on other keys.
-        if (_hasLeaderIndexes && Executing > state.AppliedIndex) Unpark();
-        _hasLeaderIndexes &= _parked.Count > 0;
         if (_waiting.Count == 0) return;
         foreach (var read in _waiting) ServeOrPark(read, IndexOf(read.Read, state), state, now);
         _waiting.Clear();
@@ -69,10 +67,28 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     public void OnReadIndexed(long requestId, LogIndex index, KeyValueState state, Instant now)
     {
         if (requestId != _requestId || _covered == 0) return; // The request was superseded.
-        for (var i = 0; i < _covered; i++) ServeOrPark(_waiting[i], index, state, now);
+        for (var i = 0; i < _covered; i++)
+        {
+            if (_waiting[i].Read.Scope == ReadScope.Key && index > state.AppliedIndex) _aheadOfLog.Enqueue(_waiting[i], index.Value);
+            else ServeOrPark(_waiting[i], index, state, now);
+        }
+
         _waiting.RemoveRange(0, _covered);
-        _hasLeaderIndexes = true;
         _covered = 0;
+    }
+
+    /// <summary>
+    /// Serves or parks the reads of one key whose read index the log has reached (R8). A key that no unapplied entry marks already has its
+    /// value as of that index, so the read waits neither for a large command nor for a backlog.
+    /// </summary>
+    /// <param name="received">The last entry that is known to match the leader's log.</param>
+    public void OnLogReceived(LogIndex received, KeyValueState state, Instant now)
+    {
+        while (_aheadOfLog.TryPeek(out var read, out var index) && rules.KnowsMarksUpTo(new LogIndex(index), received))
+        {
+            _aheadOfLog.Dequeue();
+            if (!read.Done) ServeOrPark(read, LogIndex.Min(new LogIndex(index), IndexOf(read.Read, state)), state, now);
+        }
     }
 
     /// <summary>Serves the parked reads whose index is applied.</summary>
@@ -88,7 +104,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
     /// <summary>Returns all parked reads to the waiting state. A new epoch requires it, because it may replace their entries.</summary>
     public void Unpark()
     {
-        while (_parked.TryDequeue(out var read, out _))
+        while (_parked.TryDequeue(out var read, out _) || _aheadOfLog.TryDequeue(out read, out _))
         {
             if (!read.Done) _waiting.Add(read);
         }
@@ -141,6 +157,7 @@ internal sealed class ReadQueue(ReplicationSettings settings, ProtocolRules rule
 
         _waiting.Clear();
         _parked.Clear();
+        _aheadOfLog.Clear();
         _covered = 0;
     }
 

@@ -3,19 +3,17 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Throttles requests that are large or likely to be expensive (rule R18). Each waits until enough earlier ones have completed. It gets its
-/// sequence number only then, so that it does not keep the results of other requests in the session table.
+/// Requests that yield to others (rule R18): long ones that still fit into an entry, and those of a client whose last request was
+/// expensive. Only a few are in flight, so a short write never waits behind all of them. A request gets its sequence number when it leaves
+/// the queue, so that it does not keep the results of other requests in the session table.
 /// </summary>
-internal sealed class LargeRequestQueue
+internal sealed class LowPriorityQueue
 {
-    /// <summary>A request that delays others for at least this long is followed by a pause.</summary>
+    /// <summary>Entries that take at least this long to apply are followed by a pause.</summary>
     public static readonly TimeSpan SlowThreshold = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>
-    /// The longest pause for other writers. A request may have been in flight through a failover, and the queued ones must still start
-    /// before their deadlines.
-    /// </summary>
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(150);
+    /// <summary>No request starts while this much is in flight. The rest of the forwarder's window remains for short ones.</summary>
+    private const int BytesInFlightMax = Limits.ForwardedBytesInFlightMax * 3 / 4;
 
     private readonly Queue<PendingRequest> _waiting = new();
 
@@ -23,16 +21,10 @@ internal sealed class LargeRequestQueue
     private int _expensiveInFlight;
     private Instant _pausedUntil = new(long.MinValue / 2);
     private bool _hasPaused;
-
-    /// <summary>The start of the request that has just completed; null once its pause is decided.</summary>
-    private Instant? _completedStartedAt;
-    private bool _haveOthersWritten;
+    private long _bytesInFlight;
 
     /// <summary>The number of queued requests.</summary>
     public int Count => _waiting.Count;
-
-    /// <summary>The bytes of the requests in flight.</summary>
-    public long Bytes { get; private set; }
 
     /// <summary>The deadline of the first queued request.</summary>
     public Instant NextDeadline => _waiting.TryPeek(out var first) ? first.Deadline : Instant.Never;
@@ -40,7 +32,7 @@ internal sealed class LargeRequestQueue
     /// <summary>The earliest start of the next request; never while it must wait for others to complete.</summary>
     public Instant NextStart => Count > 0 && MayBegin ? _pausedUntil : Instant.Never;
 
-    private bool MayBegin => _expensiveInFlight == 0 && Bytes < Limits.ForwardedBytesInFlightMax;
+    private bool MayBegin => _expensiveInFlight == 0 && _bytesInFlight < BytesInFlightMax;
 
     public void Add(PendingRequest request) => _waiting.Enqueue(request);
 
@@ -48,10 +40,8 @@ internal sealed class LargeRequestQueue
     public bool TryBegin(Instant now, [NotNullWhen(true)] out PendingRequest? request)
     {
         request = null;
-        PauseForOtherWriters(now);
         if (now < _pausedUntil || !MayBegin || !_waiting.TryDequeue(out request)) return false;
-        request.StartedAt = now;
-        Bytes += request.Length;
+        _bytesInFlight += request.Length;
         _expensiveInFlight += request.Request.IsLowPriority ? 1 : 0;
         _hasPaused = false;
         return true;
@@ -60,13 +50,9 @@ internal sealed class LargeRequestQueue
     /// <summary>Records that a started request has completed.</summary>
     public void End(PendingRequest request)
     {
-        Bytes -= request.Length;
+        _bytesInFlight -= request.Length;
         _expensiveInFlight -= request.Request.IsLowPriority ? 1 : 0;
-        _completedStartedAt = request.StartedAt;
     }
-
-    /// <summary>Records that a client request from outside this queue was applied.</summary>
-    public void OnOtherWrite() => _haveOthersWritten = true;
 
     /// <summary>
     /// Delays the next request. Only one pause applies per request; otherwise the queue would starve when every entry is slow.
@@ -89,18 +75,5 @@ internal sealed class LargeRequestQueue
         }
 
         return taken;
-    }
-
-    /// <summary>
-    /// Pauses for as long as the last request took if other clients are writing. Otherwise each of them would complete only one write per
-    /// large request.
-    /// </summary>
-    private void PauseForOtherWriters(Instant now)
-    {
-        if (_completedStartedAt is not { } began) return;
-        var took = now - began;
-        var until = now + (took < MaxPause ? took : MaxPause);
-        if (_haveOthersWritten && took >= SlowThreshold && _pausedUntil < until) (_pausedUntil, _hasPaused) = (until, true);
-        (_completedStartedAt, _haveOthersWritten) = (null, false);
     }
 }

@@ -1,0 +1,59 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// Requests that are too long for one entry (rule R28). They are uploaded one at a time, because the state has one buffer for each server.
+/// </summary>
+internal sealed class UploadQueue(ReplicationSettings settings, ProtocolRules rules, LargeCommandThrottle throttle)
+{
+    private readonly WaitingRequests _waiting = new();
+    private OutgoingUpload? _current;
+    private long _lastId;
+
+    /// <summary>The number of waiting requests, including the one that is being uploaded.</summary>
+    public int Count => _waiting.Count + (_current is null ? 0 : 1);
+
+    /// <summary>The bytes of the requests whose upload has not begun.</summary>
+    public long Bytes => _waiting.Bytes;
+
+    /// <summary>The uploaded request whose commit is in flight; null if there is none.</summary>
+    public ClientRequest? Committing => _current is { IsCommitting: true } ? _current.Request : null;
+
+    /// <summary>The earliest start of the next chunk or commit; never if there is none, or if it must wait for a reply.</summary>
+    public Instant NextStart =>
+        _current is { HasNext: true } ? default : _current is null && _waiting.Count > 0 ? throttle.NextStart : Instant.Never;
+
+    public void Add(ClientRequest request) => _waiting.Add(request);
+
+    /// <summary>Returns the next chunk or commit if it may start.</summary>
+    /// <param name="applied">The last entry that this replica has applied.</param>
+    public bool TryBegin(LargeCommandLimits limits, LogIndex applied, Instant now, [NotNullWhen(true)] out ClientRequest? part)
+    {
+        if (_current is null && _waiting.Count > 0 && throttle.MayStart(now))
+            _current = new OutgoingUpload(settings, rules, _waiting.Take(), ++_lastId, applied.Next, limits);
+        part = _current is { HasNext: true } ? _current.Next() : null;
+        return part is not null;
+    }
+
+    public bool IsInFlight(ClientRequest part) => _current?.IsInFlight(part) == true;
+
+    /// <summary>Handles the reply to a chunk or commit in flight.</summary>
+    public void OnReply(ClientRequest part, ClientReply reply)
+    {
+        var wasAnswered = _current!.IsAnswered;
+        _current.OnReply(part, reply);
+        if (_current.IsFinished) _current = null;
+        if (!wasAnswered) _waiting.RefuseAllIfUnavailable(reply.Status);
+    }
+
+    /// <summary>Refuses the requests that match and whose commit has not begun, and returns their number.</summary>
+    public int Refuse(Predicate<ClientRequest> match, ReplyStatus status)
+    {
+        if (_current is not { IsCommitting: false, IsAnswered: false } || !match(_current.Request)) return _waiting.Refuse(match, status);
+        _current.Answer(new ClientReply(status, default));
+        if (_current.IsFinished) _current = null;
+        return 1 + _waiting.Refuse(match, status);
+    }
+}
