@@ -38,11 +38,11 @@ int Run(ParseResult options)
     foreach (var command in (string[])["SET k abc", "RPUSH k a 1", "SADD k 1 2", "SADD k a", "HSET k a 1", "ZADD k 1 a", "XADD k 1-1 a 1"])
         Values.Dumps.Add(redis.Pipeline([command.Split(' '), ["DUMP", "k"], ["DEL", "k"]])[1].Text);
 
-    var uncovered = CommandCatalog.DataCommands(redis).Union(CommandCatalog.DataCommands(akkaKv))
+    var uncovered = ComparedCommands.DataCommands(redis).Union(ComparedCommands.DataCommands(akkaKv))
         .Except(generator.Names).Except(KnownDifferences.UnsharedCommands).Order(StringComparer.Ordinal).ToList();
     if (uncovered.Count > 0) Console.WriteLine($"No template in commands.txt: {string.Join(", ", uncovered)}");
 
-    var comparison = new Comparison(redis, akkaKv, CommandCatalog.InCategory(redis, "write"));
+    var comparison = new Comparison(redis, akkaKv, ComparedCommands.InCategory(redis, "write"));
     var report = new Report();
     var commands = 0;
     foreach (var seed in Enumerable.Range(options.GetValue(firstSeed), options.GetValue(episodes)))

@@ -38,7 +38,8 @@ internal static class LegacyStreams
 
     /// <summary>CLAIM of XREADGROUP delivers in the order of ids, and removes deleted entries from the pending list.</summary>
     public static void Claim(
-        Delivery delivery, StreamValue stream, ref StreamGroup group, long idleMin, long countMax, long now, ref DeliveryBudget budget)
+        StreamDelivery delivery, StreamValue stream, ref StreamGroup group, long idleMin, long countMax, long now,
+        ref DeliveryBudget budget)
     {
         var cursor = default(TreeCursor);
         using var edit = budget.EditOf(group, group.PendingCount);

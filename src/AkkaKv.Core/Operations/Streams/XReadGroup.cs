@@ -77,13 +77,13 @@ internal sealed class XReadGroup() : Operation(
 
     private static void Deliver(ref Execution x, in StreamReadOptions options)
     {
-        var (deliveries, budget) = (new List<(int Key, Delivery Delivery)>(), new DeliveryBudget(x));
+        var (deliveries, budget) = (new List<(int Key, StreamDelivery Delivery)>(), new DeliveryBudget(x));
         for (var i = options.First; i < options.First + options.Streams; i++)
         {
             if (!x.TryLookupGroupForWrite(i, options.Group, out var target, out var stream, out var group)) return;
             var isNew = IsNew(x[i + options.Streams]);
             var consumer = x.GetOrAddConsumer(ref group, options.Group + 1, out var isFirst);
-            var delivery = new Delivery(stream, consumer, isNew && options.Claim is not null);
+            var delivery = new StreamDelivery(stream, consumer, isNew && options.Claim is not null);
             if (!isNew) delivery.Redeliver(ref group, x.Id(i + options.Streams), options.Count, x.Now, ref budget);
             if (isNew && options.Claim is { } idle)
             {

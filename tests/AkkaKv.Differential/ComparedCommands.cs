@@ -1,7 +1,7 @@
 namespace AkkaKv.Differential;
 
 /// <summary>Queries a server for its commands.</summary>
-internal static class CommandCatalog
+internal static class ComparedCommands
 {
     private static readonly string[] DataCategories =
         ["string", "bitmap", "hyperloglog", "list", "set", "hash", "sortedset", "geo", "stream", "keyspace"];

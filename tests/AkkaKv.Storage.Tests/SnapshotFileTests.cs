@@ -3,7 +3,7 @@ using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Storage.Tests;
 
-public sealed class SnapshotTests
+public sealed class SnapshotFileTests
 {
     private readonly SimulatedFileSystem _disk = new();
 

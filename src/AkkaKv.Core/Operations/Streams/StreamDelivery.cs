@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Operations.Streams;
 /// <summary>
 /// The entries of one stream that are being delivered to a consumer. All streams of a command share one <see cref="DeliveryBudget"/>.
 /// </summary>
-internal sealed class Delivery(StreamValue stream, StreamConsumer consumer, bool isWithTimes = false)
+internal sealed class StreamDelivery(StreamValue stream, StreamConsumer consumer, bool isWithTimes = false)
 {
     private readonly List<(StreamId Id, long Idle, long Deliveries)> _entries = [];
 

@@ -5,7 +5,7 @@ using AkkaKv.Core.Access;
 
 namespace AkkaKv.Gateway.Tests.Connections;
 
-public class ClientSessionTests
+public class ClientConnectionTests
 {
     /// <summary>Opens a gateway with the transport under test.</summary>
     private protected virtual GatewayFixture Open(Func<GatewaySettings, GatewaySettings>? change = null) => new(change);
