@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Akka.Actor;
-using Akka.Cluster;
 using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
@@ -18,7 +17,6 @@ namespace AkkaKv.Actors;
 /// </summary>
 internal sealed class KeyValueActor : ReplicationShell
 {
-    private readonly Reachability _reachability;
     private readonly SnapshotSchedule _schedule;
     private readonly List<Effect.OpenSnapshot> _waitingForSnapshot = [];
 
@@ -35,7 +33,6 @@ internal sealed class KeyValueActor : ReplicationShell
     public KeyValueActor(ReplicaOptions options)
         : base(options, Part.Replica)
     {
-        _reachability = new Reachability(options.Servers, options.Servers[SelfId.Slot], options.View);
         _schedule = new SnapshotSchedule(options.SnapshotAfter, SelfId, options.Servers.Length, options.Clock);
     }
 
@@ -69,14 +66,12 @@ internal sealed class KeyValueActor : ReplicationShell
             return;
         }
 
-        Cluster.Get(Context.System).Subscribe(Self, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
         Options.Store.Take().PipeTo(Self, success: recovered => recovered, failure: failure => new Failed(failure));
     }
 
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        Cluster.Get(Context.System).Unsubscribe(Self);
         Options.View.Clear();
         _writer?.Dispose();
         _snapshots?.Close();
@@ -167,10 +162,7 @@ internal sealed class KeyValueActor : ReplicationShell
                 Fail(failed.Failure);
                 return true;
             default:
-                if (!_reachability.Observe(message))
-                    return false;
-                replica.OnReachable(_reachability.Count);
-                return true;
+                return false;
         }
     }
 
@@ -196,7 +188,6 @@ internal sealed class KeyValueActor : ReplicationShell
                 break;
             default:
                 // Peer messages are dropped while there is no replica. Peers retransmit the ones that matter.
-                _reachability.Observe(message);
                 break;
         }
     }
@@ -217,7 +208,6 @@ internal sealed class KeyValueActor : ReplicationShell
         _schedule.OnRecovered(store.SnapshotLength, read.Entries);
         _snapshots = new SnapshotFiles(_store);
         _replica = new(Options.Replication, read, RandomNonce(), Options.Clock) { Changes = Options.View.Changes, Log = store.Log };
-        _replica.OnReachable(_reachability.Count);
         Options.View.Set(_replica, _writer);
         _replica.Flush();
         ExecuteReady(_replica);

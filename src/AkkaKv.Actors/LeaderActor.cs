@@ -6,18 +6,18 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// The leader: a cluster singleton that replicates entries to every replica, including its own server's, and commits them. Turns messages
-/// into calls on the pure <see cref="LeaderInstance"/> and executes the results, batched as in <see cref="KeyValueActor"/>.
+/// A server's leader. While it leads, it replicates entries to every replica, including its own server's, and commits them. It leads when
+/// the <see cref="LeaderSingleton"/> runs on this server, or as a standby while the singleton's server is sick. Turns messages into calls
+/// on the pure <see cref="LeaderInstance"/> and executes the results, batched as in <see cref="KeyValueActor"/>.
 /// </summary>
 /// <remarks>
 /// Each request and reply carries its epoch and index, so a late reply still counts. Akka.NET's <c>Ask</c> would drop late replies, and two
 /// Asks to one replica have different senders, so their order is not guaranteed (hazard H30). Safety does not depend on the singleton being
-/// unique: epochs and majorities make a second instance harmless.
+/// unique: epochs and majorities make a second leader harmless.
 /// </remarks>
 internal sealed class LeaderActor : ReplicationShell
 {
     private readonly LeaderInstance _leader;
-    private bool _isSteppingDown;
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public LeaderActor(ReplicaOptions options)
@@ -27,11 +27,17 @@ internal sealed class LeaderActor : ReplicationShell
             options.Replication, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)), new ClusterId(Guid.NewGuid()), options.Clock);
     }
 
-    /// <summary>The singleton's termination message. The leader steps down, notifies all replicas and stops (rule R16).</summary>
+    /// <summary>The server shuts down. The leader steps down, notifies all replicas and stops (rule R16).</summary>
     public sealed record StandDown
     {
         public static readonly StandDown Instance = new();
     }
+
+    /// <summary>The cluster singleton has started or stopped on this server.</summary>
+    public sealed record SingletonMoved(bool IsHere);
+
+    /// <summary>The number of servers that the singleton would move to before this one.</summary>
+    public sealed record RankChanged(int Rank);
 
     public static Props Props(ReplicaOptions options) =>
         Akka.Actor.Props.Create(() => new LeaderActor(options)).WithDispatcher(ReplicationThread.Dispatcher);
@@ -45,11 +51,7 @@ internal sealed class LeaderActor : ReplicationShell
     }
 
     /// <inheritdoc/>
-    protected override void PostStop()
-    {
-        if (Peers[SelfId, Part.Leader].Equals(Self))
-            Peers.SetLocal(Part.Leader, ActorRefs.Nobody);
-    }
+    protected override void PostStop() => Peers.SetLocal(Part.Leader, ActorRefs.Nobody);
 
     private protected override void Handle(object message)
     {
@@ -66,6 +68,13 @@ internal sealed class LeaderActor : ReplicationShell
             case Tick:
                 _leader.Tick();
                 ExecuteReady();
+                break;
+            case SingletonMoved moved:
+                _leader.OnSingleton(moved.IsHere);
+                RequestFlush();
+                break;
+            case RankChanged changed:
+                _leader.OnRank(changed.Rank);
                 break;
             case StandDown:
                 _leader.StandDown();
@@ -84,10 +93,5 @@ internal sealed class LeaderActor : ReplicationShell
         NoticeLog.Write(Log, Options.ServerIds, _leader.Ready.Notices);
         _leader.Ready.Clear();
         TickAt(_leader.NextWake);
-        if (_isSteppingDown || !_leader.ShouldStepDown)
-            return;
-
-        _isSteppingDown = true;
-        Options.OnLeaderShouldStepDown();
     }
 }

@@ -44,10 +44,4 @@ internal sealed record ReplicaOptions
     /// callback must end the process or the actor system; the actors only stop themselves.
     /// </summary>
     public required Action<Exception> OnFatal { get; init; }
-
-    /// <summary>
-    /// Called when the leader singleton should move, because this server's store is uninitialized or has diverged, or its disk is full
-    /// while the others can continue. The server hands the singleton over by leaving the cluster and rejoining as its youngest member.
-    /// </summary>
-    public required Action OnLeaderShouldStepDown { get; init; }
 }

@@ -17,18 +17,17 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     private volatile IReplicaView? _replica;
     private volatile LogWriter? _writer;
     private volatile bool _isDraining;
-    private volatile bool _isMember;
 
     /// <inheritdoc/>
     public ILocalReads Reads => Current.Reads;
 
-    /// <summary>The replica's status. It is ready only while the server accepts clients and is a member of the Akka.NET cluster.</summary>
+    /// <summary>The replica's status. It is ready only while the server accepts clients.</summary>
     public ReplicaStatus Status
     {
         get
         {
             var status = Current.Status;
-            return status.Ready && (_isDraining || !_isMember) ? status with { Ready = false } : status;
+            return status.Ready && _isDraining ? status with { Ready = false } : status;
         }
     }
 
@@ -54,14 +53,6 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// the next replica starts.
     /// </summary>
     internal void SendClientsAway() => _isDraining = true;
-
-    /// <summary>
-    /// Whether this server's member status is Up. All members then know it, so its membership survives the loss of any other server.
-    /// </summary>
-    internal bool IsMember
-    {
-        set => _isMember = value;
-    }
 
     internal void Set(Replica replica, LogWriter writer)
     {

@@ -32,7 +32,6 @@ internal static class ServerActors
             BetweenEntries = store.BetweenEntries,
             View = store.View,
             OnFatal = reason => store.Fail(system, reason),
-            OnLeaderShouldStepDown = () => LeaveAndRejoin(system),
         };
     }
 
@@ -44,15 +43,16 @@ internal static class ServerActors
         store.Certificate?.OnReloadFailed =
             problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones remain in use: {0}", problem);
         var keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
+        var leader = system.ActorOf(LeaderActor.Props(replica), ActorPaths.LeaderActorName);
         var gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), view, keyValue), "akkakv-gateway");
         registry.Register<KeyValueActor>(keyValue);
         registry.Register<TcpGatewayActor>(gateway);
         store.AttachReplica(keyValue);
-        RegisterShutdownSteps(system, view, keyValue, gateway);
+        RegisterShutdownSteps(system, view, keyValue, leader, gateway);
         if (!isGuest)
             system.ActorOf(MembershipActor.Props(replica.Servers, options.Self.Slot, replica.Clock), MembershipActor.Name);
         var placement = isGuest ? SingletonPlacement.InApplicationCluster : SingletonPlacement.InOwnCluster;
-        placement.StartManager(system, LeaderActor.Props(replica), LeaderActor.StandDown.Instance);
+        placement.Start(system, leader, replica.Servers.Length);
     }
 
     /// <summary>Messages on the actor system's own logger are attributed to Akka.NET, whose warnings the server filters out.</summary>
@@ -87,11 +87,10 @@ internal static class ServerActors
     }
 
     /// <summary>
-    /// Registers the shutdown steps. First the server reports itself as not ready. Then the gateway drains its clients while the server is
-    /// still a full member. Then Akka.NET leaves the cluster, which hands over the leader singleton. The replica gives up its lease last,
-    /// when it can notify the next leader. A downed server skips the drain, because its pending requests cannot complete before it rejoins.
+    /// Registers the shutdown steps. First the server reports itself as not ready. Then the gateway drains its clients. Then the leader
+    /// stands down, and the replica gives up its lease. A downed server skips the drain, because its pending requests cannot complete before it rejoins.
     /// </summary>
-    private static void RegisterShutdownSteps(ActorSystem system, ReplicaView view, IActorRef keyValue, IActorRef gateway)
+    private static void RegisterShutdownSteps(ActorSystem system, ReplicaView view, IActorRef keyValue, IActorRef leader, IActorRef gateway)
     {
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "not-ready", () =>
@@ -110,18 +109,12 @@ internal static class ServerActors
             await gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(DrainTimeout), StepTimeout).ConfigureAwait(false);
             return Akka.Done.Instance;
         });
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "stop-replica", async () =>
+        shutdown.AddTask(CoordinatedShutdown.PhaseServiceStop, "stop-replica", async () =>
         {
+            await leader.GracefulStop(StepTimeout, LeaderActor.StandDown.Instance).ConfigureAwait(false);
             await keyValue.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, StepTimeout).ConfigureAwait(false);
             return Akka.Done.Instance;
         });
-    }
-
-    /// <summary>Hands over leadership. The singleton runs on the oldest member, and this server rejoins as the youngest.</summary>
-    private static void LeaveAndRejoin(ActorSystem system)
-    {
-        LogOf(system).Warning("Handing over leadership: this server's store is uninitialized, its disk is full or its data has diverged");
-        _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
     }
 
     /// <summary>

@@ -10,20 +10,19 @@ namespace AkkaKv.Simulation;
 /// </summary>
 internal static class CommandLine
 {
-    private const int SeedsPerMutant = 2_000;
     private const string Usage = """
         Usage:
           [--seeds N] [--from S] [--seconds T] [--threads P] [OPTIONS]      run many schedules
           --seed X [--mutant NAME] [--without FAULT,...] [--trace] [OPTIONS]
                             replay one schedule; NAME is the start of a mutant's name
-          --mutants         find a seed that catches each mutant
-          --new-mutants     do so only for mutants that have neither a recorded seed nor a scenario
+          --mutants         find the first seed that catches each mutant that has no scenario
           model [...]       run the model checker
         Options:
           --steps M         events in the phase with faults
           --servers 3|5     number of servers
           --transfers C     additional clients that run transactions
           --scripters D     additional clients that run Lua scripts
+          --sick-minority   only a minority has faults, and the others must stay available
         Exit code: 0 no violation, 1 a seed failed or a mutant was not caught, 2 invalid arguments.
         """;
 
@@ -33,19 +32,18 @@ internal static class CommandLine
     public static int Run(string[] args, TextWriter output)
     {
         var numbers = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
-        var trace = false;
+        var (trace, sickMinority) = (false, false);
         Mutant? mutant = null;
         var without = Faults.None;
         for (var i = 0; i < args.Length; i++)
         {
-            // The flags with "liar" are the former names of those with "mutant".
-            if (args[i] is "--new-mutants" or "--new-liars")
+            if (args[i] == "--mutants")
             {
-                return FindCatchingSeeds(all: false, output);
+                return FindCatchingSeeds(output);
             }
-            else if (args[i] is "--mutants" or "--liars")
+            else if (args[i] == "--sick-minority")
             {
-                return FindCatchingSeeds(all: true, output);
+                sickMinority = true;
             }
             else if (args[i] == "--trace")
             {
@@ -75,24 +73,22 @@ internal static class CommandLine
             }
         }
 
-        int? steps = numbers.TryGetValue("--steps", out var wanted) ? (int)wanted : null;
-        int? servers = numbers.TryGetValue("--servers", out var count) ? (int)count : null;
-        int? transfers = numbers.TryGetValue("--transfers", out var clients) ? (int)clients : null;
-        int? scripters = numbers.TryGetValue("--scripters", out var scripterCount) ? (int)scripterCount : null;
+        int? Number(string flag) => numbers.TryGetValue(flag, out var value) ? (int)value : null;
+        var options = new ScheduleOptions(
+            Number("--steps"), Number("--servers"), Number("--transfers"), Number("--scripters"), without, sickMinority, mutant);
         return numbers.TryGetValue("--seed", out var seed)
-            ? RunOne(
-                Schedules.Create(seed, steps, mutant, recordsLines: trace, servers, without, transfers, scripters), seed, trace, output)
-            : RunMany(numbers, steps, servers, transfers, scripters, output);
+            ? RunOne(Schedules.Create(seed, options, recordsLines: trace), seed, trace, output)
+            : RunMany(numbers, options, output);
     }
 
     /// <summary>Prints, for each mutant, the first seed that catches it and the violation that was found.</summary>
-    private static int FindCatchingSeeds(bool all, TextWriter output)
+    private static int FindCatchingSeeds(TextWriter output)
     {
         var uncaught = 0;
         foreach (var mutant in MutantCatalog.All)
         {
-            if (!all && (mutant.CatchingSeed is not null || ScenarioTests.HasScenario(mutant))) continue;
-            var (seed, failure) = Schedules.FindCatchingSeed(mutant, 1, SeedsPerMutant);
+            if (ScenarioTests.HasScenario(mutant)) continue;
+            var (seed, failure) = Schedules.FindCatchingSeed(mutant, 1);
             if (failure is null) uncaught++;
             output.WriteLine($"{mutant.Name}: {(failure is null ? "not caught" : $"seed {seed}: {failure.Message.Split('\n')[0]}")}");
         }
@@ -111,8 +107,7 @@ internal static class CommandLine
         return failure is null ? 0 : 1;
     }
 
-    private static int RunMany(
-        SortedDictionary<string, ulong> numbers, int? steps, int? servers, int? transfers, int? scripters, TextWriter output)
+    private static int RunMany(SortedDictionary<string, ulong> numbers, ScheduleOptions options, TextWriter output)
     {
         var from = numbers.GetValueOrDefault("--from", 1UL);
         var seconds = numbers.GetValueOrDefault("--seconds", ulong.MaxValue);
@@ -120,7 +115,7 @@ internal static class CommandLine
         var watch = Stopwatch.StartNew();
         var totals = new Totals();
         Schedules.RunMany(
-            from, seeds, (int)numbers.GetValueOrDefault("--threads", 2UL), steps, () => watch.Elapsed.TotalSeconds < seconds,
+            from, seeds, (int)numbers.GetValueOrDefault("--threads", 2UL), options, () => watch.Elapsed.TotalSeconds < seconds,
             (seed, cluster, failure) =>
         {
             lock (totals)
@@ -129,13 +124,12 @@ internal static class CommandLine
                 if (failure is not null)
                 {
                     totals.Failures++;
-                    output.WriteLine(
-                        Schedules.Describe(seed, failure, steps, servers: servers, transfers: transfers, scripters: scripters));
+                    output.WriteLine(Schedules.Describe(seed, failure, options));
                 }
 
                 if (totals.Schedules % 500 == 0) output.WriteLine($"{watch.Elapsed.TotalSeconds,7:F0} s  {totals}");
             }
-        }, servers, transfers, scripters);
+        });
         output.WriteLine($"{totals}; {watch.Elapsed.TotalSeconds:F1} s");
         return totals.Failures == 0 ? 0 : 1;
     }

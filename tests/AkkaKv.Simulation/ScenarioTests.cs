@@ -28,6 +28,7 @@ public sealed class ScenarioTests
         ["21 grant for an earlier incarnation accepted"] =
             (LeaseScenarios.LeaseAfterRestart, Plan.ForScenario(3) with { CountReceived = true }, "I6"),
         ["22 duplicate heartbeats count again"] = (LeaseScenarios.LateRepetition, Plan.ForScenario(3), "I6"),
+        ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
     };
 
     /// <summary>A plan with one entry per message, as in figure 8 of the Raft paper.</summary>
@@ -102,6 +103,9 @@ public sealed class ScenarioTests
     [InlineData(true)]
     public void Copy_of_a_replaced_store_is_rejected(bool leads) =>
         Run(Mutant.None, driver => DiskScenarios.CopyFromBeforeTheLoss(driver, leads), Plan.ForScenario(3));
+
+    [Fact]
+    public void Deposing_a_leader_before_its_first_heartbeat_is_caught() => AssertCaught("a recent promise does not count as being led");
 
     [Fact]
     public void Lost_disk_does_not_let_a_stale_leader_bootstrap_the_cluster_again() =>

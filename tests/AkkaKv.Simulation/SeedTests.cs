@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using AkkaKv.Simulation.World;
 
@@ -39,47 +38,26 @@ public sealed class SeedTests
     [Fact]
     public void No_schedule_violates_an_invariant()
     {
-        var failures = new ConcurrentQueue<string>();
         var newCommands = 0;
-        Schedules.RunMany(1, ScheduleCount, threads: 2, steps: null, () => failures.IsEmpty, (seed, cluster, failure) =>
-        {
-            if (failure is not null) failures.Enqueue(Schedules.Describe(seed, failure));
-            Interlocked.Add(ref newCommands, cluster.Upgrades.NewCommandsSent);
-        });
+        Schedules.AssertAllPass(1, ScheduleCount, default, cluster => newCommands += cluster.Upgrades.NewCommandsSent);
 
-        Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
         Assert.True(newCommands > 100, $"Too little coverage: clients sent the new command only {newCommands} times");
     }
 
     [Fact]
-    public void No_schedule_of_five_servers_violates_an_invariant()
-    {
-        var failures = new ConcurrentQueue<string>();
-        Schedules.RunMany(
-            500_001, ScheduleCountOfFive, threads: 2, steps: null, () => failures.IsEmpty, (seed, _, failure) =>
-            {
-                if (failure is not null) failures.Enqueue(Schedules.Describe(seed, failure, servers: 5));
-            },
-            servers: 5);
-
-        Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
-    }
+    public void No_schedule_of_five_servers_violates_an_invariant() =>
+        Schedules.AssertAllPass(500_001, ScheduleCountOfFive, new() { Servers = 5 }, static _ => { });
 
     [Fact]
     public void Transactions_are_atomic_and_isolated_in_every_schedule()
     {
-        var failures = new ConcurrentQueue<string>();
         var (done, aborted) = (0, 0);
-        Schedules.RunMany(
-            700_001, ScheduleCountOfTransfers, threads: 2, steps: null, () => failures.IsEmpty, (seed, cluster, failure) =>
-            {
-                if (failure is not null) failures.Enqueue(Schedules.Describe(seed, failure, transfers: TransfersOfSchedule));
-                Interlocked.Add(ref done, cluster.Transfers.Sum(static client => client.Committed));
-                Interlocked.Add(ref aborted, cluster.Transfers.Sum(static client => client.Aborted));
-            },
-            transfers: TransfersOfSchedule);
+        Schedules.AssertAllPass(700_001, ScheduleCountOfTransfers, new() { Transfers = TransfersOfSchedule }, cluster =>
+        {
+            done += cluster.Transfers.Sum(static client => client.Committed);
+            aborted += cluster.Transfers.Sum(static client => client.Aborted);
+        });
 
-        Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
         Assert.True(Math.Min(done, aborted) > 100, $"Too little coverage: {done} transfers committed and {aborted} aborted");
     }
 
@@ -102,20 +80,15 @@ public sealed class SeedTests
     [Fact]
     public void Scripts_have_the_same_effect_and_cost_on_every_server_in_every_schedule()
     {
-        var failures = new ConcurrentQueue<string>();
         var (values, errors, messages, large) = (0, 0, 0, 0);
-        Schedules.RunMany(
-            800_001, ScheduleCountOfScripts, threads: 2, steps: null, () => failures.IsEmpty, (seed, cluster, failure) =>
-            {
-                if (failure is not null) failures.Enqueue(Schedules.Describe(seed, failure, scripters: ScriptersOfSchedule));
-                Interlocked.Add(ref values, cluster.Scripters.Sum(static client => client.Replies.Values));
-                Interlocked.Add(ref errors, cluster.Scripters.Sum(static client => client.Replies.Errors));
-                Interlocked.Add(ref messages, cluster.Checks.Reference.Published.Count);
-                Interlocked.Add(ref large, cluster.LargeEntries);
-            },
-            scripters: ScriptersOfSchedule);
+        Schedules.AssertAllPass(800_001, ScheduleCountOfScripts, new() { Scripters = ScriptersOfSchedule }, cluster =>
+        {
+            values += cluster.Scripters.Sum(static client => client.Replies.Values);
+            errors += cluster.Scripters.Sum(static client => client.Replies.Errors);
+            messages += cluster.Checks.Reference.Published.Count;
+            large += cluster.LargeEntries;
+        });
 
-        Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
         Assert.True(Math.Min(values, errors) > 1_000, $"Too little coverage: scripts returned {values} values and {errors} errors");
         Assert.True(messages > 100, $"Too little coverage: only {messages} entries published a message");
         Assert.True(large > 100, $"Too little coverage: only {large} large commands were executed");
@@ -163,8 +136,8 @@ public sealed class SeedTests
 
     private static void Replay(ulong seed, string bug, Faults without)
     {
-        var failure = Schedules.Run(Schedules.Create(seed, without: without));
+        var failure = Schedules.Run(Schedules.Create(seed, new() { Without = without }));
 
-        Assert.True(failure is null, failure is null ? bug : Schedules.Describe(seed, failure, without: without));
+        Assert.True(failure is null, failure is null ? bug : Schedules.Describe(seed, failure, new() { Without = without }));
     }
 }

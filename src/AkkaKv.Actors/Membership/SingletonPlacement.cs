@@ -15,13 +15,15 @@ internal sealed record SingletonPlacement(string Role, string ManagerName)
     public static SingletonPlacement InApplicationCluster { get; } = new("akkakv", "akkakv-leader");
 
     /// <summary>
-    /// Starts this member's singleton manager. It ignores the application's <c>use-lease</c>, because the store may provide that lease.
+    /// Starts the actors that tell this server's leader where the singleton is and where it would move. The manager ignores the
+    /// application's <c>use-lease</c>, because the store may provide that lease.
     /// </summary>
-    public void StartManager(ActorSystem system, Props singleton, object terminationMessage)
+    public void Start(ActorSystem system, IActorRef leader, int servers)
     {
         var defaults = ClusterSingletonManagerSettings.Create(system);
         var settings = new ClusterSingletonManagerSettings(
             ActorPaths.LeaderName, Role, defaults.RemovalMargin, defaults.HandOverRetryInterval, considerAppVersion: false);
-        system.ActorOf(ClusterSingletonManager.Props(singleton, terminationMessage, settings), ManagerName);
+        system.ActorOf(ClusterSingletonManager.Props(LeaderSingleton.Props(leader), PoisonPill.Instance, settings), ManagerName);
+        system.ActorOf(SeniorityActor.Props(leader, Role, servers), "akkakv-seniority");
     }
 }

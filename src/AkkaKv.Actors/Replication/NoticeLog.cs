@@ -73,8 +73,8 @@ internal static class NoticeLog
                     "Server {0} does not count towards the majority: its data directory holds store {1}, but the cluster expects {2}",
                     serverIds[n.Replica.Slot], n.Store, n.Known);
                 break;
-            case Notice.LeaderLostQuorum n:
-                log.Warning("Stepping down as leader (epoch {0}): lost contact with the majority or the local replica", n.Epoch.Round);
+            case Notice.StoodDown n:
+                log.Warning("Stepping down as leader (epoch {0}): {1}", n.Epoch.Round, Describe(n.Reason));
                 break;
             case Notice.BadRequests n:
                 log.Warning("Server {0} sent {1} bytes of malformed requests, which were ignored", serverIds[n.From.Slot], n.Length);
@@ -113,6 +113,14 @@ internal static class NoticeLog
         Notice.ChecksumsAgree => "A majority of the servers agrees on the data again",
         Notice.ClockRecovered => "This machine's clock agrees with the cluster time again",
         _ => notice.ToString(),
+    };
+
+    private static string Describe(StandDownReason reason) => reason switch
+    {
+        StandDownReason.DiskFull => "this server's disk is full",
+        StandDownReason.DiskStalled => "this server's disk does not respond",
+        StandDownReason.Diverged => "this server's data has diverged",
+        _ => "lost contact with the majority or the local replica",
     };
 
     private static string FormatDuration(TimeSpan time)

@@ -55,8 +55,7 @@ internal sealed class PeerDirectory : IDisposable
                 new OutgoingStream(loop, _self, new ReplicaId((byte)slot), options.Streams[slot], options.Certificate, system.Log);
             var user = new RootActorPath(options.Servers[slot]) / "user";
             _replicas[slot] = new RemotePeerRef(user / ActorPaths.ReplicaName, provider, stream, runQueue, Part.Replica);
-            _leaders[slot] = new RemotePeerRef(
-                user / ActorPaths.LeaderName / ActorPaths.LeaderName, provider, stream, runQueue, Part.Leader);
+            _leaders[slot] = new RemotePeerRef(user / ActorPaths.LeaderActorName, provider, stream, runQueue, Part.Leader);
         }
     }
 
@@ -170,6 +169,9 @@ internal static class ActorPaths
     /// <summary>The name of every server's <see cref="KeyValueActor"/>.</summary>
     public const string ReplicaName = "akkakv-replica";
 
-    /// <summary>The name of the leader's singleton manager, and of the leader actor that is its child.</summary>
+    /// <summary>The name of every server's <see cref="LeaderActor"/>.</summary>
+    public const string LeaderActorName = "akkakv-leader-actor";
+
+    /// <summary>The name of the singleton's manager, and of the <see cref="LeaderSingleton"/> that is its child.</summary>
     public const string LeaderName = "leader";
 }

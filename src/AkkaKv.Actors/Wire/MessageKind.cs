@@ -39,4 +39,7 @@ internal enum MessageKind : byte
     MemoryMeasured = 41,
     DeclineLease = 42,
     RequestSnapshot = 43,
+    PromiseDelayed = 44,
+    RequestHandOver = 45,
+    HandOver = 46,
 }

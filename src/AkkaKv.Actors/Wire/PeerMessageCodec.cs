@@ -64,6 +64,9 @@ internal static class PeerMessageCodec
         Message.MemoryMeasured => MessageKind.MemoryMeasured,
         Message.DeclineLease => MessageKind.DeclineLease,
         Message.RequestSnapshot => MessageKind.RequestSnapshot,
+        Message.PromiseDelayed => MessageKind.PromiseDelayed,
+        Message.RequestHandOver => MessageKind.RequestHandOver,
+        Message.HandOver => MessageKind.HandOver,
         _ => throw new UnreachableException($"{message.GetType()} has no wire code."),
     };
 
@@ -76,8 +79,7 @@ internal static class PeerMessageCodec
         {
             case Message.Inspect or Message.Nominate or Message.Promote or Message.Prepare or Message.Inspected
                 or Message.Nominated or Message.Promoted or Message.Promised or Message.Refused or Message.Uninitialized
-                or Message.Misconfigured
-                or Message.Replaced:
+                or Message.Misconfigured or Message.Replaced or Message.PromiseDelayed or Message.RequestHandOver or Message.HandOver:
                 WriteTakeover(writer, message);
                 break;
             case Message.SendSnapshot or Message.SnapshotChunk or Message.SnapshotAcknowledged or Message.RequestSnapshot:
@@ -152,7 +154,8 @@ internal static class PeerMessageCodec
         Message.Nominate m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
         Message.Promote m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.Proven),
         Message.Prepare m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
-        Message.Inspected m => writer.Byte((byte)m.Mode).Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.HasActiveLeader),
+        Message.Inspected m => writer.Byte((byte)m.Mode).Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.HasActiveLeader)
+            .Epoch(m.Standing.Promised),
         Message.Nominated m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
         Message.Promoted m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
         Message.Promised m => writer.Guid(m.Store.Value).Position(m.Last).Int64(m.LastTimestamp).Int64(m.SinceAck.Ticks)
@@ -162,6 +165,9 @@ internal static class PeerMessageCodec
         Message.Uninitialized m => writer.Guid(m.Store.Value).Guid(m.Nomination.Value),
         Message.Misconfigured m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
         Message.Replaced m => writer.Guid(m.Store.Value).Guid(m.Known.Value),
+        Message.PromiseDelayed m => writer.Int64(m.DiskWait.Ticks),
+        Message.RequestHandOver m => writer.Int32((int)m.Answering.Bits),
+        Message.HandOver => writer,
         _ => throw new UnreachableException(),
     };
 
@@ -172,7 +178,11 @@ internal static class PeerMessageCodec
         MessageKind.Promote => new Message.Promote(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool()),
         MessageKind.Prepare => new Message.Prepare(epoch, new ClusterId(reader.Guid()), reader.UInt64()),
         MessageKind.Inspected => new Message.Inspected(
-            epoch, ReadMode(ref reader), new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool()),
+            epoch, ReadMode(ref reader), new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool())
+        {
+            // Older builds send no promise. The rest of the standing matters only to the replica's own server.
+            Standing = default(Standing) with { Promised = reader.IsAtEnd ? Epoch.None : reader.Epoch() },
+        },
         MessageKind.Nominated => new Message.Nominated(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Promoted => new Message.Promoted(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Promised => new Message.Promised(
@@ -181,6 +191,9 @@ internal static class PeerMessageCodec
         MessageKind.Refused => new Message.Refused(epoch, reader.Epoch()),
         MessageKind.Uninitialized => new Message.Uninitialized(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Replaced => new Message.Replaced(epoch, new StoreId(reader.Guid()), new StoreId(reader.Guid())),
+        MessageKind.PromiseDelayed => new Message.PromiseDelayed(epoch, reader.Duration()),
+        MessageKind.RequestHandOver => new Message.RequestHandOver(epoch, new ReplicaSet((uint)reader.Int32())),
+        MessageKind.HandOver => new Message.HandOver(epoch),
         MessageKind.Misconfigured => new Message.Misconfigured(epoch, new ClusterId(reader.Guid()), reader.UInt64()),
         _ => null,
     };

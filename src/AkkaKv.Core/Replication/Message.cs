@@ -12,7 +12,7 @@ internal abstract record Message(Epoch Epoch)
 {
     // Leader to replica: starting an epoch.
 
-    /// <summary>Asks whether the store is initialized (rule R15). It changes nothing.</summary>
+    /// <summary>Asks whether the store is initialized (rule R15) and the replica is led (rule R29). It changes nothing.</summary>
     public sealed record Inspect(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch);
 
     /// <summary>
@@ -83,7 +83,10 @@ internal abstract record Message(Epoch Epoch)
     /// <summary>Orders the replica to drop its lease and its anchors, and to reply with <see cref="Revoked"/> (rule R10).</summary>
     public sealed record Revoke(Epoch Epoch, long Revocation) : Message(Epoch);
 
-    /// <summary>Announces that the leader stops. The replica drops its lease and accepts no other in this epoch (rule R16).</summary>
+    /// <summary>
+    /// Announces that the leader stops. The replica drops its lease, accepts no other in this epoch, and passes the message on to its own
+    /// standby (rule R16).
+    /// </summary>
     public sealed record StandDown(Epoch Epoch) : Message(Epoch);
 
     /// <summary>Requests entries on behalf of a replica that lacks them.</summary>
@@ -114,8 +117,12 @@ internal abstract record Message(Epoch Epoch)
     /// <param name="Mode">Whether the store votes.</param>
     /// <param name="Store">The store's id.</param>
     /// <param name="Cluster">The store's cluster or, while it is uninitialized, its nomination.</param>
-    /// <param name="HasActiveLeader">Whether the replica has heard from another leader instance within the lease duration.</param>
-    public sealed record Inspected(Epoch Epoch, StoreMode Mode, StoreId Store, ClusterId Cluster, bool HasActiveLeader) : Message(Epoch);
+    /// <param name="HasActiveLeader">Whether the replica is led (rule R29).</param>
+    public sealed record Inspected(Epoch Epoch, StoreMode Mode, StoreId Store, ClusterId Cluster, bool HasActiveLeader) : Message(Epoch)
+    {
+        /// <summary>The details for a standby; the default from a build that has no standbys.</summary>
+        public Standing Standing { get; init; }
+    }
 
     /// <summary>Confirms that the store's nomination for the cluster is durable.</summary>
     public sealed record Nominated(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);
@@ -135,6 +142,9 @@ internal abstract record Message(Epoch Epoch)
     public sealed record Promised(
         Epoch Epoch, StoreId Store, LogPosition Last, long LastTimestamp, TimeSpan SinceAck, StoreRegistry Stores, ClockReading Clocks,
         FeatureLevels Levels) : Message(Epoch);
+
+    /// <summary>Replies to a repeated <see cref="Prepare"/> that the promise is still waiting for the disk.</summary>
+    public sealed record PromiseDelayed(Epoch Epoch, TimeSpan DiskWait) : Message(Epoch);
 
     /// <summary>Rejects a message because the replica has promised a later epoch.</summary>
     public sealed record Refused(Epoch Epoch, Epoch Later) : Message(Epoch);
@@ -216,6 +226,16 @@ internal abstract record Message(Epoch Epoch)
 
     /// <summary>Requests the commit index, because a read is waiting for it.</summary>
     public sealed record RequestCommit(Epoch Epoch) : Message(Epoch);
+
+    // Leader to leader.
+
+    /// <summary>Asks a standby leader to hand over to the sender, which is the singleton (rule R30).</summary>
+    /// <param name="Epoch">The standby's epoch.</param>
+    /// <param name="Answering">The servers that answer the sender.</param>
+    public sealed record RequestHandOver(Epoch Epoch, ReplicaSet Answering) : Message(Epoch);
+
+    /// <summary>Allows the receiver to succeed the leader of this epoch without a pre-vote (rule R30).</summary>
+    public sealed record HandOver(Epoch Epoch) : Message(Epoch);
 
     // Replica to replica.
 

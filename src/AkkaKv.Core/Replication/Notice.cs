@@ -52,8 +52,8 @@ internal abstract record Notice
     /// <summary>A replica needs a snapshot.</summary>
     public sealed record SnapshotOrdered(ReplicaId Replica, ReplicaId Source) : Notice;
 
-    /// <summary>The leader has lost contact with its own replica or with a majority, and has stopped leading (rule R13).</summary>
-    public sealed record LeaderLostQuorum(Epoch Epoch) : Notice;
+    /// <summary>The leader has stopped leading, although its server keeps running (rule R13).</summary>
+    public sealed record StoodDown(Epoch Epoch, StandDownReason Reason) : Notice;
 
     /// <summary>All servers support this feature level, and its commands are now accepted (rule R22).</summary>
     public sealed record LevelRaised(int Level) : Notice;
@@ -82,4 +82,15 @@ internal abstract record Notice
 
     /// <summary>Forwarded requests were malformed or above the cluster's feature level, and were ignored.</summary>
     public sealed record BadRequests(ReplicaId From, int Length) : Notice;
+}
+
+/// <summary>Why a leader stood down.</summary>
+internal enum StandDownReason : byte
+{
+    /// <summary>A majority, or its own replica, did not respond.</summary>
+    LostQuorum,
+
+    DiskFull,
+    DiskStalled,
+    Diverged,
 }

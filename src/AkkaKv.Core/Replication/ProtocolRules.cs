@@ -59,6 +59,9 @@ internal class ProtocolRules
     /// <summary>R7, R28: the commit of an upload lists the keys that the uploaded command may write.</summary>
     public virtual bool UploadMarksKeys => true;
 
+    /// <summary>R29: a recent promise counts as being led. Otherwise a new leader is deposed before its first heartbeat.</summary>
+    public virtual bool PromiseCountsAsLeader => true;
+
     // Leader rules.
 
     /// <summary>R3: the better log is the one whose last entry has the later epoch; with equal epochs, the longer one.</summary>

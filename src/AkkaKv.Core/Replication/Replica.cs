@@ -33,6 +33,7 @@ internal sealed class Replica : IReplicaView
     private readonly PeerContacts _contacts;
     private readonly Acceptor _acceptor;
     private readonly LeaderView _leader;
+    private readonly LeaderWatch _watch;
     private readonly LogApplier _applier;
     private readonly FollowerLog _follower;
     private readonly FetchResponder _fetches;
@@ -47,7 +48,6 @@ internal sealed class Replica : IReplicaView
     /// <summary>Whether any leader has announced a commit index since this replica started.</summary>
     private bool _hasLearnedCommit;
 
-    private int _reachable;
     private Instant? _leavesBy;
     private bool _stopped;
     private Instant _statusDue;
@@ -83,10 +83,11 @@ internal sealed class Replica : IReplicaView
         _forwarder = new RequestForwarder(settings, rules, nonce, _tracer);
         _memory = new MemoryGuard(settings, nonce);
         _divergence = new DivergenceMonitor(settings, Ready);
-        _disk = new PersistQueue(rules, clock, Ready);
+        _disk = new PersistQueue(settings, rules, clock, Ready);
         _contacts = new PeerContacts(settings, clock);
         _acceptor = new Acceptor(settings, rules, clock, Ready, _disk);
         _leader = new LeaderView(settings, clock, _acceptor);
+        _watch = new LeaderWatch(settings, rules, clock);
         _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, Ready, recovered.State);
         _follower = new FollowerLog(_log, _applier, _disk, _tracer, Ready);
         _fetches = new FetchResponder(settings, Ready, _acceptor, _log);
@@ -99,7 +100,6 @@ internal sealed class Replica : IReplicaView
         _acceptor.Recover(recovered);
         _snapshots.OnTaken(recovered.Snapshot);
         _divergence.OnState(State);
-        _reachable = settings.ReplicaCount;
         _status = Describe(_leader.LastAck);
     }
 
@@ -181,6 +181,14 @@ internal sealed class Replica : IReplicaView
 
     private bool RefusesGrowth => _leader.AreDisksFull == true && _leader.IsActive;
 
+    /// <summary>Selects the error of a request that times out. Servers without a leader keep inspecting each other (R29).</summary>
+    private bool IsMajorityReachable => _leader.IsServing || _contacts.Recent.Count >= _settings.Majority;
+
+    private Fitness Fitness => _leavesBy is not null ? Fitness.Leaving
+        : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly ? Fitness.Impaired
+        : _status.Ready && _leader.OwnCondition == PeerCondition.Healthy && !IsExecutingLargeEntry ? Fitness.Healthy
+        : Fitness.Able;
+
     private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
 
     /// <summary>Whether this replica proposes expiry and eviction: it is on the leader's server, and its state can be trusted.</summary>
@@ -260,7 +268,7 @@ internal sealed class Replica : IReplicaView
             _reads.SendRequests(_acceptor.Promised, Ready, serviceTime);
         }
 
-        var reachable = _reachable >= _settings.Majority;
+        var reachable = IsMajorityReachable;
         _forwarder.Expire(reachable, serviceTime);
         _reads.Expire(RefusalOfRead(reachable), serviceTime);
         if (_statusDue <= now || IsOutOfMemory() != _status.IsOutOfMemory) Publish(now);
@@ -288,7 +296,7 @@ internal sealed class Replica : IReplicaView
         var isPromiseNeeded = _acceptor.MayVote && _settings.ReplicaCount > 1;
         _leavesBy = isPromiseNeeded ? _leader.LastAck + _settings.LeaseWait : now;
         _leases.Close();
-        _forwarder.FailAll(_reachable >= _settings.Majority);
+        _forwarder.FailAll(IsMajorityReachable);
         _reads.RefuseAll(ReplyStatus.TryAgain);
         NextWake = Instant.Min(NextWake, _leavesBy.Value);
         TryLeave(now);
@@ -301,9 +309,6 @@ internal sealed class Replica : IReplicaView
     {
         if (!_stopped && _disk.TryAdvance(ticket)) Release();
     }
-
-    /// <summary>Sets the number of reachable servers, including this one. It only selects the error of a request that times out.</summary>
-    public void OnReachable(int servers) => _reachable = servers;
 
     /// <summary>Records a change in free disk space (rule R19).</summary>
     public void OnDiskSpace(DiskRoom space) => DiskRoom = space;
@@ -385,6 +390,7 @@ internal sealed class Replica : IReplicaView
     {
         if (_stopped) return;
         _applier.CompleteLarge();
+        _watch.OnLargeEntryEnded();
         OnEntryApplied();
         _reads.OnApplied(State);
     }
@@ -397,13 +403,14 @@ internal sealed class Replica : IReplicaView
         if (_acceptor.RejectIfUninitialized(prepare.Epoch)) return;
         if (prepare.Epoch < _acceptor.Promised)
         {
-            ToLeader(new Message.Refused(prepare.Epoch, _acceptor.Promised));
+            _acceptor.Refuse(prepare.Epoch);
             return;
         }
 
         if (prepare.Epoch == _acceptor.Promised)
         {
             if (_acceptor.IsSettled) SendPromised();
+            else if (_disk.Wait >= _settings.Lease) ToLeader(new Message.PromiseDelayed(prepare.Epoch, _disk.Wait));
             return;
         }
 
@@ -431,12 +438,14 @@ internal sealed class Replica : IReplicaView
         ToLeader(new Message.Promised(epoch, _acceptor.Store, _log.Last, timestamp, sinceAck, stores, _time.Reading, Levels));
     }
 
+    /// <summary>R29: a replica with a stalled disk abstains, because a takeover could not use its promise.</summary>
     private void OnInspect(Message.Inspect inspect)
     {
-        if (_acceptor.RefuseIdentity(inspect.Epoch, ClusterId.None, inspect.Configuration)) return;
-        if (!_acceptor.IsSettled) return;
-        var hasActiveLeader = _leader.IsActive && _acceptor.Promised.Nonce != inspect.Epoch.Nonce;
-        ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, hasActiveLeader));
+        if (_acceptor.RefuseIdentity(inspect.Epoch, inspect.Cluster, inspect.Configuration)) return;
+        if (!_acceptor.IsSettled || _disk.IsStalled) return;
+        var standing = new Standing(_acceptor.Promised, _watch.LedFor, Fitness, _leader.IsStandby);
+        var isLed = standing.LedFor > TimeSpan.Zero;
+        ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, isLed) { Standing = standing });
     }
 
     private void OnNominate(Message.Nominate nominate)
@@ -502,6 +511,7 @@ internal sealed class Replica : IReplicaView
         _clockSkew.Check(_time, now, Ready.Notices);
         if (heartbeat.DiskFull && _leader.AreDisksFull != true) _forwarder.RefuseUnsent(CommandFlags.DenyOutOfMemory, ReplyStatus.DiskFull);
         _leader.OnHeartbeat(heartbeat, now);
+        _watch.OnHeartbeat(heartbeat);
         _forwarder.LargeCommands.OnClusterLimit(heartbeat.CommandMemoryBytesMax);
         if (heartbeat.Checksums is { } round && !IsExecutingLargeEntry) CompareChecksums(round, now);
         AdvanceCommit();
@@ -548,6 +558,8 @@ internal sealed class Replica : IReplicaView
         if (!_acceptor.Accepts(standDown)) return;
         _leases.RevokeForEpoch();
         _leader.OnStandDown();
+        _watch.OnStandDown();
+        Ready.ToLeader(_settings.Self, standDown);
     }
 
     private void OnReadIndexed(Message.ReadIndexed indexed)
@@ -600,6 +612,7 @@ internal sealed class Replica : IReplicaView
                     ToLeader(new Message.Promoted(held.Epoch, _acceptor.Store, _acceptor.Cluster));
                     break;
                 case HeldKind.Promised when held.Epoch == _acceptor.Promised:
+                    _watch.OnPromised();
                     SendPromised();
                     break;
                 case HeldKind.Acknowledged when held.Epoch == _acceptor.Promised:
@@ -631,7 +644,9 @@ internal sealed class Replica : IReplicaView
     {
         if (!_applier.TryApply(Committed, _leader.Commit, _onEntryApplied)) return;
         _reads.OnApplied(State);
-        if (IsExecutingLargeEntry) _reads.Executing = Applied.Next;
+        if (!IsExecutingLargeEntry) return;
+        _reads.Executing = Applied.Next;
+        _watch.OnLargeEntryStarted();
     }
 
     private Instant ServiceTime(Instant now) => _applier.ServiceClock.At(now);
@@ -659,7 +674,7 @@ internal sealed class Replica : IReplicaView
         if (!_divergence.TryRaiseAlarm()) return;
         _leases.Revoke();
         _reads.RefuseAll(ReplyStatus.Diverged);
-        _forwarder.FailAll(_reachable >= _settings.Majority);
+        _forwarder.FailAll(IsMajorityReachable);
         _snapshots.Sender.CloseAll();
         State.Feed = null;
         Publish(_clock.Now);

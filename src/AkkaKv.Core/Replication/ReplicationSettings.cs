@@ -38,6 +38,15 @@ internal sealed record ReplicationSettings
     /// <summary>h: the time between heartbeats.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>T: a replica counts as led for this long after a heartbeat. It is below W, so it lengthens no failover (R29).</summary>
+    public TimeSpan LeaderTimeout => Lease * 0.75;
+
+    /// <summary>A replica counts as stalled once it has been silent, or its disk has completed nothing, for this long (rule R29).</summary>
+    public TimeSpan StallTimeout => HeartbeatInterval * 2.5;
+
+    /// <summary>How long the singleton's server must be healthy before a standby hands over to it (rule R30).</summary>
+    public TimeSpan HandOverAfter { get; init; } = TimeSpan.FromSeconds(3);
+
     public ReadMode Reads { get; init; } = ReadMode.Lease;
 
     /// <summary>
@@ -75,7 +84,7 @@ internal sealed record ReplicationSettings
     /// <summary>The delay before an unanswered message is sent again.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>A takeover without a majority of promises is abandoned after 1 to 1.5 times this duration.</summary>
+    /// <summary>A takeover without a majority of promises is abandoned after twice this duration.</summary>
     public TimeSpan TakeoverTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>

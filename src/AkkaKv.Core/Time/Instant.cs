@@ -9,6 +9,9 @@ internal readonly record struct Instant(long Nanoseconds) : IComparable<Instant>
     /// <summary>A value later than every instant, for timers that are not set.</summary>
     public static Instant Never => new(long.MaxValue);
 
+    /// <summary>A time before any that a clock reports, and far enough from the minimum for arithmetic.</summary>
+    public static Instant LongAgo => new(long.MinValue / 2);
+
     public int CompareTo(Instant other) => Nanoseconds.CompareTo(other.Nanoseconds);
 
     public static Instant Max(Instant left, Instant right) => left < right ? right : left;

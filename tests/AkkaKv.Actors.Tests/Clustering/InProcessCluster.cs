@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Text;
 using Akka.Actor;
-using Akka.Cluster.Tools.Singleton;
 using Akka.Configuration;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
@@ -47,10 +46,13 @@ internal sealed class InProcessCluster : IAsyncDisposable
         foreach (var server in servers.All)
             server.Start();
         await Eventually(() => servers.All.All(server => server.View.Status.Ready), "all servers are ready");
+        await Eventually(
+            () => servers.All.All(server => Akka.Cluster.Cluster.Get(server.System).SelfMember.Status == Akka.Cluster.MemberStatus.Up),
+            "all servers are members of the Akka.NET cluster");
         return servers;
     }
 
-    /// <summary>Waits until all running servers agree on a leader, and returns its server.</summary>
+    /// <summary>Waits until all running servers agree on a leader under the singleton, and returns its server.</summary>
     public async Task<Server> LeaderAsync()
     {
         Server? leader = null;
@@ -60,7 +62,8 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 var statuses = All.Where(server => server.IsRunning).Select(server => server.View.Status).ToList();
                 var named = statuses[0].Leader;
                 leader = named is { } slot ? All[slot.Slot] : null;
-                return leader is { IsRunning: true } && statuses.All(status => status.Ready && status.Leader == named);
+                return leader is { IsRunning: true }
+                    && statuses.All(status => status is { Ready: true, IsLeaderStandby: false } && status.Leader == named);
             },
             "all agree on a leader that runs");
         return leader!;
@@ -82,11 +85,12 @@ internal sealed class InProcessCluster : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>One server: the replica and the leader's singleton manager, without a gateway or HTTP.</summary>
+    /// <summary>One server: the replica, the leader and the singleton's manager, without a gateway or HTTP.</summary>
     internal sealed class Server(InProcessCluster servers, ReplicaId id)
     {
         private readonly List<StoreLoader> _stores = [];
         private ActorSystem? _system;
+        private IActorRef _leader = ActorRefs.Nobody;
         private ReplicaOptions? _options;
 
         public ReplicaView View { get; } = new(id);
@@ -111,10 +115,8 @@ internal sealed class InProcessCluster : IAsyncDisposable
             _system = ActorSystem.Create(SystemName, Configuration());
             var options = _options = Options();
             KeyValue = _system.ActorOf(KeyValueActor.Props(options), ActorPaths.ReplicaName);
-            var singleton = ClusterSingletonManagerSettings.Create(_system).WithSingletonName(ActorPaths.LeaderName);
-            _system.ActorOf(
-                ClusterSingletonManager.Props(LeaderActor.Props(options), LeaderActor.StandDown.Instance, singleton),
-                ActorPaths.LeaderName);
+            _leader = _system.ActorOf(LeaderActor.Props(options), ActorPaths.LeaderActorName);
+            SingletonPlacement.InOwnCluster.Start(_system, _leader, servers.All.Length);
         }
 
         /// <summary>Leaves the cluster gracefully, as a server does on SIGTERM.</summary>
@@ -122,8 +124,9 @@ internal sealed class InProcessCluster : IAsyncDisposable
         {
             var shutdown = CoordinatedShutdown.Get(System);
             var replica = KeyValue;
-            shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "stop-replica", async () =>
+            shutdown.AddTask(CoordinatedShutdown.PhaseServiceStop, "stop-replica", async () =>
             {
+                await _leader.GracefulStop(Timeout, LeaderActor.StandDown.Instance);
                 await replica.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, Timeout);
                 return Akka.Done.Instance;
             });
@@ -197,7 +200,6 @@ internal sealed class InProcessCluster : IAsyncDisposable
             Clock = new BootClock(),
             View = View,
             OnFatal = failure => Fatal = failure,
-            OnLeaderShouldStepDown = () => Fatal = new InvalidOperationException("The leader unexpectedly asked to step down."),
         };
 
         private StoreLoader Open(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap)
@@ -216,6 +218,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 $$"""
                 akka.loglevel = WARNING
                 akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{Address.Port}} }
+                akka.cluster.roles = [{{SingletonPlacement.InOwnCluster.Role}}]
                 akka.cluster.seed-nodes = [{{seeds}}]
                 akka.cluster.failure-detector.acceptable-heartbeat-pause = 10s
                 akkakv { servers = [{{seeds}}], down-after = 30s }

@@ -58,13 +58,11 @@ public abstract class ClusterTestKit() : Akka.TestKit.Xunit2.TestKit("akka.test.
     /// <summary>Creates a read. The test actor receives a <see cref="Value"/>, or the status of a failure.</summary>
     private protected ClientRead Get(string key) => new(ReadScope.Key, Encoding.UTF8.GetBytes(key), new ReplyRelay(TestActor, key));
 
-    /// <summary>Waits until the servers agree on a leader, and checks that it is the child of that server's singleton manager.</summary>
+    /// <summary>Waits until the servers agree on a leader, and checks that the singleton runs on its server.</summary>
     private protected async Task<Server> FindSingletonAsync()
     {
         var server = await _cluster.LeaderAsync();
-        var singleton = await server.System.ActorSelection($"/user/{ActorPaths.LeaderName}/{ActorPaths.LeaderName}")
-            .ResolveOne(InProcessCluster.Timeout);
-        Assert.Equal(singleton, server.Peers[server.Id, Part.Leader]);
+        await server.System.ActorSelection($"/user/{ActorPaths.LeaderName}/{ActorPaths.LeaderName}").ResolveOne(InProcessCluster.Timeout);
         return server;
     }
 

@@ -7,6 +7,8 @@ namespace AkkaKv.Actors.Tests.Wire;
 /// <summary>Every message survives encoding, and malformed bytes cause nothing but a SerializationException.</summary>
 public sealed class PeerMessageCodecTests
 {
+    private const int EpochBytes = 17;
+
     private static readonly ReplicaId Sender = new(2);
 
     public static TheoryData<string> Kinds => [.. SampleMessages.Kinds.Select(kind => kind.Name)];
@@ -42,8 +44,21 @@ public sealed class PeerMessageCodecTests
 
         // Without their last fields, some messages are what older builds send.
         var optional = HeartbeatCodecTests.OptionalBytes(Peer(kind).Message);
+        if (kind == nameof(Message.Inspected))
+            optional = EpochBytes;
         for (var length = 0; length < bytes.Length - optional; length++)
             Assert.Throws<SerializationException>(() => PeerMessageCodec.Decode(bytes.AsMemory(0, length), Sender));
+    }
+
+    [Fact]
+    public void Inspection_reply_carries_the_promise_unless_an_older_build_sent_it()
+    {
+        var older = (Message.Inspected)Peer(nameof(Message.Inspected)).Message;
+        var newer = older with { Standing = older.Standing with { Promised = new Epoch(9, 1, 8) } };
+        var bytes = PeerMessageCodec.Encode(new PeerMessage(Sender, Part.Replica, newer)).ToArray();
+
+        Assert.Equal(newer, PeerMessageCodec.Decode(bytes, Sender)!.Message);
+        Assert.Equal(older, PeerMessageCodec.Decode(bytes.AsMemory(..^EpochBytes), Sender)!.Message);
     }
 
     [Theory]

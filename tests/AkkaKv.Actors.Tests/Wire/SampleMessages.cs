@@ -41,6 +41,7 @@ internal sealed class SampleMessages
             _ when type == typeof(ReplicaId) => new ReplicaId((byte)(1 + (n % 6))),
             _ when type == typeof(StoreId) => new StoreId(Id(n)),
             _ when type == typeof(ClusterId) => new ClusterId(Id(n)),
+            _ when type == typeof(ReplicaSet) => new ReplicaSet(uint.MaxValue - (uint)n),
             _ when type == typeof(StoreMode) => StoreMode.Voter,
             _ when type == typeof(LeaseGrant) => new LeaseGrant((ulong)n, n + 1),
             _ when type == typeof(FeatureLevels) => new FeatureLevels(n, n + 1),

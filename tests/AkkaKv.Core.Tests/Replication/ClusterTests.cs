@@ -258,7 +258,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void Leader_on_a_wiped_store_is_blocked()
+    public void Singleton_on_a_wiped_store_waits_until_a_standby_has_seeded_it()
     {
         var cluster = TestCluster.Running();
         cluster.Servers[0].Kill();
@@ -266,12 +266,14 @@ public sealed class ClusterTests
         cluster.Servers[0].Start();
         cluster.Servers[0].Lead();
         cluster.Run(1000);
-        Assert.Equal(LeaderPhase.Blocked, cluster.Servers[0].Leader!.Phase);
+        Assert.Equal(LeaderPhase.Bootstrapping, cluster.Servers[0].Leader!.Phase);
+        Assert.Single(cluster.Servers[0].Notices, static notice => notice is Notice.OwnStoreUninitialized);
 
-        cluster.Servers[0].StandDown();
-        cluster.Servers[1].Lead();
+        cluster.Servers[1].StartStandby();
         cluster.Run(3000);
         Assert.Equal(StoreMode.Voter, cluster.Servers[0].Store.Mode);
+        cluster.Run(5000);
+        Assert.Equal(LeaderPhase.Leading, cluster.Servers[0].Leader!.Phase);
     }
 
     [Fact]
@@ -287,11 +289,8 @@ public sealed class ClusterTests
         cluster.Servers[0].Lead();
         cluster.Run(500);
         cluster.Heal();
-        for (var i = 0; i < 500; i++)
-        {
-            cluster.Run(1);
-            Assert.NotEqual(LeaderPhase.Blocked, cluster.Servers[1].Leader!.Phase);
-        }
+        cluster.Run(500);
+        Assert.DoesNotContain(cluster.Servers[1].Notices, static notice => notice is Notice.OwnStoreUninitialized);
     }
 
     [Fact]
@@ -318,6 +317,10 @@ public sealed class ClusterTests
         var sent = cluster.Put(1, "k", "v");
         cluster.Run(50);
         cluster.Servers[0].Kill();
+
+        // Server 3 keeps asking for votes, but receives none.
+        cluster.Drops = static (from, outgoing) => from.Slot == 1 && outgoing.Message is Message.Inspected;
+        cluster.Servers[2].StartStandby();
         cluster.Run(500);
         var unsent = cluster.Put(1, "k", "v");
         var read = cluster.Get(1, "k");
@@ -326,7 +329,7 @@ public sealed class ClusterTests
         Assert.Equal(ReplyStatus.TryAgain, unsent.Status);
         Assert.Equal(ReplyStatus.TryAgain, read.Refusal);
 
-        cluster.Servers[1].Replica!.OnReachable(1);
+        cluster.Servers[2].Kill();
         var alone = cluster.Put(1, "k", "v");
         cluster.Run(6000);
         Assert.Equal(ReplyStatus.NoReplicas, alone.Status);

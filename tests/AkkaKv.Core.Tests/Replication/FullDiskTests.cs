@@ -59,14 +59,17 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public void Leader_should_step_down_when_only_its_own_disk_is_full()
+    public void Leader_stands_down_when_only_its_own_disk_is_full()
     {
-        Fill(0);
-        Assert.False(_cluster.Servers[0].Leader!.ShouldStepDown);
+        Fill(0, 1, 2);
+        _cluster.Servers[1].StartStandby();
         _cluster.Run(10_000);
-        Assert.True(_cluster.Servers[0].Leader!.ShouldStepDown);
-        Fill(1, 2);
-        Assert.False(_cluster.Servers[0].Leader!.ShouldStepDown);
+        Assert.Equal(LeaderPhase.Leading, _cluster.Servers[0].Leader!.Phase);
+
+        foreach (var server in _cluster.Servers[1..]) server.Replica!.OnDiskSpace(DiskRoom.Enough);
+        _cluster.Run(1_000);
+        Assert.Contains(_cluster.Servers[0].Notices, static notice => notice is Notice.StoodDown { Reason: StandDownReason.DiskFull });
+        Assert.Equal(LeaderPhase.Leading, _cluster.Servers[1].Leader!.Phase);
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class ReadinessTests
 
         var alone = cluster.Put(0, "key", "alone");
         cluster.Run(6_000);
-        Assert.Equal(ReplyStatus.TryAgain, alone.Status);
+        Assert.Equal(ReplyStatus.NoReplicas, alone.Status);
 
         cluster.Heal();
         cluster.Run(3_000);

@@ -259,10 +259,15 @@ public sealed partial class ReplicaRuleTests
         {
             var message = (Message)System.Runtime.CompilerServices.RuntimeHelpers.GetUninitializedObject(type);
             var leader = new LeaderInstance(Settings(), 1, Cluster, _clock);
-            leader.Tick();
+            leader.OnSingleton(isHere: true);
+            var inspection = leader.Ready.Send[0].Message.Epoch;
+            var uninitialized = new Message.Inspected(inspection, StoreMode.Blank, StoreId.None, ClusterId.None, HasActiveLeader: false);
+            leader.Step(Settings().Self, uninitialized with { Standing = default(Standing) with { Fitness = Fitness.Able } });
             var forReplica = IsDispatched(() => Recover([], E1, 1).Step(Leader, message));
             var forLeader = IsDispatched(() => leader.Step(Leader, message with { Epoch = leader.Epoch }));
-            if (forReplica == forLeader) unhandled.Add(type.Name);
+
+            // A replica passes StandDown on to its standby.
+            if (message is Message.StandDown ? !forReplica || !forLeader : forReplica == forLeader) unhandled.Add(type.Name);
         }
 
         Assert.Empty(unhandled);

@@ -48,11 +48,21 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
         _open.Clear();
     }
 
-    public void Lead()
+    /// <summary>Starts a dormant leader. Most tests start none, so that they decide when the leader changes.</summary>
+    public void StartStandby()
     {
         var nonce = (ulong)cluster.NextNumber();
         Leader = new LeaderInstance(cluster.Settings(Id), nonce, new ClusterId(cluster.NextGuid()), Clock, cluster.Rules);
         Leader.Tick();
+        ProcessReady();
+    }
+
+    /// <summary>Starts a leader under the singleton, which takes over at once as after a hand-over.</summary>
+    public void Lead()
+    {
+        StartStandby();
+        Leader!.OnSingleton(isHere: true);
+        Leader.Step(Id, new Message.HandOver(Store.Promised));
         ProcessReady();
     }
 

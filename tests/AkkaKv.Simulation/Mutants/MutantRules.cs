@@ -60,6 +60,10 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool KeepsReceivedOfEarlierRuns { get; init; }
 
+    public bool IgnoresRecentPromise { get; init; }
+
+    public override bool PromiseCountsAsLeader => !IgnoresRecentPromise;
+
     public override bool MayVote(StoreMode mode) => Vote?.Invoke() ?? base.MayVote(mode);
 
     public override bool IsDurable(long ticket, long persisted) => Durable?.Invoke(ticket, persisted) ?? base.IsDurable(ticket, persisted);

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Simulation.Checks;
 
 namespace AkkaKv.Simulation.Scenarios;
 
@@ -156,6 +157,27 @@ internal static class LeaderScenarios
         driver.Filter = static envelope => envelope.IsFrom(0) || envelope.IsTo(0) ? Delivery.Lost : Delivery.Normal;
         driver.LoseDisk(1);
         driver.Run(3_000);
+        driver.Finish();
+    }
+
+    /// <summary>
+    /// Server 2 replaces a dead leader, but first has to fetch an entry from server 3, which takes 250 ms. Server 3 receives no heartbeat
+    /// meanwhile, and must nevertheless leave it alone.
+    /// </summary>
+    public static void SlowAdoption(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        driver.Filter = static envelope =>
+            envelope.IsBetween(0, 1) && envelope.Message is Message.Replicate ? Delivery.Lost
+            : envelope.Message is Message.Fetched ? Delivery.Held : Delivery.Normal;
+        driver.Put(0);
+        driver.Run(10);
+        driver.Kill(0);
+        driver.Servers[1].StartLeader();
+        driver.Servers[2].StartLeader();
+        driver.RunUntil(() => driver.Servers[1].Leader!.Phase == LeaderPhase.Adopting, "server 2 takes over");
+        driver.Run(250);
+        if (driver.Servers[2].Leader!.Phase != LeaderPhase.Dormant) throw new SafetyViolationException("I13: server 3 deposes server 2");
         driver.Finish();
     }
 

@@ -56,7 +56,13 @@ internal sealed class ScenarioDriver
             RunUntil(() => Servers.All(static server => server.Replica!.HoldsLease), "all replicas hold leases");
     }
 
-    public void Lead(int slot) => Servers[slot].StartLeader();
+    /// <summary>Starts a leader under the singleton, which takes over at once. Servers have no standby unless one is started.</summary>
+    public void Lead(int slot)
+    {
+        Servers[slot].StartLeader();
+        Servers[slot].SetSingleton(true);
+        Servers[slot].ForceTakeover();
+    }
 
     /// <summary>Advances simulated time.</summary>
     public void Run(double milliseconds)

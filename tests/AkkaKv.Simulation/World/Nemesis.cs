@@ -40,7 +40,7 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
             case Faults.ClockRate: server.Clock.SetRate(cluster.Plan.DrawRate(random)); break;
             case Faults.WallClock: SetClock(server); break;
             case Faults.CleanStop: server.StopCleanly(); break;
-            default: break; // The network, the leader selector and the servers inject the other faults.
+            default: break; // The network, the singleton and the servers inject the other faults.
         }
     }
 

@@ -18,7 +18,8 @@ internal sealed class SimulatedCluster
     private readonly Prng _random;
     private readonly Nemesis _nemesis;
     private readonly FileNemesis _fileNemesis;
-    private readonly LeaderSelector _leaderSelector;
+    private readonly SimulatedSingleton _singleton;
+    private readonly SickMinority? _minority;
     private readonly SimulatedClient[] _clients;
     private readonly List<RecordedOperation> _history = [];
     private readonly Mutant _mutant;
@@ -38,6 +39,7 @@ internal sealed class SimulatedCluster
         Plan = Plan with { Upgrades = seed % 7 == 4 && Plan.Budget == EntryBudget.Default };
         Plan = _mutant.AdjustPlan(Plan);
         if (change is not null) Plan = change(Plan);
+        if (Plan.HasSickMinority) Plan = SickMinority.AdjustPlan(Plan);
         if (Plan.Restores) Plan = SimulatedRestorer.AdjustPlan(Plan);
         if (Plan.ChangesSettings) Plan = SimulatedOperator.AdjustPlan(Plan);
         if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
@@ -62,9 +64,11 @@ internal sealed class SimulatedCluster
         Restorer = new SimulatedRestorer(this, new Prng(seed + 11));
         Operator = new SimulatedOperator(this, new Prng(seed + 17));
         _nemesis = new Nemesis(this, _random.Fork());
-        _leaderSelector = new LeaderSelector(this, _random.Fork());
+        _singleton = new SimulatedSingleton(this, _random.Fork());
         _fileNemesis = new FileNemesis(this, files);
         Upgrades = new Upgrades(this, new Prng(seed + 2));
+        _minority = Plan.HasSickMinority ? new SickMinority(this, new Prng(seed + 19)) : null;
+        Availability = _minority is null ? null : new AvailabilityCheck(this, _minority);
     }
 
     public Plan Plan { get; }
@@ -76,6 +80,8 @@ internal sealed class SimulatedCluster
     public SimulatedNetwork Network { get; }
 
     public ClusterChecks Checks { get; }
+
+    public AvailabilityCheck? Availability { get; }
 
     public StateCorruption Corruption { get; }
 
@@ -152,25 +158,27 @@ internal sealed class SimulatedCluster
             "every request is answered");
         RunUntil(() => Checks.Reference.State?.Staging.Area is null, "an abandoned staging area is dropped", millisecondsMax: 90_000);
         RunUntil(() => Checks.Reference.State?.Uploads.MemoryBytes is null or 0, "abandoned uploads are dropped", millisecondsMax: 90_000);
+        if (Corruption.Count == 0) RunUntil(IsLedBySingleton, "the leader runs under the singleton");
         if (Plan.ReadMode == ReadMode.Lease)
             RunUntil(() => Servers.All(static server => server.Replica is { HoldsLease: true }), "all replicas hold leases");
         Finish();
     }
 
-    /// <summary>Ends all faults and selects one leader.</summary>
+    /// <summary>Ends all faults and leaves one singleton.</summary>
     public void Heal()
     {
         IsHealed = Network.IsHealed = true;
         Network.RestoreLinks();
         Trace.Log("all faults are healed");
         foreach (var server in Servers) server.Heal();
-        if (Plan.IsScenario)
+        if (Plan.IsScenario || _minority is not null)
         {
             foreach (var server in Servers) server.Start();
-            _leaderSelector.Begin();
+            foreach (var server in Servers) server.StartLeader();
+            _singleton.Begin();
         }
 
-        _leaderSelector.Settle();
+        _singleton.Settle();
     }
 
     /// <summary>Runs the final checks after the clients have stopped: all replicas converge, and the history is linearizable.</summary>
@@ -200,7 +208,9 @@ internal sealed class SimulatedCluster
         if (Plan.IsScenario) return;
         if (Plan.Has(Faults.ClockRate))
             foreach (var server in Servers) server.Clock.SetRate(Plan.DrawRate(_random));
-        _leaderSelector.Begin();
+        if (_minority is null) _singleton.Begin();
+        _minority?.Begin();
+        Availability?.Begin();
         foreach (var client in _clients) client.Begin();
         foreach (var client in Transfers) client.Begin();
         foreach (var client in Watchers) client.Begin();
@@ -219,7 +229,7 @@ internal sealed class SimulatedCluster
         foreach (var client in Watchers) client.OnServerDied(server);
         foreach (var client in Scripters) client.OnServerDied(server);
         Restorer.OnServerDied(server);
-        if (Plan.IsScenario && !IsHealed) return;
+        if ((Plan.IsScenario || _minority is not null) && !IsHealed) return;
         Timeline.After(Timeline.Milliseconds(5 + _random.Next(_random.Chance(0.3) ? 3_000 : 200)), server.Start);
     }
 
@@ -290,11 +300,15 @@ internal sealed class SimulatedCluster
         CommandTimeMax = TimeSpan.FromMilliseconds(51),
         CommandMemoryBytesMax = (16 + id.Slot) * 1024 * 1024,
         RequestTimeout = TimeSpan.FromSeconds(2),
+        HandOverAfter = TimeSpan.FromMilliseconds(300),
         ReadmitAfter = TimeSpan.FromMilliseconds(500),
     };
 
     private static bool IsCorrect(SimulatedServer server) =>
         server.Replica is { Status.Divergence: Divergence.None } replica && !StateCorruption.IsIn(replica.State);
+
+    private bool IsLedBySingleton() =>
+        Array.Exists(Servers, static server => server is { HostsSingleton: true, Leader.CommitIndex.Value: > 0 });
 
     private bool IsQuiet()
     {

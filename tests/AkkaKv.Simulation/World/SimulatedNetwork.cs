@@ -26,6 +26,8 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
 
     public void Cut(int from, int to, bool isCut = true) => _cut[(from * plan.Servers) + to] = isCut;
 
+    public bool IsCut(int from, int to) => _cut[(from * plan.Servers) + to];
+
     public void RestoreLinks() => Array.Clear(_cut);
 
     public void Send(ReplicaId from, Outgoing sent)
@@ -43,7 +45,7 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
             return;
         }
 
-        if (!IsHealed && (_cut[(from.Slot * plan.Servers) + sent.To.Slot] || (plan.Has(Faults.Loss) && random.Chance(0.05))))
+        if (!IsHealed && (IsCut(from.Slot, sent.To.Slot) || (plan.Has(Faults.Loss) && random.Chance(0.05))))
         {
             Lost++;
             return;

@@ -20,6 +20,8 @@ internal sealed partial class SimulatedServer
     private DurableStore? _store;
     private bool _isWriting;
     private bool _isFull;
+    private bool _hangs;
+    private bool _isHeldBack;
     private DiskRoom _spaceAfterCleanup = DiskRoom.Enough;
     private DiskRoom _reportedSpace = DiskRoom.Enough;
     private bool _discards;
@@ -102,6 +104,13 @@ internal sealed partial class SimulatedServer
         if (!isFull) StartWriting();
     }
 
+    /// <summary>Makes syncs hang until <see cref="Heal"/>, also after a restart.</summary>
+    public void HangDisk()
+    {
+        _hangs = true;
+        _cluster.Trace.Log($"the disk of {Id} hangs");
+    }
+
     /// <summary>Ends all faults of this machine.</summary>
     public void Heal()
     {
@@ -109,6 +118,8 @@ internal sealed partial class SimulatedServer
         DiskSlowness = 1;
         _failsNextSync = false;
         _crash = null;
+        _hangs = false;
+        if (_isHeldBack) FinishWriting();
         if (IsPaused) Resume();
     }
 
@@ -140,6 +151,7 @@ internal sealed partial class SimulatedServer
         _cluster.Trace.Log($"{Id} starts, run {recovered.Incarnation}, {recovered.Mode}, promised {Memory.Promised}, log to {Memory.Last}");
         _cluster.Trace.Add(1, Id.Slot, recovered.Incarnation, Memory.Last.Index.Value);
         Schedule(_replicaMailbox, ProcessReplica);
+        if (!_cluster.Plan.IsScenario || _cluster.IsHealed) StartLeader();
         TryRun(CleanUp);
     }
 
@@ -180,7 +192,8 @@ internal sealed partial class SimulatedServer
 
     private void FinishWriting()
     {
-        if (!_isWriting || !IsUp) return;
+        _isHeldBack = _hangs && _isWriting;
+        if (!_isWriting || !IsUp || _hangs) return;
         if (_failsNextSync)
         {
             _failsNextSync = false;
@@ -261,7 +274,7 @@ internal sealed partial class SimulatedServer
     private void ClearProcessState()
     {
         _store = null;
-        _isWriting = _isFull = _failsNextSync = false;
+        _isWriting = _isHeldBack = _isFull = _failsNextSync = false;
         _spaceAfterCleanup = _reportedSpace = DiskRoom.Enough;
         _waiting.Clear();
         _view?.Dispose();

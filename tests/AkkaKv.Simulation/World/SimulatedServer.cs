@@ -7,7 +7,7 @@ using AkkaKv.Simulation.Checks;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
-/// One server: the real replica, at times a real leader, and the real storage on a simulated disk. It takes the role of the product's
+/// One server: the real replica, the real leader, and the real storage on a simulated disk. It takes the role of the product's
 /// actors: it delivers messages, flushes, executes the resulting work and runs timers. It can crash and restart at any time.
 /// </summary>
 internal sealed partial class SimulatedServer
@@ -62,6 +62,8 @@ internal sealed partial class SimulatedServer
 
     public LeaderInstance? Leader { get; private set; }
 
+    public bool HostsSingleton { get; private set; }
+
     /// <summary>The last commit of the current leader instance that the checkers have seen.</summary>
     public LogPosition LeaderCommitSeen { get; set; }
 
@@ -74,10 +76,9 @@ internal sealed partial class SimulatedServer
         {
             PostToReplica(() => replica.Step(from, message));
         }
-        else if (Leader is { } leader)
+        else
         {
-            _leaderMailbox.Post(() => leader.Step(from, message));
-            Schedule(_leaderMailbox, ProcessLeader);
+            PostToLeader(leader => leader.Step(from, message));
         }
     }
 
@@ -88,6 +89,7 @@ internal sealed partial class SimulatedServer
         Schedule(_replicaMailbox, ProcessReplica);
     }
 
+    /// <summary>Starts the dormant leader. A scenario does that itself, so that it decides when the leader changes.</summary>
     public void StartLeader()
     {
         if (!IsUp || _isLeaving || Leader is not null) return;
@@ -100,6 +102,17 @@ internal sealed partial class SimulatedServer
         Schedule(_leaderMailbox, ProcessLeader);
     }
 
+    public void SetSingleton(bool isHere)
+    {
+        if (Leader is null || HostsSingleton == isHere) return;
+        HostsSingleton = isHere;
+        _cluster.Trace.Log($"the singleton {(isHere ? "starts" : "stops")} at {Id}");
+        PostToLeader(leader => leader.OnSingleton(isHere));
+    }
+
+    /// <summary>Makes a dormant leader take over without a pre-vote, as if the current leader had handed over to it.</summary>
+    public void ForceTakeover() => PostToLeader(leader => leader.Step(Id, new Message.HandOver(Memory!.Promised)));
+
     /// <summary>Stops the leader, either cleanly or as if its actor had died.</summary>
     public void StopLeader(bool cleanly)
     {
@@ -111,7 +124,7 @@ internal sealed partial class SimulatedServer
             SendAll(leader.Ready);
         }
 
-        Leader = null;
+        (Leader, HostsSingleton) = (null, false);
     }
 
     /// <summary>
@@ -122,6 +135,7 @@ internal sealed partial class SimulatedServer
     /// <summary>Pauses the process, as SIGSTOP does, until <see cref="Resume"/>.</summary>
     public void Pause()
     {
+        if (!IsUp) return;
         IsPaused = true;
         _cluster.Trace.Log($"{Id} is paused");
     }
@@ -170,6 +184,13 @@ internal sealed partial class SimulatedServer
         if (!IsUp) return;
         Disk.Kill();
         EndProcess();
+    }
+
+    private void PostToLeader(Action<LeaderInstance> action)
+    {
+        if (Leader is not { } leader) return;
+        _leaderMailbox.Post(() => action(leader));
+        Schedule(_leaderMailbox, ProcessLeader);
     }
 
     private void Schedule(Mailbox mailbox, Action process)
@@ -226,7 +247,6 @@ internal sealed partial class SimulatedServer
         _cluster.Checks.OnLeaderStep(this, leader);
         MaybePause();
         SendAll(leader.Ready);
-        if (leader.ShouldStepDown) StopLeader(cleanly: true); // Another server has to lead.
     }
 
     private void Wake(Mailbox mailbox, Instant instant, Action process)
@@ -283,11 +303,13 @@ internal sealed partial class SimulatedServer
             _cluster.Trace.Log($"{Id} reports {notice}");
             _cluster.Checks.OnNotice(notice);
             _cluster.Corruption.OnNotice(this, notice);
+            _cluster.Availability?.OnNotice(this, notice);
         }
 
         foreach (var sent in ready.Send)
         {
             _cluster.Checks.OnSend(this, sent.Message);
+            _cluster.Availability?.OnSend(this, sent);
             _cluster.OnSent(Id, sent);
             if (IsPaused && --_sendsBeforePause < 0) _held.Add((sent, Generation));
             else _cluster.Network.Send(Id, sent);
@@ -300,7 +322,7 @@ internal sealed partial class SimulatedServer
     {
         Generation++;
         Replica = null;
-        Leader = null;
+        (Leader, HostsSingleton) = (null, false);
         IsPaused = false;
         _isLeaving = false;
         _pauseMilliseconds = 0;

@@ -13,7 +13,7 @@ internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules r
     private readonly ChecksumReport?[] _reports = new ChecksumReport?[settings.ReplicaCount];
     private readonly ulong[] _sequences = new ulong[settings.ReplicaCount];
     private LogIndex _probe;
-    private Instant _closesAt = LeaderTerm.LongAgo;
+    private Instant _closesAt = Instant.LongAgo;
     private ChecksumSample? _agreed;
     private bool _isDisputed;
 

@@ -22,8 +22,8 @@ internal sealed class StateRepair(ReplicationSettings settings)
 
     private Phase _phase;
     private TimeSpan _pause = settings.TakeoverTimeout;
-    private Instant _notBefore = LeaderTerm.LongAgo;
-    private Instant _requestedAt = LeaderTerm.LongAgo;
+    private Instant _notBefore = Instant.LongAgo;
+    private Instant _requestedAt = Instant.LongAgo;
     private Instant _progressAt;
     private int _source;
     private (LogIndex Index, long Ticket) _replacement;

@@ -36,8 +36,17 @@ internal sealed class Acceptor(ReplicationSettings settings, ProtocolRules rules
     {
         if (RejectIfUninitialized(message.Epoch)) return false;
         if (message.Epoch == Promised) return IsSettled;
-        if (message.Epoch < Promised) ready.ToLeader(message.Epoch.Leader, new Message.Refused(message.Epoch, Promised));
+        if (message.Epoch < Promised) Refuse(message.Epoch);
         return false;
+    }
+
+    /// <summary>
+    /// Notifies the leader of an older epoch, but only once the later promise is durable. If the disk hangs on it, its candidate never
+    /// takes over, and the refusal would depose a working leader for nothing (R29).
+    /// </summary>
+    public void Refuse(Epoch older)
+    {
+        if (IsSettled) ready.ToLeader(older.Leader, new Message.Refused(older, Promised));
     }
 
     /// <summary>Returns true, and notifies the leader, if it has another configuration or cluster id (rule R17).</summary>

@@ -36,12 +36,16 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
 
     public ImmutableArray<PeerStatus> Peers { get; private set; } = [];
 
+    /// <summary>The leader's diagnosis of this replica.</summary>
+    public PeerCondition OwnCondition =>
+        settings.Self.Slot < Peers.Length ? Peers[settings.Self.Slot].Condition : PeerCondition.Unreachable;
+
     /// <summary>The time at which the replica last acknowledged a heartbeat of any epoch, or started (R1, R11).</summary>
     public Instant LastAck { get; private set; } = clock.Now;
 
     /// <summary>Forgets the previous leader. Only the applied entries are known to be committed in the new epoch.</summary>
     public void OnEpoch(LogIndex applied) =>
-        (Commit, IsBarrierCommitted, HasQuorum, AreDisksFull, Peers) = (applied, false, true, null, []);
+        (Commit, IsBarrierCommitted, HasQuorum, AreDisksFull, Peers, IsStandby) = (applied, false, true, null, [], false);
 
     public void OnContact() => (_contactEpoch, _contactAt) = (acceptor.Promised, clock.Now);
 

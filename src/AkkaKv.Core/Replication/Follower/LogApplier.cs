@@ -30,7 +30,7 @@ internal sealed class LogApplier(
     public ServiceClock ServiceClock { get; } = new();
 
     /// <summary>The time at which the last large entry was completed.</summary>
-    public Instant BusyUntil { get; private set; } = new(long.MinValue / 2);
+    public Instant BusyUntil { get; private set; } = Instant.LongAgo;
 
     /// <summary>The end of the catch-up throttle's pause; null if there is none.</summary>
     public Instant? PausedUntil => _throttle.PausedUntil;

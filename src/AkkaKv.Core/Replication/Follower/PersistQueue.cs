@@ -3,12 +3,14 @@ namespace AkkaKv.Core.Replication;
 /// <summary>
 /// Hands a replica's records to the disk under consecutive tickets, and holds back the replies that depend on them (R1, R4).
 /// </summary>
-internal sealed class PersistQueue(ProtocolRules rules, IClock clock, Ready ready)
+internal sealed class PersistQueue(ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready)
 {
     private readonly Queue<HeldReply> _held = new();
 
     /// <summary>The time since which the disk has had work and has completed none.</summary>
     private Instant _busySince;
+
+    private Instant _stallEndedAt = Instant.LongAgo;
 
     /// <summary>The ticket of the last record that was handed to the disk.</summary>
     public long LastTicket { get; private set; }
@@ -18,6 +20,9 @@ internal sealed class PersistQueue(ProtocolRules rules, IClock clock, Ready read
 
     /// <summary>How long the oldest outstanding write has waited; zero if there is none.</summary>
     public TimeSpan Wait => Persisted == LastTicket ? TimeSpan.Zero : clock.Now - _busySince;
+
+    /// <summary>R29: whether the disk is stalled, or was so recently that the leader's heartbeats may still reflect it.</summary>
+    public bool IsStalled => Wait >= settings.StallTimeout || clock.Now < _stallEndedAt + (settings.HeartbeatInterval * 4);
 
     public bool IsDurable(long ticket) => rules.IsDurable(ticket, Persisted);
 
@@ -41,8 +46,9 @@ internal sealed class PersistQueue(ProtocolRules rules, IClock clock, Ready read
     {
         Invariant.Holds(ticket <= LastTicket);
         if (ticket <= Persisted) return false;
-        Persisted = ticket;
-        _busySince = clock.Now;
+        var now = clock.Now;
+        if (now - _busySince >= settings.StallTimeout) _stallEndedAt = now;
+        (Persisted, _busySince) = (ticket, now);
         return true;
     }
 

@@ -10,7 +10,32 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
 
     private readonly Peer[] _peers = [.. settings.Replicas.Select(static _ => new Peer())];
 
+    public TimeSpan OwnDiskWait => _peers[settings.Self.Slot].Health.DiskWait;
+
     public void OnReport(ReplicaId from, ReplicaHealth health) => _peers[from.Slot].Health = health;
+
+    /// <summary>Records the only sign of life of a replica whose disk hangs during a promise.</summary>
+    public void OnPromiseDelayed(ReplicaId from, TimeSpan diskWait, Instant now)
+    {
+        var peer = _peers[from.Slot];
+        (peer.Health, peer.PromiseDelayedAt) = (peer.Health with { DiskWait = diskWait }, now);
+    }
+
+    /// <summary>R29: returns true if fewer than a majority of the replicas respond and have a working disk.</summary>
+    public bool IsStalled(Instant now)
+    {
+        var working = 0;
+        foreach (var progress in replicas.All) working += IsWorking(progress, now) ? 1 : 0;
+        return working < settings.Majority;
+    }
+
+    /// <summary>Returns true if another server could take over and commit.</summary>
+    public bool HasSuccessor(Instant now) =>
+        !IsStalled(now) && Array.Exists(replicas.All, other => other != replicas.Own && IsWorking(other, now) && !other.DiskFull);
+
+    /// <summary>Returns true if every replica that this leader reaches is in the set.</summary>
+    public bool ReachesNoMoreThan(ReplicaSet set, Instant now) =>
+        Array.TrueForAll(replicas.All, progress => set.Contains(progress.Id) || !IsReachable(progress, now));
 
     /// <summary>Times one entry after another for each replica, from its append to its acknowledgement.</summary>
     public void Sample(Instant now)
@@ -39,7 +64,7 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
             {
                 Condition = ConditionOf(progress, now),
                 AckTime = peer.AckTime,
-                DiskWait = isReachable ? peer.Health.DiskWait : TimeSpan.Zero,
+                DiskWait = isReachable || IsPromiseDelayed(peer, now) ? peer.Health.DiskWait : TimeSpan.Zero,
             });
         }
 
@@ -48,9 +73,16 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
 
     private bool IsReachable(Progress progress, Instant now) => progress.HasPromised && now < progress.AckedAt + settings.Lease;
 
+    private bool IsWorking(Progress progress, Instant now) =>
+        progress.HasPromised && now < progress.AckedAt + settings.StallTimeout
+        && _peers[progress.Id.Slot].Health.DiskWait < settings.StallTimeout;
+
+    private bool IsPromiseDelayed(Peer peer, Instant now) => now < peer.PromiseDelayedAt + settings.Lease;
+
     private PeerCondition ConditionOf(Progress progress, Instant now)
     {
         if (progress.IsUninitialized) return PeerCondition.Uninitialized;
+        if (IsPromiseDelayed(_peers[progress.Id.Slot], now)) return PeerCondition.DiskStalled;
         if (!IsReachable(progress, now)) return IsHeardByOthers(progress.Id, now) ? PeerCondition.CutOff : PeerCondition.Unreachable;
         if (progress.DiskFull) return PeerCondition.DiskFull;
         if (_peers[progress.Id.Slot].Health.DiskWait >= settings.Lease) return PeerCondition.DiskStalled;
@@ -64,6 +96,8 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
     private sealed class Peer
     {
         public ReplicaHealth Health { get; set; }
+
+        public Instant PromiseDelayedAt { get; set; } = Instant.LongAgo;
 
         public TimeSpan AckTime { get; set; }
 

@@ -1,9 +1,9 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>The servers from which a replica has recently received a message. It distinguishes a dead server from a cut link.</summary>
+/// <summary>The servers from which a replica or a standby has recently received a message.</summary>
 internal sealed class PeerContacts(ReplicationSettings settings, IClock clock)
 {
-    private readonly Instant[] _heardAt = [.. settings.Replicas.Select(static _ => LeaderTerm.LongAgo)];
+    private readonly Instant[] _heardAt = [.. settings.Replicas.Select(static _ => Instant.LongAgo)];
 
     /// <summary>The servers that were heard within the takeover timeout, and this one.</summary>
     public ReplicaSet Recent

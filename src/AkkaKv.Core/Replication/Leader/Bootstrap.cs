@@ -21,17 +21,12 @@ namespace AkkaKv.Core.Replication;
 internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, ClusterId proposal, Ready ready, StoreId[] seen)
 {
     private readonly Message.Inspected?[] _inspected = new Message.Inspected?[settings.ReplicaCount];
-
-    /// <summary>Whether the leader's own store missed the bootstrap, so that another leader must seed it.</summary>
-    public bool IsBlocked { get; private set; }
+    private bool _hasReportedExclusion;
 
     /// <summary>
     /// The stores, if all are uninitialized but differ from the previous inspection, which must then be repeated; otherwise null.
     /// </summary>
     public StoreId[]? Unconfirmed { get; private set; }
-
-    /// <summary>The id of the leader's own store.</summary>
-    public StoreId OwnStore => _inspected[settings.Self.Slot]?.Store ?? StoreId.None;
 
     /// <summary>The reply of a store that is already a voter; null if there is none.</summary>
     private Message.Inspected? Voter => Array.Find(_inspected, static inspected => inspected is { Mode: StoreMode.Voter });
@@ -80,12 +75,19 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
     private void Advance()
     {
         if (_inspected[settings.Self.Slot] is not { Mode: StoreMode.Blank } own) return;
-        var voter = Voter;
-        IsBlocked = voter is not null && own.Cluster == ClusterId.None;
-        if (voter is not null)
+        if (Voter is { } voter)
         {
-            // The new cluster has a voter. The own store may join it if it was nominated during the bootstrap.
-            if (!IsBlocked) ready.ToReplica(settings.Self, new Message.Promote(epoch, own.Store, voter.Cluster, Proven: true));
+            // The cluster exists. The own store may join it if it was nominated during the bootstrap; otherwise a leader must seed it.
+            if (own.Cluster != ClusterId.None)
+            {
+                ready.ToReplica(settings.Self, new Message.Promote(epoch, own.Store, voter.Cluster, Proven: true));
+            }
+            else if (!_hasReportedExclusion)
+            {
+                _hasReportedExclusion = true;
+                ready.Notices.Add(new Notice.OwnStoreUninitialized(own.Store));
+            }
+
             return;
         }
 

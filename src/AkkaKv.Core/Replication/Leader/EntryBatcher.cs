@@ -22,10 +22,10 @@ internal sealed class EntryBatcher(
     private Instant _queuedAt;
 
     /// <summary>The earliest time for the next entry, while a replica is far behind.</summary>
-    private Instant _sealFrom = LeaderTerm.LongAgo;
+    private Instant _sealFrom = Instant.LongAgo;
 
     /// <summary>The time at which the last entry was appended.</summary>
-    private Instant _sealedAt = LeaderTerm.LongAgo;
+    private Instant _sealedAt = Instant.LongAgo;
 
     /// <summary>The payload bytes of all entries of this term.</summary>
     private long _bytesAppended;

@@ -3,10 +3,10 @@ using System.Diagnostics;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// A leader from its start to its stop, across any number of epochs. Like <see cref="Replica"/> it is pure and single-threaded. The host
-/// calls <see cref="Step"/> for each message, <see cref="Flush"/> when no more input is queued, and <see cref="Tick"/> at the start and at
-/// <see cref="NextWake"/>. After each call it processes <see cref="Ready"/> (messages and notices only) and clears it. Two concurrent
-/// instances only slow each other down.
+/// A server's leader, from the start of the process to its stop. It is dormant unless it is needed (R29), and may lead in any number of
+/// epochs. Like <see cref="Replica"/> it is pure and single-threaded. The host calls <see cref="Step"/> for each message,
+/// <see cref="Flush"/> when no more input is queued, and <see cref="Tick"/> at the start and at <see cref="NextWake"/>. After each call it
+/// processes <see cref="Ready"/> (messages and notices only) and clears it.
 /// </summary>
 internal sealed class LeaderInstance
 {
@@ -15,24 +15,19 @@ internal sealed class LeaderInstance
     private readonly IClock _clock;
     private readonly ulong _nonce;
     private readonly ClusterId _proposal;
+    private readonly Standby _standby;
     private readonly ConfigurationMismatchLog _mismatches = new();
 
     private ulong _round;
-    private Epoch _epoch;
-    private ClusterId _cluster;
     private Bootstrap? _bootstrap;
     private Takeover? _takeover;
     private LeaderTerm? _term;
     private UninitializedStores _uninitialized = UninitializedStores.None;
     private Instant _deadline;
     private Instant _retryAt;
-    private Instant _rejoinAt;
-    private Instant _termStartedAt;
-    private bool _yields;
-    private TimeSpan _backOff;
-    private ulong _random;
+    private Instant _rejoinAt = Instant.LongAgo;
 
-    /// <summary>Creates a leader on the server of the replica <see cref="ReplicationSettings.Self"/>.</summary>
+    /// <summary>Creates a dormant leader on the server of the replica <see cref="ReplicationSettings.Self"/>.</summary>
     /// <param name="settings">The replication settings.</param>
     /// <param name="nonce">A random number for this instance, which makes its epochs unique.</param>
     /// <param name="newCluster">A random id for the cluster, used if this leader bootstraps it.</param>
@@ -48,26 +43,18 @@ internal sealed class LeaderInstance
         _settings = settings;
         _rules = rules;
         _clock = clock;
-        _nonce = _random = nonce;
+        _nonce = nonce;
         _proposal = newCluster;
-        _backOff = settings.HeartbeatInterval;
-        _rejoinAt = LeaderTerm.LongAgo;
-        _deadline = LeaderTerm.LongAgo;
+        _standby = new Standby(settings, new Epoch(0, settings.Self.Slot, nonce), clock, Ready);
     }
 
     /// <summary>The work for the host, which clears it afterwards.</summary>
     public Ready Ready { get; } = new();
 
-    public LeaderPhase Phase { get; private set; } = LeaderPhase.BackingOff;
+    public LeaderPhase Phase { get; private set; } = LeaderPhase.Dormant;
 
-    /// <summary>The epoch that the leader holds or is trying to acquire.</summary>
-    public Epoch Epoch => _epoch;
-
-    /// <summary>
-    /// Whether the host should move the leader to another server: this server's store is uninitialized, its disk is full while others
-    /// continue, or its state stays diverged.
-    /// </summary>
-    public bool ShouldStepDown => Phase == LeaderPhase.Blocked || _term is { ShouldStepDown: true };
+    /// <summary>The epoch that the leader holds, is trying to acquire, or had last.</summary>
+    public Epoch Epoch { get; private set; }
 
     /// <summary>The commit index of the current term; zero until its first commit.</summary>
     public LogIndex CommitIndex => _term?.CommitIndex ?? LogIndex.Zero;
@@ -79,16 +66,37 @@ internal sealed class LeaderInstance
     internal (LogPosition Position, long Timestamp)? LastAppended =>
         _term is { IsAdopted: true } ? (_term.Last, _term.LastTimestamp) : null;
 
+    /// <summary>
+    /// Records whether the cluster singleton runs on this server. Only the singleton bootstraps a cluster (R15), and other leaders hand
+    /// over to it (R30). A leader that loses the singleton continues as a standby.
+    /// </summary>
+    public void OnSingleton(bool isHere)
+    {
+        _standby.IsSingleton = isHere;
+        _term?.IsStandby = !isHere;
+        if (Phase == LeaderPhase.Bootstrapping && !isHere) BecomeDormant();
+        else if (Phase == LeaderPhase.Dormant) _standby.InspectOwn();
+    }
+
+    /// <summary>Records this server's position in the order in which the singleton moves. Standbys take over in that order (R29).</summary>
+    public void OnRank(int rank) => _standby.Rank = rank;
+
     /// <summary>Processes a message.</summary>
     public void Step(ReplicaId from, Message message)
     {
-        if (from.Slot >= _settings.ReplicaCount || message.Epoch != _epoch) return; // Unknown sender or stale epoch.
-        if (Phase is LeaderPhase.Stopped or LeaderPhase.BackingOff) return;
+        if (from.Slot >= _settings.ReplicaCount || Phase == LeaderPhase.Stopped) return;
+        if (Phase == LeaderPhase.Dormant)
+        {
+            StepDormant(from, message);
+            return;
+        }
+
+        if (message.Epoch != Epoch || message is Message.StandDown or Message.HandOver) return; // Stale, or meant for the standby.
         switch (message)
         {
             case Message.Acknowledged or Message.HeartbeatAcknowledged or Message.Forward or Message.Diverged or Message.Fetched
                 or Message.FetchMissed or Message.DeclineLease or Message.Revoked or Message.Leave or Message.MemoryMeasured
-                or Message.ReadIndex or Message.RequestCommit:
+                or Message.ReadIndex or Message.RequestCommit or Message.RequestHandOver or Message.PromiseDelayed:
                 _term?.Step(from, message);
                 break;
             case Message.Promised promised: OnPromised(from, promised); break;
@@ -115,7 +123,7 @@ internal sealed class LeaderInstance
         }
         else
         {
-            NextWake = Phase == LeaderPhase.BackingOff ? _deadline : Instant.Min(_deadline, _retryAt);
+            NextWake = Phase == LeaderPhase.Dormant ? _standby.NextWake : Instant.Min(_deadline, _retryAt);
         }
     }
 
@@ -125,14 +133,14 @@ internal sealed class LeaderInstance
         var now = _clock.Now;
         switch (Phase)
         {
-            case LeaderPhase.BackingOff:
-                if (_deadline <= now) Inspect(now);
+            case LeaderPhase.Dormant:
+                _standby.Tick();
                 break;
-            case LeaderPhase.Inspecting or LeaderPhase.Blocked:
+            case LeaderPhase.Bootstrapping:
                 if (_retryAt <= now) RepeatInspection(now);
                 break;
             case LeaderPhase.Preparing:
-                if (_deadline <= now) BackOff(now);
+                if (_deadline <= now) BecomeDormant();
                 else if (_retryAt <= now && !TryBeginTerm(now)) RequestPromises(now);
                 break;
             case LeaderPhase.Adopting or LeaderPhase.Leading:
@@ -147,8 +155,8 @@ internal sealed class LeaderInstance
     }
 
     /// <summary>
-    /// Stops leading because the server shuts down or leadership moves (rule R16). Nothing more is committed, and replicas are told to drop
-    /// their leases. The host processes <see cref="Ready"/> once more and makes no further call.
+    /// Stops for good, because the server shuts down (rule R16). Nothing more is committed, and replicas are told to drop their leases. The
+    /// host processes <see cref="Ready"/> once more and makes no further call.
     /// </summary>
     public void StandDown()
     {
@@ -158,29 +166,87 @@ internal sealed class LeaderInstance
         NextWake = Instant.Never;
     }
 
-    private void Inspect(Instant now)
+    private void StepDormant(ReplicaId from, Message message)
     {
-        NewEpoch();
-        Phase = LeaderPhase.Inspecting;
+        switch (message)
+        {
+            case Message.StandDown: _standby.InspectOwn(); break;
+            case Message.HandOver handOver: _standby.OnHandOver(handOver); break;
+            case Message.Misconfigured misconfigured: OnMisconfigured(from, misconfigured); break;
+            case Message.Inspected inspected when inspected.Epoch == _standby.Id:
+                var action = _standby.OnInspected(from, inspected);
+                if (action == StandbyAction.Bootstrap) StartBootstrap(seen: [], _clock.Now);
+                else if (action == StandbyAction.TakeOver) StartRound(_clock.Now);
+                break;
+            default: break; // The message is for an epoch that this instance has abandoned.
+        }
+    }
+
+    private void Enter(LeaderPhase phase) => (Phase, _term, _takeover, _bootstrap) = (phase, null, null, null);
+
+    private void EnterNewEpoch(LeaderPhase phase)
+    {
+        Enter(phase);
+        _round = Math.Max(_round, _standby.Round) + 1;
+        Epoch = new Epoch(_round, _settings.Self.Slot, _nonce);
+    }
+
+    private void BecomeDormant(TimeSpan delay = default)
+    {
+        Enter(LeaderPhase.Dormant);
+        _standby.Restart(delay);
+    }
+
+    // Bootstrap (R15).
+
+    private void StartBootstrap(StoreId[] seen, Instant now)
+    {
+        EnterNewEpoch(LeaderPhase.Bootstrapping);
+        _bootstrap = new Bootstrap(_settings, Epoch, _proposal, Ready, seen);
         _deadline = Instant.Never;
         RepeatInspection(now);
     }
 
-    private void NewEpoch()
+    private void RepeatInspection(Instant now)
     {
-        _term = null;
-        _takeover = null;
-        _bootstrap = null;
-        _epoch = new Epoch(++_round, _settings.Self.Slot, _nonce);
+        _retryAt = now + _settings.RetryInterval;
+        _bootstrap!.Tick();
     }
+
+    private void OnInspected(ReplicaId from, Message.Inspected inspected)
+    {
+        if (_bootstrap is null) return;
+        if (from == _settings.Self && inspected.Mode == StoreMode.Voter)
+        {
+            BecomeDormant();
+            return;
+        }
+
+        _bootstrap.OnInspected(from, inspected);
+        if (_bootstrap.Unconfirmed is { } stores) StartBootstrap(stores, _clock.Now);
+    }
+
+    private void OnPromoted(ReplicaId from, Message.Promoted promoted)
+    {
+        if (from == _settings.Self)
+        {
+            if (_bootstrap is not null) BecomeDormant();
+        }
+        else if (_takeover?.HasPromised(_settings.Self) == true)
+        {
+            // The store could not promise when it was asked, but can now. Asking at once saves a new cluster the retry interval.
+            Ready.ToReplica(from, new Message.Prepare(Epoch, promoted.Cluster, _settings.Configuration));
+        }
+    }
+
+    // Takeover (R2).
 
     private void StartRound(Instant now)
     {
-        NewEpoch();
-        Phase = LeaderPhase.Preparing;
-        _takeover = new Takeover(_settings, _rules, _epoch, _uninitialized);
-        _deadline = now + _settings.TakeoverTimeout + (_settings.TakeoverTimeout * (0.5 * NextRandom()));
-        Ready.Notices.Add(new Notice.TakeoverStarted(_epoch));
+        EnterNewEpoch(LeaderPhase.Preparing);
+        _takeover = new Takeover(_settings, _rules, Epoch, _uninitialized);
+        _deadline = now + (_settings.TakeoverTimeout * 2);
+        Ready.Notices.Add(new Notice.TakeoverStarted(Epoch));
         RequestPromises(now);
     }
 
@@ -188,7 +254,7 @@ internal sealed class LeaderInstance
     private void RequestPromises(Instant now)
     {
         _retryAt = now + _settings.RetryInterval;
-        var prepare = new Message.Prepare(_epoch, _cluster, _settings.Configuration);
+        var prepare = new Message.Prepare(Epoch, _standby.Cluster, _settings.Configuration);
         IEnumerable<ReplicaId> recipients = _takeover!.HasPromised(_settings.Self) ? _settings.Replicas : [_settings.Self];
         foreach (var replica in recipients.Where(replica => !_takeover.HasPromised(replica))) Ready.ToReplica(replica, prepare);
     }
@@ -206,7 +272,11 @@ internal sealed class LeaderInstance
         var isOwn = from == _settings.Self && !_takeover!.HasPromised(from);
         _takeover!.OnPromised(from, promised, now);
         if (isOwn) RequestPromises(now);
-        if (!TryBeginTerm(now) && isOwn && _takeover.IsOwnRejected) Block(now);
+        if (TryBeginTerm(now)) return;
+
+        // If the cluster has replaced the own store, the delay lets another server take over, which then notifies that store (R12).
+        if (_takeover.IsOwnRejected) BecomeDormant(_settings.TakeoverTimeout * 5);
+        else _retryAt = _takeover.ClockWaitEnd ?? _retryAt;
     }
 
     private bool TryBeginTerm(Instant now)
@@ -214,34 +284,18 @@ internal sealed class LeaderInstance
         if (!_takeover!.IsComplete(now, Ready.Notices)) return false;
         Phase = LeaderPhase.Adopting;
         _deadline = now + (_settings.TakeoverTimeout * 5);
-        _termStartedAt = now;
-        _term = new LeaderTerm(_settings, _rules, _clock, Ready, _cluster, _takeover);
+        _term = new LeaderTerm(_settings, _rules, _clock, Ready, _standby.Cluster, _takeover) { IsStandby = !_standby.IsSingleton };
         _term.Begin();
         return true;
     }
 
-    /// <summary>Gives up because the cluster has replaced the own store. Only a leader on another server can notify that store.</summary>
-    private void Block(Instant now)
-    {
-        NewEpoch();
-        Phase = LeaderPhase.Blocked;
-        _deadline = Instant.Never;
-        _retryAt = now + _settings.RetryInterval;
-    }
-
     private void OnUninitialized(ReplicaId from, Message.Uninitialized uninitialized)
     {
-        if (uninitialized.Nomination != ClusterId.None && _cluster != ClusterId.None && from != _settings.Self)
+        if (from == _settings.Self) return; // Only a voter takes over, so this is a late reply from its bootstrap.
+        if (uninitialized.Nomination != ClusterId.None)
         {
             // The store was nominated during this cluster's bootstrap, but missed its promotion.
-            Ready.ToReplica(from, new Message.Promote(_epoch, uninitialized.Store, _cluster, Proven: true));
-            return;
-        }
-
-        if (from == _settings.Self)
-        {
-            _cluster = ClusterId.None;
-            Inspect(_clock.Now);
+            Ready.ToReplica(from, new Message.Promote(Epoch, uninitialized.Store, _standby.Cluster, Proven: true));
             return;
         }
 
@@ -249,100 +303,30 @@ internal sealed class LeaderInstance
         _term?.OnUninitialized(from, uninitialized);
     }
 
-    private void OnInspected(ReplicaId from, Message.Inspected inspected)
-    {
-        if (Phase is not (LeaderPhase.Inspecting or LeaderPhase.Blocked)) return;
-        var now = _clock.Now;
-        if (from == _settings.Self && inspected.Mode == StoreMode.Voter)
-        {
-            // A deposed instance returns only when the cluster has no leader. A new instance takes over at once.
-            if (_yields && inspected.HasActiveLeader) BackOff(now);
-            else BeginAsVoter(inspected.Cluster, now);
-            return;
-        }
-
-        if (from == _settings.Self && _bootstrap is null)
-        {
-            _bootstrap = new Bootstrap(_settings, _epoch, _proposal, Ready, seen: []);
-            _bootstrap.OnInspected(from, inspected);
-            RepeatInspection(now);
-        }
-        else
-        {
-            _bootstrap?.OnInspected(from, inspected);
-            ReportBlocked();
-        }
-
-        if (_bootstrap?.Unconfirmed is not { } stores) return;
-        NewEpoch();
-        _bootstrap = new Bootstrap(_settings, _epoch, _proposal, Ready, stores);
-        RepeatInspection(now);
-    }
-
-    private void RepeatInspection(Instant now)
-    {
-        _retryAt = now + _settings.RetryInterval;
-        if (_bootstrap is null) Ready.ToReplica(_settings.Self, new Message.Inspect(_epoch, ClusterId.None, _settings.Configuration));
-        else _bootstrap.Tick();
-    }
-
-    private void ReportBlocked()
-    {
-        if (_bootstrap is null || _bootstrap.IsBlocked == (Phase == LeaderPhase.Blocked)) return;
-        Phase = _bootstrap.IsBlocked ? LeaderPhase.Blocked : LeaderPhase.Inspecting;
-        if (_bootstrap.IsBlocked) Ready.Notices.Add(new Notice.OwnStoreUninitialized(_bootstrap.OwnStore));
-    }
-
-    private void OnPromoted(ReplicaId from, Message.Promoted promoted)
-    {
-        if (from == _settings.Self)
-        {
-            if (Phase is LeaderPhase.Inspecting or LeaderPhase.Blocked) BeginAsVoter(promoted.Cluster, _clock.Now);
-        }
-        else if (_takeover?.HasPromised(_settings.Self) == true)
-        {
-            // The store could not promise when it was asked, but can now. Asking at once saves a new cluster the retry interval.
-            Ready.ToReplica(from, new Message.Prepare(_epoch, _cluster, _settings.Configuration));
-        }
-    }
-
-    private void BeginAsVoter(ClusterId cluster, Instant now)
-    {
-        _cluster = cluster;
-        StartRound(now);
-    }
-
     private void OnRefused(Message.Refused refused)
     {
-        if (refused.Later <= _epoch) return;
+        if (refused.Later <= Epoch) return;
         _round = Math.Max(_round, refused.Later.Round);
-        Ready.Notices.Add(new Notice.Deposed(_epoch, refused.Later));
-        var now = _clock.Now;
-
-        // The own replica once promised a later epoch. That does not mean that a rival is alive.
-        if (Phase == LeaderPhase.Preparing && !_takeover!.HasPromised(_settings.Self)) StartRound(now);
-        else BackOff(now);
+        Ready.Notices.Add(new Notice.Deposed(Epoch, refused.Later));
+        BecomeDormant();
     }
 
     private void OnMisconfigured(ReplicaId from, Message.Misconfigured other) => _mismatches.Report(
         Ready.Notices,
-        new Notice.ConfigurationRefused(from, _cluster, other.Cluster, _settings.Configuration, other.Configuration),
+        new Notice.ConfigurationRefused(from, _standby.Cluster, other.Cluster, _settings.Configuration, other.Configuration),
         _clock.Now);
 
     private void SuperviseTerm(LeaderTerm term, Instant now)
     {
         if (!term.IsAdopted)
         {
-            if (_deadline <= now) BackOff(now);
-            return;
+            if (_deadline <= now) BecomeDormant();
         }
-
-        if (term.IsBarrierCommitted && _termStartedAt + (_settings.TakeoverTimeout * 5) <= now) _backOff = _settings.HeartbeatInterval;
-        if (term.LastQuorumContact + _settings.LeaderSilence <= now)
+        else if (term.ReasonToStandDown(now) is { } reason)
         {
-            Ready.Notices.Add(new Notice.LeaderLostQuorum(_epoch));
+            Ready.Notices.Add(new Notice.StoodDown(Epoch, reason));
             term.StandDown();
-            BackOff(now);
+            BecomeDormant();
         }
         else if (_rejoinAt <= now && term.RejoinCandidate is { } candidate)
         {
@@ -351,25 +335,5 @@ internal sealed class LeaderInstance
             Ready.Notices.Add(new Notice.RejoinStarted(candidate.Id, candidate.Store));
             StartRound(now);
         }
-    }
-
-    private void BackOff(Instant now)
-    {
-        _term = null;
-        _takeover = null;
-        _yields = true;
-        Phase = LeaderPhase.BackingOff;
-        _deadline = now + (_backOff * (0.5 + NextRandom()));
-        var doubled = _backOff * 2;
-        _backOff = doubled < _settings.TakeoverTimeout * 2 ? doubled : _settings.TakeoverTimeout * 2;
-    }
-
-    /// <summary>Returns the next SplitMix64 number in [0, 1). The nonce is the seed, so a replay makes the same choices.</summary>
-    private double NextRandom()
-    {
-        var mixed = _random += 0x9E3779B97F4A7C15;
-        mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9;
-        mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EB;
-        return ((mixed ^ (mixed >> 31)) >> 11) * (1.0 / (1UL << 53));
     }
 }

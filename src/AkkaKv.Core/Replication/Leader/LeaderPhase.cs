@@ -3,13 +3,11 @@ namespace AkkaKv.Core.Replication;
 /// <summary>The phase of a <see cref="LeaderInstance"/>.</summary>
 internal enum LeaderPhase : byte
 {
-    /// <summary>The leader inspects its own store and, if that is uninitialized, all stores.</summary>
-    Inspecting = 1,
+    /// <summary>The instance is a standby, and waits until it is needed.</summary>
+    Dormant = 1,
 
-    /// <summary>
-    /// The own store is not a voter of the existing cluster. The instance cannot lead, and another leader must seed the store.
-    /// </summary>
-    Blocked,
+    /// <summary>The own store is uninitialized. The singleton creates a cluster if all are, and otherwise waits to be seeded.</summary>
+    Bootstrapping,
 
     /// <summary>The leader collects promises.</summary>
     Preparing,
@@ -20,9 +18,6 @@ internal enum LeaderPhase : byte
     /// <summary>The leader orders writes.</summary>
     Leading,
 
-    /// <summary>The leader met a rival or reached no majority, and waits before it retries.</summary>
-    BackingOff,
-
-    /// <summary>The leader has stood down.</summary>
+    /// <summary>The server shuts down.</summary>
     Stopped,
 }

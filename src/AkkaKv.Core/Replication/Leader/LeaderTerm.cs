@@ -42,7 +42,7 @@ internal sealed class LeaderTerm
     private ulong _byMajority;
 
     /// <summary>The time at which the next heartbeat is due.</summary>
-    private Instant _heartbeatAt = LongAgo;
+    private Instant _heartbeatAt = Instant.LongAgo;
 
     public LeaderTerm(ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, ClusterId cluster, Takeover takeover)
     {
@@ -66,8 +66,8 @@ internal sealed class LeaderTerm
         _clockVotes = new ClockVotes(_time, _replicas);
     }
 
-    /// <summary>A time before any that a clock reports, and far enough from the minimum for arithmetic.</summary>
-    public static Instant LongAgo { get; } = new(long.MinValue / 2);
+    /// <summary>Whether the cluster singleton runs elsewhere, or nowhere (R30).</summary>
+    public bool IsStandby { get; set; }
 
     public bool IsAdopted => _term.IsAdopted;
 
@@ -83,14 +83,19 @@ internal sealed class LeaderTerm
 
     public UninitializedStores UninitializedStores => _replicas.UninitializedStores;
 
-    public Instant LastQuorumContact => _replicas.LastQuorumContact;
-
     /// <summary>
-    /// Whether another server should lead: the others continue without this server's disk (R19), or its replica stays diverged and
-    /// therefore proposes no expiry or eviction (R25).
+    /// Returns why this server should stop leading (R13); null if it should not. A server that cannot apply the log proposes no expiry or
+    /// eviction, so it makes way if another can lead.
     /// </summary>
-    public bool ShouldStepDown =>
-        (HasLasted(_replicas.Own.DiskFullSince) && !_replicas.AreDisksFull(_clock.Now)) || HasLasted(_checksums.OwnDivergedSince);
+    public StandDownReason? ReasonToStandDown(Instant now)
+    {
+        if (_replicas.LastQuorumContact + _settings.LeaderSilence <= now) return StandDownReason.LostQuorum;
+        StandDownReason? reason = HasLasted(_replicas.Own.DiskFullSince) && !_replicas.AreDisksFull(now) ? StandDownReason.DiskFull
+            : _health.OwnDiskWait >= _settings.LeaderSilence ? StandDownReason.DiskStalled
+            : HasLasted(_checksums.OwnDivergedSince) ? StandDownReason.Diverged
+            : null;
+        return reason is not null && _health.HasSuccessor(now) ? reason : null;
+    }
 
     /// <summary>Returns the time at which <see cref="Tick"/> is due.</summary>
     public Instant NextWake(Instant now)
@@ -125,6 +130,8 @@ internal sealed class LeaderTerm
             case Message.MemoryMeasured measured: _replicas[from].Memory = measured.Memory; break;
             case Message.ReadIndex request: _reads.Add(from, request.Id, _term.Commit, _term.Barrier, _sequence); break;
             case Message.RequestCommit: _ready.ToReplica(from, new Message.Advance(_term.Epoch, _term.Commit)); break;
+            case Message.RequestHandOver request: OnRequestHandOver(from, request); break;
+            case Message.PromiseDelayed delayed: _health.OnPromiseDelayed(from, delayed.DiskWait, _clock.Now); break;
             default: throw new UnreachableException($"{message.GetType().Name} is not for a leader term.");
         }
     }
@@ -184,6 +191,15 @@ internal sealed class LeaderTerm
     public void StandDown()
     {
         foreach (var progress in _replicas.All) _ready.ToReplica(progress.Id, new Message.StandDown(_term.Epoch));
+    }
+
+    /// <summary>
+    /// R30: a standby lets the singleton take over if no server would lose its leader by that. It keeps leading until it is deposed, so a
+    /// lost message costs nothing.
+    /// </summary>
+    private void OnRequestHandOver(ReplicaId from, Message.RequestHandOver request)
+    {
+        if (IsStandby && _health.ReachesNoMoreThan(request.Answering, _clock.Now)) _ready.ToLeader(from, new Message.HandOver(_term.Epoch));
     }
 
     private void OnAcknowledged(ReplicaId from, Message.Acknowledged acknowledged)
@@ -273,6 +289,7 @@ internal sealed class LeaderTerm
         _batcher.RaiseLevel(now);
         _leases.OnHeartbeatDue(now);
         var peers = _health.Describe(now);
+        var isStalled = _health.IsStalled(now);
         var full = _replicas.AreDisksFull(now);
         var memory = _replicas.ClusterMemory(now);
         var checksums = _checksums.NextRound(_term.Commit, now);
@@ -292,6 +309,8 @@ internal sealed class LeaderTerm
             {
                 Checksums = checksums,
                 CommandMemoryBytesMax = _replicas.CommandMemoryBytesMax,
+                IsStalled = isStalled,
+                IsStandby = IsStandby,
             });
             if (memory.Max > 0) _ready.ToReplica(progress.Id, new Message.LimitMemory(_term.Epoch, memory));
         }

@@ -98,7 +98,7 @@ internal sealed class Progress(ReplicaId id)
     /// <summary>The highest heartbeat that the replica has acknowledged.</summary>
     public ulong AckSequence { get; set; }
 
-    public Instant AckedAt { get; set; } = LeaderTerm.LongAgo;
+    public Instant AckedAt { get; set; } = Instant.LongAgo;
 
     /// <summary>Records that the entries up to <paramref name="last"/> were sent.</summary>
     public void OnSent(LogIndex last, int bytes)

@@ -18,7 +18,7 @@ internal sealed class ProgressTracker(ReplicationSettings settings, ProtocolRule
             HasPromised = takeover.HasPromised(id),
             IsUninitialized = takeover.IsUninitialized(id),
             Store = takeover.StoreOf(id),
-            AckedAt = takeover.HasPromised(id) ? clock.Now : LeaderTerm.LongAgo,
+            AckedAt = takeover.HasPromised(id) ? clock.Now : Instant.LongAgo,
         }),
     ];
 

@@ -12,7 +12,7 @@ internal sealed class RoundTripMeter
     /// <summary>The heartbeat that is being timed; null if there is none.</summary>
     private (ulong Sequence, Instant SentAt)? _timed;
 
-    private Instant _windowEnd = LeaderTerm.LongAgo;
+    private Instant _windowEnd = Instant.LongAgo;
     private TimeSpan _shortestInWindow = TimeSpan.MaxValue;
 
     /// <summary>The shortest recent round trip; <see cref="TimeSpan.MaxValue"/> before the first reply.</summary>

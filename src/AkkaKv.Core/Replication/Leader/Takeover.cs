@@ -40,6 +40,9 @@ internal sealed class Takeover
 
     public Epoch Epoch { get; }
 
+    /// <summary>The end of the wait for more promises, if the majority's clocks disagree; null without a majority.</summary>
+    public Instant? ClockWaitEnd => _majorityAt + _settings.RetryInterval;
+
     /// <summary>For each slot, whether its store was known to be uninitialized before this epoch began.</summary>
     public bool[] KnownUninitialized { get; }
 
@@ -107,7 +110,7 @@ internal sealed class Takeover
         var count = _promises.Count(static promise => promise is not null);
         if (_promises[_settings.Self.Slot] is null || count < _settings.Majority) return false;
         _majorityAt ??= now;
-        if (!FindTime(now) && count < _settings.ReplicaCount && now < _majorityAt + _settings.RetryInterval) return false;
+        if (!FindTime(now) && count < _settings.ReplicaCount && now < ClockWaitEnd) return false;
         if (Best.Last.Epoch != _uninitializedIn) ForgetUninitialized();
         LeasesEnd = now;
         var uninitialized = KnownUninitialized.Where((isKnown, slot) => isKnown && _promises[slot] is null).Count();

@@ -14,7 +14,7 @@ internal sealed class LatenessMonitor(ProtocolRules rules, int replicas)
     private static readonly TimeSpan WeightMax = TimeSpan.FromMilliseconds(20);
 
     private readonly TimeSpan[] _scores = new TimeSpan[replicas];
-    private readonly Instant[] _lateAt = [.. Enumerable.Repeat(LeaderTerm.LongAgo, replicas)];
+    private readonly Instant[] _lateAt = [.. Enumerable.Repeat(Instant.LongAgo, replicas)];
 
     /// <summary>Whether each replica has acknowledged the timed entry by its deadline.</summary>
     private readonly bool[] _isOnTime = new bool[replicas];
@@ -24,7 +24,7 @@ internal sealed class LatenessMonitor(ProtocolRules rules, int replicas)
     /// <summary>The deadline for the timed entry; null until a majority has it.</summary>
     private Instant? _deadline;
 
-    private Instant _sampledAt = LeaderTerm.LongAgo;
+    private Instant _sampledAt = Instant.LongAgo;
     private LogIndex _last;
 
     /// <summary>The moving average of the time until a majority has an entry.</summary>

@@ -20,7 +20,7 @@ internal sealed class LeaseGranter(
     private LogIndex _agreedEarlier;
 
     /// <summary>The next value of <see cref="_agreedEarlier"/>, and the time at which it was taken.</summary>
-    private (LogIndex Index, Instant At) _agreedRecently = (LogIndex.Zero, LeaderTerm.LongAgo);
+    private (LogIndex Index, Instant At) _agreedRecently = (LogIndex.Zero, Instant.LongAgo);
 
     private long _revocations;
 
@@ -94,7 +94,7 @@ internal sealed class LeaseGranter(
         // A reply to an earlier revocation proves nothing about leases granted since.
         if (!holder.IsSuspended || holder.Revocation == 0 || revoked.Revocation != holder.Revocation) return;
         holder.Revocation = 0;
-        holder.LeaseUntil = LeaderTerm.LongAgo;
+        holder.LeaseUntil = Instant.LongAgo;
         holder.Candidate = null;
     }
 
@@ -103,7 +103,7 @@ internal sealed class LeaseGranter(
         var holder = _holders[from.Slot];
         if (leave.Incarnation < replicas[from].Incarnation) return; // The replica has already restarted.
         holder.LeftIncarnation = leave.Incarnation;
-        holder.LeaseUntil = LeaderTerm.LongAgo;
+        holder.LeaseUntil = Instant.LongAgo;
         holder.Candidate = null;
     }
 
@@ -215,7 +215,7 @@ internal sealed class LeaseGranter(
         public Candidate? Candidate { get; set; }
 
         /// <summary>The time on the leader's clock until which the replica may hold a lease.</summary>
-        public Instant LeaseUntil { get; set; } = LeaderTerm.LongAgo;
+        public Instant LeaseUntil { get; set; } = Instant.LongAgo;
 
         /// <summary>The last incarnation that has left (R16). It gets no further lease.</summary>
         public long LeftIncarnation { get; set; }
@@ -230,7 +230,7 @@ internal sealed class LeaseGranter(
         public TimeSpan ReadmitAfter { get; set; }
 
         /// <summary>The end of the last suspension.</summary>
-        public Instant ReadmittedAt { get; set; } = LeaderTerm.LongAgo;
+        public Instant ReadmittedAt { get; set; } = Instant.LongAgo;
 
         /// <summary>The time since which a suspended replica has kept up.</summary>
         public Instant? CaughtUpSince { get; set; }

@@ -1,0 +1,43 @@
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// Decides when a dormant leader takes over (R29): once its own replica and a majority report that they are not led. The questions change
+/// no replica's state, so a server that is merely cut off disturbs nobody.
+/// </summary>
+internal sealed class PreVote(ReplicationSettings settings)
+{
+    /// <summary>For each replica, the time until which its last reply counts as a vote.</summary>
+    private readonly Instant[] _votesUntil = [.. settings.Replicas.Select(static _ => Instant.LongAgo)];
+
+    /// <summary>The time between two rounds of questions.</summary>
+    public TimeSpan Interval => settings.HeartbeatInterval * 2;
+
+    /// <summary>The time from which the other replicas are asked; null while the own replica is led.</summary>
+    public Instant? StartsAt { get; private set; }
+
+    /// <summary>
+    /// Records that the own replica is not led. Candidates start in the order of their ranks, so that they rarely compete. Even the first
+    /// waits a moment, because the leader's heartbeats may be queued behind a pause of this process.
+    /// </summary>
+    public void Begin(int rank, Fitness fitness, Instant now) =>
+        StartsAt ??= now + (settings.HeartbeatInterval / 2 * (1 + rank)) + (fitness == Fitness.Impaired ? settings.Lease : TimeSpan.Zero);
+
+    public void Cancel()
+    {
+        StartsAt = null;
+        Array.Fill(_votesUntil, Instant.LongAgo);
+    }
+
+    /// <summary>
+    /// Records another replica's reply. An uninitialized store abstains, because it could not promise. One that was nominated during the
+    /// bootstrap votes, because the takeover promotes it.
+    /// </summary>
+    public void OnReply(ReplicaId from, Message.Inspected reply, Instant now)
+    {
+        var isVote = StartsAt is not null && !reply.HasActiveLeader && reply.Cluster != ClusterId.None;
+        _votesUntil[from.Slot] = isVote ? now + Interval + settings.HeartbeatInterval : Instant.LongAgo;
+    }
+
+    /// <summary>Returns true if the other replicas' votes and the own make a majority.</summary>
+    public bool IsWon(Instant now) => StartsAt <= now && _votesUntil.Count(until => now < until) + 1 >= settings.Majority;
+}

@@ -1,0 +1,130 @@
+namespace AkkaKv.Core.Replication;
+
+/// <summary>What a dormant leader does next.</summary>
+internal enum StandbyAction : byte
+{
+    Wait,
+    Bootstrap,
+    TakeOver,
+}
+
+/// <summary>
+/// The dormant phase of a leader. It inspects its own replica whenever that may have lost its leader, and acts only on that replica's
+/// reply, so that its decision is current: it holds a pre-vote (R29), or as the singleton requests a hand-over (R30) or bootstraps (R15).
+/// </summary>
+/// <param name="settings">The replication settings.</param>
+/// <param name="id">Identifies the inspections. Its round is 0, so it is never an epoch.</param>
+/// <param name="clock">This machine's clocks.</param>
+/// <param name="ready">Receives the outgoing messages.</param>
+internal sealed class Standby(ReplicationSettings settings, Epoch id, IClock clock, Ready ready)
+{
+    private readonly PreVote _preVote = new(settings);
+    private readonly HandOverTimer _handOver = new(settings);
+    private readonly PeerContacts _answering = new(settings, clock);
+
+    /// <summary>The epoch whose leader has handed over to this one; null if none has.</summary>
+    private Epoch? _invitedBy;
+
+    public Epoch Id => id;
+
+    /// <summary>Whether the cluster singleton runs on this server.</summary>
+    public bool IsSingleton { get; set; }
+
+    /// <summary>This server's position in the order in which the singleton moves; 0 for the first.</summary>
+    public int Rank { get; set; } = settings.Self.Slot;
+
+    /// <summary>The own store's cluster, once it is a voter.</summary>
+    public ClusterId Cluster { get; private set; }
+
+    /// <summary>The highest round that any inspected replica has promised.</summary>
+    public ulong Round { get; private set; }
+
+    /// <summary>The time of the next inspection of the own replica.</summary>
+    public Instant NextWake { get; private set; } = Instant.LongAgo;
+
+    /// <summary>Forgets all votes, and inspects the own replica after a delay.</summary>
+    public void Restart(TimeSpan delay)
+    {
+        _preVote.Cancel();
+        (_invitedBy, NextWake) = (null, clock.Now + delay);
+    }
+
+    public void Tick()
+    {
+        if (NextWake <= clock.Now) InspectOwn();
+    }
+
+    /// <summary>Inspects the own replica now. It does not reply while its disk is stalled, so the inspection is repeated.</summary>
+    public void InspectOwn()
+    {
+        // After a pause of this process, the votes in its mailbox are old and the leader's heartbeats may be unread.
+        var now = clock.Now;
+        if (NextWake + settings.HeartbeatInterval < now) _preVote.Cancel();
+        NextWake = now + _preVote.Interval;
+        ready.ToReplica(settings.Self, new Message.Inspect(id, ClusterId.None, settings.Configuration));
+    }
+
+    public void OnHandOver(Message.HandOver handOver)
+    {
+        _invitedBy = handOver.Epoch;
+        InspectOwn();
+    }
+
+    public StandbyAction OnInspected(ReplicaId from, Message.Inspected inspected)
+    {
+        var now = clock.Now;
+        Round = Math.Max(Round, inspected.Standing.Promised.Round);
+        if (from == settings.Self) return Decide(inspected, now);
+        var wasWon = _preVote.IsWon(now);
+        _answering.OnHeard(from);
+        _preVote.OnReply(from, inspected, now);
+        if (!wasWon && _preVote.IsWon(now)) InspectOwn();
+        return StandbyAction.Wait;
+    }
+
+    private StandbyAction Decide(Message.Inspected own, Instant now)
+    {
+        var (standing, invitedBy) = (own.Standing, _invitedBy);
+        _invitedBy = null;
+        if (standing.Fitness == Fitness.Leaving) return StandbyAction.Wait;
+        if (own.Mode != StoreMode.Voter) return IsSingleton ? StandbyAction.Bootstrap : StandbyAction.Wait;
+        Cluster = own.Cluster;
+        if (invitedBy == standing.Promised)
+        {
+            _handOver.OnHandedOver(now);
+            return StandbyAction.TakeOver;
+        }
+
+        var wantsHandOver = IsSingleton && own.HasActiveLeader && standing is { IsLeaderStandby: true, Fitness: Fitness.Healthy };
+        _handOver.Observe(wantsHandOver, now);
+        if (!own.HasActiveLeader) return Campaign(standing.Fitness, now);
+        _preVote.Cancel();
+
+        // A patient replica may become impatient sooner than it expects, so it is asked again within the ordinary timeout.
+        NextWake = now + (standing.LedFor < settings.LeaderTimeout ? standing.LedFor : settings.LeaderTimeout);
+        if (wantsHandOver) RequestHandOver(standing.Promised, now);
+        return StandbyAction.Wait;
+    }
+
+    private StandbyAction Campaign(Fitness fitness, Instant now)
+    {
+        _preVote.Begin(IsSingleton ? 0 : Rank, fitness, now);
+        if (_preVote.IsWon(now)) return StandbyAction.TakeOver;
+        if (_preVote.StartsAt is { } start && now < start) NextWake = start;
+        else InspectOthers();
+        return StandbyAction.Wait;
+    }
+
+    private void RequestHandOver(Epoch epoch, Instant now)
+    {
+        var answering = _answering.Recent;
+        if (_handOver.IsDue(answering.Count, now)) ready.ToLeader(epoch.Leader, new Message.RequestHandOver(epoch, answering));
+        InspectOthers();
+    }
+
+    private void InspectOthers()
+    {
+        var inspect = new Message.Inspect(id, Cluster, settings.Configuration);
+        foreach (var replica in settings.Replicas.Where(replica => replica != settings.Self)) ready.ToReplica(replica, inspect);
+    }
+}

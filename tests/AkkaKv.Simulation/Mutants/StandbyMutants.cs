@@ -1,0 +1,32 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Simulation.Mutants;
+
+/// <summary>The rules for standby leaders (R29, R30), each broken on its own. None affects safety; the liveness checks catch them.</summary>
+internal static class StandbyMutants
+{
+    public static IEnumerable<Mutant> All =>
+    [
+        Changing("standbys get no votes", static message =>
+            message is Message.Inspected { Standing.Promised.Round: > 0 } reply ? reply with { HasActiveLeader = true } : message),
+        Changing("replicas that are led vote for a rival", static message =>
+            message is Message.Inspected reply ? reply with { HasActiveLeader = false } : message),
+        Changing("a leader that waits for old leases counts as stalled", static message =>
+            message is Message.Heartbeat { Commit.Value: 0 } heartbeat ? heartbeat with { IsStalled = true } : message),
+        Changing("a stalled leader is still followed", static message =>
+            message is Message.Heartbeat heartbeat ? heartbeat with { IsStalled = false } : message),
+        Changing("the leader counts a hung disk as working", static message =>
+            message is Message.HeartbeatAcknowledged reply ? reply with { Health = default } : message),
+        Changing("a hand-over ignores which servers answer the singleton", static message =>
+            message is Message.RequestHandOver request ? request with { Answering = new ReplicaSet(uint.MaxValue) } : message),
+        Changing("a standby never hands over", static message => message is Message.HandOver ? null : message),
+        new("a recent promise does not count as being led") { Rules = static (_, _) => new MutantRules { IgnoresRecentPromise = true } },
+    ];
+
+    private static Mutant Changing(string name, Func<Message, Message?> change) => new(name)
+    {
+        Tamper = () => sent => change(sent.Message) is { } changed ? sent with { Message = changed } : null,
+        AdjustPlan = static plan => plan with { HasSickMinority = true },
+    };
+}
