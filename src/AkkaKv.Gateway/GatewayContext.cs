@@ -97,6 +97,9 @@ internal sealed class GatewayContext
     /// </summary>
     public ConcurrentDictionary<long, ClientState> Clients { get; } = new();
 
+    /// <summary>How many of the <see cref="Clients"/> belong to the embedding application. Only the gateway actor uses it.</summary>
+    public int InProcessClientCount { get; set; }
+
     /// <summary>The scripts known to write keys that they do not declare.</summary>
     public UndeclaredKeyScripts WideScripts { get; } = new();
 

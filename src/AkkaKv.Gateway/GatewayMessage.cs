@@ -1,4 +1,5 @@
 using System.Net;
+using AkkaKv.Gateway.InProcess;
 
 namespace AkkaKv.Gateway;
 
@@ -17,6 +18,9 @@ internal abstract record GatewayMessage
 
     /// <summary>The gateway could not listen. The reason is written for an operator.</summary>
     public sealed record NotBound(string Reason) : GatewayMessage;
+
+    /// <summary>Serves a client in this process. The reply is that to <see cref="GetBound"/>.</summary>
+    public sealed record Connect(InProcessTransport Transport) : GatewayMessage;
 
     /// <summary>
     /// Stops accepting connections, completes the requests already sent, and closes the connections; any still open after

@@ -6,6 +6,7 @@ using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.Connections;
+using AkkaKv.Gateway.InProcess;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Gateway.Sessions;
@@ -45,6 +46,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly Dictionary<long, ClientConnection> _connections = [];
     private readonly PendingHandshakes _handshakes;
     private readonly List<Socket> _listeners = [];
+    private readonly InProcessClients _inProcess;
     private ClientLoopGroup? _loops;
     private UserList? _users;
     private GatewayMessage _bound = new GatewayMessage.NotBound("not started yet");
@@ -64,7 +66,9 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _onConnectionEnded = (connection, failure) => self.Tell(new ConnectionEnded(connection.Client.Id, failure), ActorRefs.NoSender);
         _handshakes = new PendingHandshakes(
             _gateway, (handshake, client) => self.Tell(new HandshakeCompleted(handshake, client), ActorRefs.NoSender));
+        _inProcess = new InProcessClients(_gateway, _onConnectionEnded);
         Receive<Accepted>(OnAccepted);
+        Receive<GatewayMessage.Connect>(OnConnect);
         Receive<HandshakeCompleted>(OnHandshakeCompleted);
         Receive<AcceptFailed>(OnAcceptFailed);
         Receive<ConnectionEnded>(OnConnectionEnded);
@@ -132,6 +136,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway.View.Changes.Subscribers = null;
         StopAccepting();
         AbortAll();
+        _inProcess.AbortAll();
         _loops?.Stop();
     }
 
@@ -217,6 +222,13 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         }
     }
 
+    private void OnConnect(GatewayMessage.Connect connect)
+    {
+        if (_loops is not null)
+            _inProcess.Add(_loops.LeastLoaded(), connect.Transport);
+        Sender.Tell(_bound);
+    }
+
     private void Prepare(Socket socket)
     {
         socket.NoDelay = true;
@@ -288,6 +300,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private void OnConnectionEnded(ConnectionEnded ended)
     {
         _connections.Remove(ended.ClientId);
+        _inProcess.Remove(ended.ClientId);
         if (_gateway.Clients.TryRemove(ended.ClientId, out var client))
             _admission.Remove(client);
         if (ended.Failure is not null)
@@ -299,6 +312,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         var now = EventLoop.Clock;
         _handshakes.EndExpired();
+        _inProcess.Sweep(now);
         var summary = default(ClientSummary);
         foreach (var connection in _connections.Values)
         {

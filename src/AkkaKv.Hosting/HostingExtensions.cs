@@ -61,14 +61,16 @@ public static class HostingExtensions
     /// </summary>
     public static IServiceCollection AddKeyValueStore(this IServiceCollection services)
     {
-        services.AddSingleton(StoreOf);
+        services.AddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetKeyValueStore());
         services.AddSingleton<IKeyValueStore>(provider => provider.GetRequiredService<KeyValueStore>());
         services.AddHealthChecks().AddCheck<StoreHealthCheck>(HealthCheck, tags: ["ready"]);
         return services;
     }
 
-    private static KeyValueStore StoreOf(IServiceProvider provider) =>
-        provider.GetRequiredService<ActorSystem>().Settings.Setup.Get<StoreSetup>() is { HasValue: true } setup
+    /// <summary>Returns the server that runs in an actor system.</summary>
+    /// <exception cref="InvalidOperationException">The actor system has none.</exception>
+    public static KeyValueStore GetKeyValueStore(this ActorSystem system) =>
+        system.Settings.Setup.Get<StoreSetup>() is { HasValue: true } setup
             ? setup.Value.Store
             : throw new InvalidOperationException("The actor system has no key-value store. Call WithKeyValueStore in AddAkka.");
 

@@ -26,21 +26,25 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public const string MeterName = "AkkaKv";
 
     /// <summary>
-    /// The name of the source that emits one activity for each <see cref="IKeyValueStore"/> call, named after its command. A write has the
-    /// child activities <c>queue</c>, <c>replicate</c>, <c>sync</c> (this server's disk, concurrent with <c>replicate</c>) and
-    /// <c>apply</c>.
+    /// The name of the source that emits one activity for each <see cref="IKeyValueStore"/> call, named after its command. A write other
+    /// than through <see cref="ExecuteAsync"/> has the child activities <c>queue</c>, <c>replicate</c>, <c>sync</c> (this server's disk,
+    /// concurrent with <c>replicate</c>) and <c>apply</c>.
     /// </summary>
     public const string ActivitySourceName = "AkkaKv";
 
     /// <summary>The name of the source that emits activities for the commands of TCP clients connected to this server.</summary>
     public const string ClientActivitySourceName = CommandActivities.SourceName;
 
-    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    /// <summary>Rejects a string with an unpaired surrogate, because two such keys could otherwise have the same bytes.</summary>
+    internal static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Action<Exception>? _onFatal;
     private readonly UserList _initialUsers;
+    private readonly StartupGate _startup;
     private readonly LocalClient _client;
+    private readonly GatewayClient _commands;
     private readonly KeyWatches _watches = new();
     private readonly StoreMeter _meter;
     private StoreLoader? _opening;
@@ -62,7 +66,9 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
             PeerCertificate = new PeerCertificate(Certificate!, [.. options.Servers.Select(static server => server.Host)]);
         View = new ReplicaView(options.Self.Slot);
         View.Changes.Add(_watches);
-        _client = new LocalClient(options, View);
+        _startup = new StartupGate(View, options.StartupTimeout);
+        _client = new LocalClient(_startup, options, View);
+        _commands = new GatewayClient(_startup, options.RequestTimeout);
         _meter = new StoreMeter(this);
         _onFatal = onFatal;
         _initialUsers = InitialUsers.Read(options);
@@ -125,7 +131,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public Moment Look() => ReadStatistics();
 
     /// <summary>The latency of each stage of a write.</summary>
-    public WriteTimes WriteTimes { get; } = new() { AreTraced = static () => CommandActivities.HasListeners || LocalClient.IsTraced };
+    public WriteTimes WriteTimes { get; } = new() { AreTraced = static () => CommandActivities.HasListeners || StoreClient.IsTraced };
 
     /// <summary>Stops publishing metrics and notifying watchers. The server itself stops with its actor system.</summary>
     public void Dispose()
@@ -184,6 +190,15 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         }
     }
 
+    /// <inheritdoc/>
+    public async Task<CommandReply> ExecuteAsync(
+        string command, IReadOnlyList<CommandArgument> arguments, CancellationToken cancellation = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(command);
+        ReadOnlyMemory<byte>[] bytes = [.. arguments.Select(static argument => argument.Bytes)];
+        return CommandReply.From(await _commands.ExecuteAsync(command, bytes, cancellation).ConfigureAwait(false));
+    }
+
     /// <summary>Opens the store for the actors of one system, and closes it when that system terminates.</summary>
     internal StoreLoader OpenFor(ActorSystem system)
     {
@@ -195,12 +210,13 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         async Task CloseAsync()
         {
             await system.WhenTerminated.ConfigureAwait(false);
+            _startup.OnStopped();
             await opening.DisposeAsync().ConfigureAwait(false);
             _opening = null;
         }
     }
 
-    internal void AttachReplica(IActorRef replica) => _client.Replica = replica;
+    internal void Attach(IActorRef replica, IActorRef gateway) => _startup.OnStarted(new StoreActors(replica, gateway));
 
     /// <summary>
     /// Terminates the actor system without a graceful leave, because the in-memory state can no longer be trusted (rule R13).

@@ -47,7 +47,7 @@ internal static class ServerActors
         var gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), view, keyValue), "akkakv-gateway");
         registry.Register<KeyValueActor>(keyValue);
         registry.Register<TcpGatewayActor>(gateway);
-        store.AttachReplica(keyValue);
+        store.Attach(keyValue, gateway);
         RegisterShutdownSteps(system, view, keyValue, leader, gateway);
         if (!isGuest)
             system.ActorOf(MembershipActor.Props(replica.Servers, options.Self.Slot, replica.Clock), MembershipActor.Name);

@@ -13,6 +13,7 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     /// <summary>The list in which <see cref="User"/> was looked up; null if it must be looked up again.</summary>
     private UserList? _users;
     private long _unauthenticatedSince = connectedAt;
+    private bool _isPermanent;
 
     /// <summary>The authenticated user, which determines the permissions; null before authentication.</summary>
     public User? User { get; private set; } = gateway.ImplicitUser;
@@ -30,6 +31,9 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     public bool IsCurrent => ReferenceEquals(_users, gateway.Users);
 
     public void LogIn(User user) => User = user;
+
+    /// <summary>Sets a user that is not in the server's list, so that no ACL command affects the client.</summary>
+    public void LogInPermanently(User user) => (User, _isPermanent) = (user, true);
 
     /// <summary>Reverts to the default user, or to no user if the default user requires a password.</summary>
     public void LogOut(long now)
@@ -50,7 +54,7 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     public bool TryRefresh()
     {
         _users = gateway.Users;
-        if (User is not { } user)
+        if (_isPermanent || User is not { } user)
             return true;
         User = _users.Find(user.Name);
         return User is not null;

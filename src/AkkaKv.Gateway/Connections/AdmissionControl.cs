@@ -23,7 +23,7 @@ internal sealed class AdmissionControl(GatewayContext gateway)
     /// </summary>
     public string? CheckLimits(EndPoint? from)
     {
-        if (gateway.Clients.Count >= gateway.MaxClients && !TryEvictUnauthenticated())
+        if (gateway.Clients.Count - gateway.InProcessClientCount >= gateway.MaxClients && !TryEvictUnauthenticated())
             return "-ERR max number of clients reached\r\n";
         var max = gateway.Settings.MaxClientsPerAddress;
         return max > 0 && NetworkOf(from) is { } network && _connected.GetValueOrDefault(network) >= max

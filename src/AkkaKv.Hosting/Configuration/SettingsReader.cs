@@ -73,6 +73,7 @@ public static class SettingsReader
         RepairAcrossBuilds = section.ReadBoolean("repair-across-builds"),
         InsecureCluster = section.ReadBoolean("insecure-cluster"),
         RequestTimeout = section.ReadDuration("request-timeout"),
+        StartupTimeout = section.ReadDuration("startup-timeout"),
         DownAfter = section.ReadDuration("down-after"),
         SentinelName = section.ReadString("sentinel-name"),
         MaxClients = section.ReadInteger("max-clients"),

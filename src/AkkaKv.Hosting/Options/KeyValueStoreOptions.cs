@@ -55,6 +55,9 @@ public sealed record KeyValueStoreOptions
     /// <summary>How long a request may wait for a leader, for replicas or for its commit.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a call of the embedding application waits for the server to become ready for the first time.</summary>
+    public TimeSpan StartupTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>
     /// Whether servers use plain TCP with each other, even if they have certificates. Anyone who can reach their ports is then trusted.
     /// </summary>

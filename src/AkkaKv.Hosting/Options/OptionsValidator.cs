@@ -26,6 +26,7 @@ internal static class OptionsValidator
         RequireDurationInRange(options.Lease, TimeSpan.FromMilliseconds(60), TimeSpan.FromMinutes(1), "lease");
         RequireDurationInRange(options.HeartbeatInterval, TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10), "heartbeat-interval");
         RequireDurationInRange(options.RequestTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "request-timeout");
+        RequireDurationInRange(options.StartupTimeout, TimeSpan.Zero, TimeSpan.FromHours(1), "startup-timeout");
         RequireDurationInRange(options.DownAfter, TimeSpan.FromMilliseconds(500), TimeSpan.FromHours(1), "down-after");
         RequireToken(options.SentinelName, $"{Section}.sentinel-name");
         RequireInRange(options.MaxClients, 1, 1_000_000, $"{Section}.max-clients");

@@ -5,10 +5,18 @@ namespace AkkaKv.Hosting;
 /// every server, and a completed write is on the disks of a majority. Keys are encoded as UTF-8.
 /// </summary>
 /// <remarks>
-/// Failures are reported as <see cref="KeyValueStoreException"/>, which states whether the operation may have taken effect.
+/// Failures are reported as <see cref="KeyValueStoreException"/>, which states whether the operation may have taken effect. Calls made
+/// while the server starts wait until it is ready. Extension methods add strings and JSON (<see cref="KeyValueStoreExtensions"/>),
+/// counters, listings and batches (<see cref="CommandExtensions"/>), and locks (<see cref="LockExtensions"/>).
 /// </remarks>
-public interface IKeyValueStore
+public interface IKeyValueStore : ICommandExecutor
 {
+    /// <summary>The default for implementations that offer only the members below.</summary>
+    /// <exception cref="NotSupportedException">Always.</exception>
+    Task<CommandReply> ICommandExecutor.ExecuteAsync(
+        string command, IReadOnlyList<CommandArgument> arguments, CancellationToken cancellation) =>
+        throw new NotSupportedException($"{GetType()} does not implement {nameof(ICommandExecutor)}.{nameof(ExecuteAsync)}.");
+
     /// <summary>Returns the value of a key, or null if the key does not exist.</summary>
     Task<byte[]?> GetAsync(string key, CancellationToken cancellation = default);
 
@@ -20,10 +28,7 @@ public interface IKeyValueStore
     /// <returns>False if the key did not exist.</returns>
     Task<bool> DeleteAsync(string key, CancellationToken cancellation = default);
 
-    /// <summary>
-    /// Atomically sets or deletes a key if it has the expected value. For a lock, pass (null, token, 30 s) to acquire it, (token, token, 30
-    /// s) to extend it and (token, null) to release it.
-    /// </summary>
+    /// <summary>Atomically sets or deletes a key if it has the expected value.</summary>
     /// <param name="expected">The value that the key must have; null if the key must not exist.</param>
     /// <param name="value">The new value; null deletes the key.</param>
     /// <param name="expiresAfter">The time to live, at least one millisecond; null for no expiry.</param>

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using Akka.Actor;
 using AkkaKv.Actors;
 using AkkaKv.Core;
@@ -10,91 +9,61 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>Submits single-key commands to the replica in this process, as a client session does.</summary>
-internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view)
+/// <summary>
+/// Submits single-key commands directly to the replica. This bypasses the gateway's threads, so a leased read completes on the caller's.
+/// </summary>
+internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions options, ReplicaView view) : StoreClient(startup)
 {
-    private static readonly ActivitySource Activities = new(KeyValueStore.ActivitySourceName);
-
-    /// <summary>Whether any listener traces the calls.</summary>
-    public static bool IsTraced => Activities.HasListeners();
-
     /// <summary>
     /// A running replica always replies within the request timeout. This longer timeout covers a replica that has stopped.
     /// </summary>
     private readonly TimeSpan _replyTimeout = options.RequestTimeout * 2;
 
-    private volatile IActorRef? _replica;
-
-    /// <summary>The replica actor of the current actor system.</summary>
-    public IActorRef? Replica
-    {
-        get => _replica;
-        set => _replica = value;
-    }
-
-    /// <exception cref="KeyValueStoreException">The command failed, or its outcome is unknown.</exception>
-    public async Task<RespValue> ExecuteAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
-    {
-        // A child of the application's current activity; null without listeners.
-        using var activity = Activities.StartActivity(command.ToUpperInvariant(), ActivityKind.Client);
-        activity?.SetTag("db.system.name", "akkakv").SetTag("db.operation.name", activity.OperationName);
-        try
-        {
-            return await ExecuteCoreAsync(command, arguments, cancellation).ConfigureAwait(false);
-        }
-        catch (KeyValueStoreException problem)
-        {
-            activity?.SetStatus(ActivityStatusCode.Error, problem.Message);
-            throw;
-        }
-    }
-
     private int ValueBytesMax =>
         view.State.Level >= FeatureLevel.V3 ? options.MaxValueSize : Limits.ValueBytesWithoutUploads(options.MaxValueSize);
 
-    private async Task<RespValue> ExecuteCoreAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
+    protected override async Task<RespValue> SendAsync(
+        StoreActors actors, string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         var request = new Request(OperationTable.Named(command), arguments, ValueBytesMax);
         if (request.Operation.Validate(request.Arguments, options.MaxKeySize, ValueBytesMax, view.State.Level) is { } error)
             throw new KeyValueStoreException(error);
 
         var reply = request.Operation.Is(CommandFlags.ReadOnly)
-            ? await ReadAsync(request, cancellation).ConfigureAwait(false)
-            : await WriteAsync(request, cancellation).ConfigureAwait(false);
+            ? await ReadAsync(actors.Replica, request, cancellation).ConfigureAwait(false)
+            : await WriteAsync(actors.Replica, request, cancellation).ConfigureAwait(false);
         var status = new ReplyReader().Read(reply.Span, out var value, out _);
         Invariant.Holds(status == OperationStatus.Done);
-        return value!.IsError ? throw new KeyValueStoreException(value.Text) : value;
+        return value!;
     }
 
-    private async Task<ReadOnlyMemory<byte>> ReadAsync(Request request, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> ReadAsync(IActorRef replica, Request request, CancellationToken cancellation)
     {
         ReadOnlyMemory<byte> reply = default;
         return view.Reads.TryGet(request.Arguments[1], item => reply = request.Read(item, view))
             ? reply
-            : await SendToReplicaAsync(call => new ClientRead(ReadScope.Key, request.Key, call), request, cancellation).ConfigureAwait(
-                false);
+            : await SendToReplicaAsync(replica, call => new ClientRead(ReadScope.Key, request.Key, call), request, cancellation)
+                .ConfigureAwait(false);
     }
 
-    private async Task<ReadOnlyMemory<byte>> WriteAsync(Request request, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> WriteAsync(IActorRef replica, Request request, CancellationToken cancellation)
     {
         var writer = new OperationWriter();
         writer.Write(request.Operation, request.Arguments, ValueBytesMax);
         var command = writer.Take();
         while (true)
         {
-            var reply = await SendToReplicaAsync(call => new ClientRequest(command, 1, call), request, cancellation).ConfigureAwait(false);
+            var reply = await SendToReplicaAsync(replica, call => new ClientRequest(command, 1, call), request, cancellation)
+                .ConfigureAwait(false);
             if (!reply.IsEmpty)
                 return reply; // An empty reply means that the entry's budget was exhausted and the command was deferred.
         }
     }
 
     private async Task<ReadOnlyMemory<byte>> SendToReplicaAsync(
-        Func<PendingCall, object> message, Request request, CancellationToken cancellation)
+        IActorRef replica, Func<PendingCall, object> message, Request request, CancellationToken cancellation)
     {
         var call = new PendingCall(request, view);
-        if (_replica is not { } replica)
-            throw new KeyValueStoreException(ReplyStatus.Loading);
-
         replica.Tell(message(call), ActorRefs.NoSender);
         try
         {
@@ -105,7 +74,8 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
         }
         catch (TimeoutException)
         {
-            throw new KeyValueStoreException(request.Operation.Is(CommandFlags.ReadOnly) ? ReplyStatus.TryAgain : ReplyStatus.Uncertain);
+            throw KeyValueStoreException.FromStatus(
+                request.Operation.Is(CommandFlags.ReadOnly) ? ReplyStatus.TryAgain : ReplyStatus.Uncertain);
         }
     }
 
@@ -166,6 +136,6 @@ internal sealed class LocalClient(KeyValueStoreOptions options, ReplicaView view
 
         public void OnReadable(KeyValueState state) => _reply.TrySetResult(request.Read(state.Find(request.Arguments[1]), view));
 
-        public void OnRefused(ReplyStatus status) => _reply.TrySetException(new KeyValueStoreException(status));
+        public void OnRefused(ReplyStatus status) => _reply.TrySetException(KeyValueStoreException.FromStatus(status));
     }
 }

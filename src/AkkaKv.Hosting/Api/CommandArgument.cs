@@ -1,0 +1,22 @@
+using System.Globalization;
+
+namespace AkkaKv.Hosting;
+
+/// <summary>An argument of a Redis command. Strings, numbers and bytes convert to it implicitly.</summary>
+/// <param name="bytes">The bytes, which are not copied.</param>
+public readonly struct CommandArgument(ReadOnlyMemory<byte> bytes)
+{
+    /// <summary>The argument as it is sent: a string in UTF-8, a number in decimal.</summary>
+    public ReadOnlyMemory<byte> Bytes { get; } = bytes;
+
+    public static implicit operator CommandArgument(ReadOnlyMemory<byte> bytes) => new(bytes);
+
+    public static implicit operator CommandArgument(byte[] bytes) => new(bytes ?? throw new ArgumentNullException(nameof(bytes)));
+
+    public static implicit operator CommandArgument(string text) => new(KeyValueStore.Utf8.GetBytes(text));
+
+    public static implicit operator CommandArgument(long number) => number.ToString(CultureInfo.InvariantCulture);
+
+    public static implicit operator CommandArgument(double number) =>
+        double.IsInfinity(number) ? (number > 0 ? "+inf" : "-inf") : number.ToString(CultureInfo.InvariantCulture);
+}

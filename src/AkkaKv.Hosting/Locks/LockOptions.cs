@@ -1,0 +1,34 @@
+namespace AkkaKv.Hosting;
+
+/// <summary>The options of a <see cref="KeyValueLock"/>.</summary>
+public sealed record LockOptions
+{
+    private static readonly TimeSpan DurationMin = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan DurationMax = TimeSpan.FromDays(1);
+
+    /// <summary>
+    /// How long the store retains the lock after its last renewal, from 100 ms to a day. The holder gives it up after three quarters of
+    /// this time. A longer duration outlasts longer outages, but delays the successor of a holder that has crashed.
+    /// </summary>
+    public TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>The time between renewals, less than half of <see cref="Duration"/>; null for a fifth of it.</summary>
+    public TimeSpan? RenewalInterval { get; init; }
+
+    /// <summary>A description of the holder, stored in the lock's key for operators. It does not make the lock reentrant.</summary>
+    public string Owner { get; init; } = Environment.MachineName;
+
+    internal TimeSpan Interval => RenewalInterval ?? Duration / 5;
+
+    /// <summary>How long the holder relies on a renewal. The rest covers differing clock rates, and the holder's time to react.</summary>
+    internal TimeSpan Validity => Duration * 0.75;
+
+    internal LockOptions Validate()
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(Duration, DurationMin);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Duration, DurationMax);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(Interval, TimeSpan.Zero, nameof(RenewalInterval));
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(Interval, Duration / 2, nameof(RenewalInterval));
+        return this;
+    }
+}

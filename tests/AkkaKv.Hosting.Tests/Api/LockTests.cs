@@ -1,0 +1,156 @@
+namespace AkkaKv.Hosting.Tests.Api;
+
+/// <summary>The lock, with a store that works and with one whose calls fail on purpose.</summary>
+[Collection(nameof(SharedApplication))]
+public sealed class LockTests(ApplicationFixture application) : IDisposable
+{
+    private static readonly LockOptions Brief = new() { Duration = TimeSpan.FromSeconds(2) };
+    private static readonly LockOptions Lasting = new() { Duration = TimeSpan.FromHours(1), RenewalInterval = TimeSpan.FromSeconds(0.01) };
+
+    private readonly IKeyValueStore _store = application.Store;
+    private readonly CancellationTokenSource _timeout = new(ApplicationFixture.Timeout);
+
+    public void Dispose() => _timeout.Dispose();
+
+    [Fact]
+    public async Task Contenders_hold_the_lock_one_at_a_time_with_increasing_tokens()
+    {
+        var (holders, tokens) = (0, new List<long>());
+
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
+        {
+            for (var i = 0; i < 10; i++)
+            {
+                await using var held = await _store.LockAsync("contended", cancellation: _timeout.Token);
+                Assert.Equal(1, Interlocked.Increment(ref holders));
+                tokens.Add(held.FencingToken);
+                await _store.IncrementAsync("guarded");
+                Interlocked.Decrement(ref holders);
+            }
+        }));
+
+        Assert.Equal(80, tokens.Count);
+        Assert.Equal(tokens.Distinct().Order(), tokens);
+        Assert.Null(await _store.GetAsync("contended"));
+    }
+
+    [Fact]
+    public async Task Holder_that_is_cut_off_learns_of_the_loss_before_its_successor_begins()
+    {
+        var link = new FaultyLink(_store);
+        await using var first = await link.LockAsync("cut-off", Brief, _timeout.Token);
+        await link.WaitForCallsAsync(7, _timeout.Token); // The renewals have outlasted the duration.
+        Assert.Null(await _store.TryLockAsync("cut-off"));
+
+        link.Fault = (_, cancellation) => new TaskCompletionSource<CommandReply>().Task.WaitAsync(cancellation);
+        await using var second = await _store.LockAsync("cut-off", cancellation: _timeout.Token);
+
+        Assert.True(first.Lost.IsCancellationRequested);
+        Assert.IsType<TimeoutException>(first.RenewalFailure);
+        Assert.True(second.FencingToken > first.FencingToken);
+        link.Fault = null;
+        await first.ReleaseAsync();
+        Assert.Null(await _store.TryLockAsync("cut-off"));
+    }
+
+    [Fact]
+    public async Task Deleted_lock_is_lost_and_tokens_increase_across_a_flush()
+    {
+        await using var first = await _store.LockAsync("flushed", Lasting);
+
+        await _store.ExecuteAsync("FLUSHALL", []);
+        await using var second = await _store.LockAsync("flushed", Lasting);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(ApplicationFixture.Timeout, first.Lost));
+        Assert.Equal((false, true), (first.IsHeld, second.IsHeld));
+        Assert.True(second.FencingToken > first.FencingToken);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Uncertain_acquisition_is_resolved(bool tookEffect)
+    {
+        var link = new FaultyLink(_store);
+        link.Fault = async (execute, _) =>
+        {
+            link.Fault = null;
+            await (tookEffect ? execute() : Task.CompletedTask);
+            throw KeyValueStoreException.FromError("UNCERTAIN on purpose");
+        };
+
+        await using var held = await link.TryLockAsync("uncertain", Lasting with { Owner = "test" });
+
+        Assert.Matches($"^{held!.FencingToken} [0-9a-f]+ test$", await _store.GetStringAsync("uncertain"));
+    }
+
+    [Fact]
+    public async Task Acquisition_that_stays_uncertain_throws_and_frees_the_lock()
+    {
+        var link = new FaultyLink(_store) { Fault = LoseReplyAsync };
+
+        Assert.True((await Assert.ThrowsAsync<KeyValueStoreException>(() => link.TryLockAsync("abandoned", Lasting))).IsUncertain);
+
+        await using var next = await _store.LockAsync("abandoned", cancellation: _timeout.Token);
+        Assert.True(next.IsHeld);
+    }
+
+    [Fact]
+    public async Task Lock_outlasts_uncertain_renewals_and_a_full_memory()
+    {
+        var link = new FaultyLink(_store);
+        await using var held = await link.LockAsync("renewed", Lasting);
+        await using var full = await FullMemory.BeginAsync(_store);
+
+        link.Fault = LoseReplyAsync;
+        await link.WaitForCallsAsync(3, _timeout.Token);
+        Assert.NotNull(held.RenewalFailure);
+        link.Fault = null;
+        await link.WaitForCallsAsync(3, _timeout.Token);
+
+        Assert.Equal((true, null), (held.IsHeld, held.RenewalFailure));
+    }
+
+    [Fact]
+    public async Task Wait_is_cancellable_and_bad_input_is_rejected()
+    {
+        await using var held = await _store.LockAsync("busy");
+        await _store.PutStringAsync("not-a-lock", "data");
+        using var impatient = new CancellationTokenSource(100);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _store.LockAsync("busy", cancellation: impatient.Token));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _store.LockAsync("busy", new() { Duration = TimeSpan.Zero }));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
+            () => _store.LockAsync("busy", Brief with { RenewalInterval = Brief.Duration }));
+        Assert.Null(await _store.TryLockAsync("not-a-lock"));
+        Assert.Equal("data", await _store.GetStringAsync("not-a-lock"));
+    }
+
+    private static async Task<CommandReply> LoseReplyAsync(Func<Task<CommandReply>> execute, CancellationToken cancellation)
+    {
+        await execute();
+        throw KeyValueStoreException.FromError("UNCERTAIN on purpose");
+    }
+
+    /// <summary>Passes commands to the store, or to a fault that decides whether they reach it.</summary>
+    private sealed class FaultyLink(ICommandExecutor store) : ICommandExecutor
+    {
+        private int _calls;
+
+        public Func<Func<Task<CommandReply>>, CancellationToken, Task<CommandReply>>? Fault { get; set; }
+
+        public Task<CommandReply> ExecuteAsync(string command, IReadOnlyList<CommandArgument> arguments, CancellationToken cancellation)
+        {
+            Interlocked.Increment(ref _calls);
+            return Fault is { } fault ? fault(Execute, cancellation) : Execute();
+
+            Task<CommandReply> Execute() => store.ExecuteAsync(command, arguments, cancellation);
+        }
+
+        public async Task WaitForCallsAsync(int count, CancellationToken cancellation)
+        {
+            for (var end = Volatile.Read(ref _calls) + count; Volatile.Read(ref _calls) < end;)
+                await Task.Delay(5, cancellation);
+        }
+    }
+}
