@@ -1,24 +1,23 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
-using System.Text;
 using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Benchmarks.Targets;
 
 namespace AkkaKv.Benchmarks.Commands;
 
-/// <summary>Measures how long writes pause when the leader's process is killed.</summary>
+/// <summary>Measures how long writes pause when the leader's process is killed or frozen, for AkkaKv and etcd.</summary>
 internal static class FailoverCommand
 {
     public const string Help = """
         failover [--times 10] [--port 21000] [--update FILE ...]
-          Repeatedly kills the leader while clients write to the other two servers, and prints how long writes pause.
+          Repeatedly kills or freezes the leader while clients write to the other two servers, and prints how long writes pause.
+          Measures etcd too if it is on the PATH.
           --update replaces the block "failover" in the given documents with the summary.
         """;
 
     private static readonly TimeSpan SteadyPeriod = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FaultPeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(10);
 
     public static async Task<int> RunAsync(Flags flags)
     {
@@ -26,58 +25,86 @@ internal static class FailoverCommand
         var documents = new Documents(flags.Texts("--update"));
         flags.RejectUnknown();
 
-        await using var cluster = await LocalCluster.StartAsync(port).ConfigureAwait(false);
-        var stalls = new List<double>();
-        var errors = 0;
-        for (var i = 0; i < times; i++)
-        {
-            var leader = await cluster.FindLeaderAsync().ConfigureAwait(false);
-            using var stop = new CancellationTokenSource();
-            var writers = Enumerable.Range(0, cluster.Servers.Length).Where(server => server != leader)
-                .Select(server => Task.Run(() => WriteAsync(cluster.Servers[server], stop.Token))).ToList();
-            await Task.Delay(SteadyPeriod).ConfigureAwait(false);
-            await cluster.KillAsync(leader).ConfigureAwait(false);
-            await cluster.FindLeaderAsync().ConfigureAwait(false);
-            await Task.Delay(SteadyPeriod).ConfigureAwait(false);
-            await stop.CancelAsync().ConfigureAwait(false);
-            var results = await Task.WhenAll(writers).ConfigureAwait(false);
-            stalls.Add(results.Max(writer => writer.Slowest.TotalMilliseconds));
-            errors += results.Sum(writer => writer.Errors);
-            Console.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"{i + 1,3}: server {leader + 1} killed, writes stalled {stalls[^1]:F0} ms"));
+        List<string> table = ["| Store | Leader | Write pause p50 (ms) | Longest (ms) | Failed writes |", "|---|---|--:|--:|--:|"];
+        int failed;
+        await using (var cluster = await LocalCluster.StartAsync(port).ConfigureAwait(false))
+            failed = await MeasureAsync(cluster, times, table).ConfigureAwait(false);
 
-            cluster.Start(leader);
-            await cluster.WaitUntilReadyAsync(leader).ConfigureAwait(false);
+        if (ChildProcess.Find("etcd") is { } program)
+        {
+            await using var etcd = await EtcdTarget.StartAsync(program, port + 30).ConfigureAwait(false);
+            await MeasureAsync(etcd, times, table).ConfigureAwait(false);
+        }
+        else
+        {
+            Console.Error.WriteLine("Skipping etcd: etcd is not on the PATH.");
         }
 
-        stalls.Sort();
-        var line = string.Create(
-            CultureInfo.InvariantCulture,
-            $"{times} kills: write pause p50 {stalls[stalls.Count / 2]:F0} ms, max {stalls[^1]:F0} ms, {errors} failed writes.");
-        Console.WriteLine(line);
-        documents.Update("failover", _ => $"{line}\n\n{Machine.Caption()}");
-        return errors == 0 ? 0 : 1;
+        var summary = string.Join('\n', table);
+        Console.WriteLine(summary);
+        documents.Update("failover", _ => $"{summary}\n\n{times} faults per row. {Machine.Caption()}");
+        return failed == 0 ? 0 : 1;
     }
 
-    /// <summary>Sends one write at a time until it is cancelled.</summary>
-    private static async Task<(TimeSpan Slowest, int Errors)> WriteAsync(IPEndPoint server, CancellationToken stop)
+    /// <summary>Adds a row for each kind of fault, and returns the number of failed writes.</summary>
+    private static async Task<int> MeasureAsync(IFailoverTarget target, int times, List<string> table)
     {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await socket.ConnectAsync(server, CancellationToken.None).ConfigureAwait(false);
-        var (slowest, errors) = (TimeSpan.Zero, 0);
-        var request = Encoding.ASCII.GetBytes("*3\r\n$3\r\nSET\r\n$8\r\nfailover\r\n$1\r\n1\r\n");
-        var reply = new byte[512];
-        while (!stop.IsCancellationRequested)
+        var failedInAll = 0;
+        foreach (var freezes in (bool[])[false, true])
         {
-            var start = Stopwatch.GetTimestamp();
-            await socket.SendAsync(request, CancellationToken.None).ConfigureAwait(false);
-            using var timeout = new CancellationTokenSource(ReplyTimeout);
-            var length = await socket.ReceiveAsync(reply, timeout.Token).ConfigureAwait(false);
-            var elapsed = Stopwatch.GetElapsedTime(start);
-            slowest = elapsed > slowest ? elapsed : slowest;
-            errors += reply.AsSpan(0, length).SequenceEqual("+OK\r\n"u8) ? 0 : 1;
+            var (fault, pauses, failed) = (freezes ? "frozen" : "killed", new List<double>(), 0);
+            for (var i = 0; i < times; i++)
+            {
+                var writers = await FailLeaderAsync(target, freezes).ConfigureAwait(false);
+                pauses.Add(writers.Max(static writer => writer.Pause.TotalMilliseconds));
+                failed += writers.Sum(static writer => writer.Failed);
+                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{target.Name}: leader {fault}, pause {pauses[^1]:F0} ms"));
+            }
+
+            pauses.Sort();
+            table.Add(string.Create(
+                CultureInfo.InvariantCulture,
+                $"| {target.Name}, version {target.Version} | {fault} | {pauses[times / 2]:F0} | {pauses[^1]:F0} | {failed} |"));
+            failedInAll += failed;
         }
 
-        return (slowest, errors);
+        return failedInAll;
+    }
+
+    private static async Task<(TimeSpan Pause, int Failed)[]> FailLeaderAsync(IFailoverTarget target, bool freezes)
+    {
+        await Task.Delay(SteadyPeriod).ConfigureAwait(false);
+        var leader = await target.FindLeaderAsync().ConfigureAwait(false);
+        var writers = Enumerable.Range(0, target.Servers.Length).Where(server => server != leader)
+            .Select(server => Task.Run(() => WriteAsync(target, server))).ToList();
+        await Task.Delay(SteadyPeriod).ConfigureAwait(false);
+        if (freezes)
+            target[leader].Freeze();
+        else
+            await target[leader].KillAsync().ConfigureAwait(false);
+
+        var results = await Task.WhenAll(writers).ConfigureAwait(false);
+        await target.RestartAsync(leader).ConfigureAwait(false);
+        return results;
+    }
+
+    /// <summary>
+    /// Writes at a fixed rate, without waiting for replies. A client that waited would measure its own timeout whenever a store loses a
+    /// request with its leader.
+    /// </summary>
+    /// <returns>The longest time without a successful write, and the number of failed writes.</returns>
+    private static async Task<(TimeSpan Pause, int Failed)> WriteAsync(IFailoverTarget target, int server)
+    {
+        var (clock, writes) = (Stopwatch.StartNew(), new List<Task<TimeSpan?>>());
+        using var timer = new PeriodicTimer(WriteInterval);
+        while (clock.Elapsed < SteadyPeriod + FaultPeriod && await timer.WaitForNextTickAsync().ConfigureAwait(false))
+            writes.Add(WriteOnceAsync());
+
+        var ends = await Task.WhenAll(writes).ConfigureAwait(false);
+        var marks = ends.OfType<TimeSpan>().Append(SteadyPeriod / 2).Append(SteadyPeriod + FaultPeriod)
+            .Where(static end => end >= SteadyPeriod / 2).Order().ToList(); // The first second opens connections and compiles code.
+        return (marks.Zip(marks.Skip(1), static (earlier, later) => later - earlier).Max(), ends.Count(static end => end is null));
+
+        async Task<TimeSpan?> WriteOnceAsync() => await target.TryWriteAsync(server).ConfigureAwait(false) ? clock.Elapsed : null;
     }
 }

@@ -10,6 +10,7 @@ internal sealed partial class ChildProcess : IAsyncDisposable
 {
     private const int RetainedLines = 20;
     private const int SigTerm = 15;
+    private const int SigStop = 19;
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(15);
 
@@ -75,6 +76,9 @@ internal sealed partial class ChildProcess : IAsyncDisposable
         process.WaitForExit();
         return version.Success ? version.Value : "unknown";
     }
+
+    /// <summary>Suspends the process with SIGSTOP. Its connections stay open, so its peers notice only its silence.</summary>
+    public void Freeze() => _ = Signal(_process.Id, SigStop);
 
     /// <summary>Sends SIGKILL and waits for the process to exit.</summary>
     public async Task KillAsync()

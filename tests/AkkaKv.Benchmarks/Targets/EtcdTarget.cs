@@ -6,20 +6,23 @@ using AkkaKv.Verification.Load;
 namespace AkkaKv.Benchmarks.Targets;
 
 /// <summary>A three-member etcd cluster with default settings.</summary>
-internal sealed class EtcdTarget : Target
+internal sealed class EtcdTarget : Target, IFailoverTarget
 {
     private const int Count = 3;
 
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
+    private static readonly HttpClient Writer = new() { Timeout = IFailoverTarget.WriteTimeout };
 
     private readonly List<ChildProcess> _children = [];
     private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-benchmark-etcd-").FullName;
+    private readonly string _program;
     private readonly int _port;
 
     private EtcdTarget(string program, int port)
     {
+        _program = program;
         _port = port;
         Version = ChildProcess.VersionOf(program);
     }
@@ -42,13 +45,13 @@ internal sealed class EtcdTarget : Target
     /// <summary>Starts the servers and waits until all are healthy.</summary>
     /// <param name="program">The path of etcd.</param>
     /// <param name="port">The first of 20 consecutive ports.</param>
-    public static async Task<Target> StartAsync(string program, int port)
+    public static async Task<EtcdTarget> StartAsync(string program, int port)
     {
         var target = new EtcdTarget(program, port);
         try
         {
             for (var i = 0; i < Count; i++)
-                target.Start(program, i);
+                target._children.Add(target.Start(i));
             foreach (var server in target.Servers)
                 await target.WaitUntilHealthyAsync(server).ConfigureAwait(false);
             return target;
@@ -57,6 +60,42 @@ internal sealed class EtcdTarget : Target
         {
             await target.DisposeAsync().ConfigureAwait(false);
             throw;
+        }
+    }
+
+    public ChildProcess this[int server] => _children[server];
+
+    public async Task<int> FindLeaderAsync()
+    {
+        for (var i = 0; ; i = (i + 1) % Count)
+        {
+            var metrics = await Http.GetStringAsync(new Uri($"http://{Servers[i]}/metrics")).ConfigureAwait(false);
+            if (metrics.Contains("\netcd_server_is_leader 1", StringComparison.Ordinal))
+                return i;
+            await Task.Delay(PollInterval).ConfigureAwait(false);
+        }
+    }
+
+    public async Task RestartAsync(int server)
+    {
+        await _children[server].KillAsync().ConfigureAwait(false);
+        await _children[server].DisposeAsync().ConfigureAwait(false);
+        _children[server] = Start(server);
+        await WaitUntilHealthyAsync(Servers[server]).ConfigureAwait(false);
+    }
+
+    /// <summary>Writes through etcd's JSON gateway, which takes keys and values in Base64.</summary>
+    public async Task<bool> TryWriteAsync(int server)
+    {
+        try
+        {
+            using var put = new StringContent("""{"key":"ZmFpbG92ZXI=","value":"MQ=="}""");
+            using var response = await Writer.PostAsync(new Uri($"http://{Servers[server]}/v3/kv/put"), put).ConfigureAwait(false);
+            return response.IsSuccessStatusCode;
+        }
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
+        {
+            return false;
         }
     }
 
@@ -70,18 +109,18 @@ internal sealed class EtcdTarget : Target
         Directory.Delete(_directory, recursive: true);
     }
 
-    private void Start(string program, int number)
+    private ChildProcess Start(int number)
     {
         var (client, peer) = (Url(_port + number), PeerUrl(number));
-        _children.Add(new ChildProcess(
-            program,
+        return new ChildProcess(
+            _program,
             [
                 "--name", Name(number), "--data-dir", Path.Combine(_directory, Name(number)),
                 "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                 "--initial-cluster", string.Join(',', Enumerable.Range(0, Count).Select(i => $"{Name(i)}={PeerUrl(i)}")),
                 "--initial-cluster-state", "new", "--logger", "zap", "--log-level", "error",
-            ]));
+            ]);
 
         static string Name(int number) => string.Create(CultureInfo.InvariantCulture, $"server{number}");
     }

@@ -1,14 +1,16 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using AkkaKv.Benchmarks.Reports;
+using AkkaKv.Verification;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Targets;
 
 /// <summary>A local AkkaKv cluster with one process per server. Its data directory is deleted on disposal.</summary>
-internal sealed class LocalCluster : Target
+internal sealed class LocalCluster : Target, IFailoverTarget
 {
     public const string ThisBuildName = "AkkaKv, 3 servers";
     public const string OtherBuildName = "AkkaKv, other build";
@@ -21,6 +23,7 @@ internal sealed class LocalCluster : Target
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
 
     private readonly ChildProcess?[] _children;
+    private readonly ConcurrentBag<KvClient>[] _idleClients;
     private readonly string _config;
     private readonly int _basePort;
     private readonly string? _build;
@@ -32,6 +35,7 @@ internal sealed class LocalCluster : Target
     {
         _build = build;
         _children = new ChildProcess?[count];
+        _idleClients = [.. _children.Select(static _ => new ConcurrentBag<KvClient>())];
         _basePort = basePort;
         Root = Directory.CreateTempSubdirectory("akkakv-benchmark-").FullName;
         _config = Path.Combine(Root, "cluster.conf");
@@ -104,6 +108,23 @@ internal sealed class LocalCluster : Target
     {
         await this[server].KillAsync().ConfigureAwait(false);
         _children[server] = null;
+    }
+
+    public async Task RestartAsync(int server)
+    {
+        await KillAsync(server).ConfigureAwait(false);
+        CloseIdleClients(server);
+        Start(server);
+        await WaitUntilReadyAsync(server).ConfigureAwait(false);
+    }
+
+    public async Task<bool> TryWriteAsync(int server)
+    {
+        if (!_idleClients[server].TryTake(out var client))
+            client = new KvClient("127.0.0.1", ClientPort(server), IFailoverTarget.WriteTimeout);
+        var outcome = await client.ExecuteAsync("SET", "failover", "1").ConfigureAwait(false);
+        _idleClients[server].Add(client);
+        return outcome.IsDone;
     }
 
     public async Task StopAsync(int server)
@@ -182,10 +203,18 @@ internal sealed class LocalCluster : Target
 
     public override async ValueTask DisposeAsync()
     {
+        for (var i = 0; i < Count; i++)
+            CloseIdleClients(i);
         await Task.WhenAll(Processes.Select(child => child.StopAsync())).ConfigureAwait(false);
         foreach (var child in Processes)
             await child.DisposeAsync().ConfigureAwait(false);
         Directory.Delete(Root, recursive: true);
+    }
+
+    private void CloseIdleClients(int server)
+    {
+        while (_idleClients[server].TryTake(out var client))
+            client.Dispose();
     }
 
     private async Task<bool> IsReadyAsync(int server)

@@ -8,7 +8,7 @@ internal static class Peers
     public static IEnumerable<Func<Task<Target>>> Find(int basePort)
     {
         if (ChildProcess.Find("etcd") is { } etcd)
-            yield return () => EtcdTarget.StartAsync(etcd, basePort);
+            yield return async () => await EtcdTarget.StartAsync(etcd, basePort).ConfigureAwait(false);
         else
             Console.Error.WriteLine("Skipping etcd: etcd is not on the PATH.");
 
