@@ -44,10 +44,15 @@ await using var cluster = await ProcessCluster.StartAsync(
     new ProcessClusterOptions(Network: true, SmallDisks: ProcessCluster.ServerCount, Setting: options["--setting"]));
 cluster.HasFailed = options.ContainsKey("--keep");
 Console.WriteLine($"seed {seed}; data and logs of the servers are in {cluster.Folder}");
-if (cluster.Network is null)
-    Console.WriteLine($"network faults are disabled: {cluster.NoNetworkReason}");
-if (!cluster.HasSmallDisks)
-    Console.WriteLine($"full-disk faults are disabled: {cluster.NoSmallDisksReason}");
+var byReason = Enum.GetValues<ClusterFault>().GroupBy(kind => kind.UnavailableReason(cluster));
+foreach (var disabled in byReason.Where(static kinds => kinds.Key is not null))
+{
+    Console.WriteLine($"not injected: {string.Join(", ", disabled)}; {disabled.Key}");
+    only?.RemoveAll(disabled.Contains);
+}
+
+if (only is [])
+    return 2;
 
 var run = new FaultRun(cluster, seed, int.Parse(options["--clients"], CultureInfo.InvariantCulture), Console.WriteLine);
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using AkkaKv.Faults.Tests.Processes;
 using AkkaKv.Simulation;
 
@@ -14,14 +13,11 @@ internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
 
     private static readonly ClusterFault[] FileFaults = [ClusterFault.TruncateFile, ClusterFault.FlipBit];
 
-    private static readonly ClusterFault[] NetworkFaults =
-        [ClusterFault.IsolateLeader, ClusterFault.IsolateFollower, ClusterFault.CutPair, ClusterFault.CutOneWay];
+    private readonly LastingFaults _lasting = new(cluster, random.Fork());
 
     /// <summary>The faults that are available for this cluster on this machine.</summary>
     public IReadOnlyList<ClusterFault> Available { get; } =
-        [.. Enum.GetValues<ClusterFault>()
-            .Where(kind => cluster.Network is not null || !NetworkFaults.Contains(kind))
-            .Where(kind => cluster.HasSmallDisks || kind != ClusterFault.FillDisk)];
+        [.. Enum.GetValues<ClusterFault>().Where(kind => kind.UnavailableReason(cluster) is null)];
 
     /// <summary>Chooses a random available fault.</summary>
     public ClusterFault Choose() => Available[random.Next(Available.Count)];
@@ -34,7 +30,7 @@ internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
         var victim = ChooseVictim(kind, leader);
         foreach (var server in cluster.Servers)
             server.Annotate($"fault: {kind} of server {victim.Id}; server {leader.Id} leads");
-        var unaffected = kind == ClusterFault.KillAll ? [] : cluster.Others(victim).ToList();
+        IReadOnlyList<ServerUnderTest> unaffected = kind == ClusterFault.KillAll ? [] : [.. cluster.Others(victim)];
         switch (kind)
         {
             case ClusterFault.KillFollower or ClusterFault.KillLeader:
@@ -51,8 +47,15 @@ internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
             case ClusterFault.FreezeFollower or ClusterFault.FreezeLeader:
                 await FreezeAsync(victim, 3_500, 8_000);
                 break;
+            case ClusterFault.FreezeUntilDowned:
+                await FreezeAsync(victim, 25_000, 30_000);
+                break;
+            case ClusterFault.Stutter:
+                await StutterAsync(victim);
+                break;
             case ClusterFault.Restart:
-                await RestartAsync(victim);
+                await victim.StopCleanlyAsync();
+                await PauseAsync(100, 1_000);
                 break;
             case ClusterFault.TruncateFile or ClusterFault.FlipBit:
                 await DamageAsync(kind, victim);
@@ -60,27 +63,23 @@ internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
             case ClusterFault.FillDisk:
                 await FillDiskAsync(victim);
                 break;
-            case ClusterFault.IsolateLeader or ClusterFault.IsolateFollower or ClusterFault.CutPair or ClusterFault.CutOneWay:
-                unaffected = [.. unaffected.Where(server => server != Cut(kind, victim))];
-                await PauseAsync(500, 6_000);
-                break;
             default:
-                throw new UnreachableException();
+                unaffected = await _lasting.BeginAsync(kind, victim, leader);
+                await PauseAsync(500, 8_000);
+                break;
         }
 
         await cluster.HealAsync();
         return unaffected;
     }
 
-    private ServerUnderTest ChooseVictim(ClusterFault kind, ServerUnderTest leader)
+    private ServerUnderTest ChooseVictim(ClusterFault kind, ServerUnderTest leader) => kind.Victim() switch
     {
-        if (kind is ClusterFault.KillLeader or ClusterFault.PauseLeader or ClusterFault.FreezeLeader or ClusterFault.IsolateLeader)
-            return leader;
-        var isFollower =
-            kind is ClusterFault.KillFollower or ClusterFault.PauseFollower or ClusterFault.FreezeFollower or ClusterFault.IsolateFollower;
-        var candidates = isFollower ? [.. cluster.Others(leader)] : cluster.Servers;
-        return candidates[random.Next(candidates.Count)];
-    }
+        VictimRole.Leader => leader,
+        VictimRole.Follower => cluster.Others(leader).ElementAt(random.Next(cluster.Servers.Count - 1)),
+        VictimRole.Successor => cluster.Others(leader).MinBy(static server => server.StartedAt)!,
+        _ => cluster.Servers[random.Next(cluster.Servers.Count)],
+    };
 
     private Task PauseAsync(int fromMilliseconds, int toMilliseconds) =>
         Task.Delay(fromMilliseconds + random.Next(toMilliseconds - fromMilliseconds));
@@ -92,12 +91,13 @@ internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
         victim.Thaw();
     }
 
-    private async Task RestartAsync(ServerUnderTest victim)
+    private async Task StutterAsync(ServerUnderTest victim)
     {
-        var code = await victim.StopAsync(ProcessCluster.Timeout);
-        if (code != 0)
-            throw new InvalidOperationException($"Server {victim.Id} exited after SIGTERM with code {code}: {victim.Errors}");
-        await PauseAsync(100, 1_000);
+        for (var pauses = 4 + random.Next(8); pauses > 0; pauses--)
+        {
+            await FreezeAsync(victim, 50, 400);
+            await PauseAsync(100, 900);
+        }
     }
 
     /// <summary>
@@ -151,29 +151,5 @@ internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
             throw new InvalidOperationException(
                 $"On a full disk server {victim.Id} ended with exit code {victim.ExitCode}: {victim.Errors}");
         }
-    }
-
-    /// <summary>Cuts network links of the victim.</summary>
-    /// <returns>The other affected server, or the victim if it is isolated from all.</returns>
-    private ServerUnderTest Cut(ClusterFault kind, ServerUnderTest victim)
-    {
-        var network = cluster.Network!;
-        var others = cluster.Others(victim).ToList();
-        if (kind is ClusterFault.IsolateLeader or ClusterFault.IsolateFollower)
-        {
-            foreach (var other in others)
-            {
-                network.Cut(victim.Id, other.Id);
-                network.Cut(other.Id, victim.Id);
-            }
-
-            return victim;
-        }
-
-        var peer = others[random.Next(others.Count)];
-        network.Cut(victim.Id, peer.Id);
-        if (kind == ClusterFault.CutPair)
-            network.Cut(peer.Id, victim.Id);
-        return peer;
     }
 }

@@ -84,12 +84,12 @@ internal sealed class FaultRun(ProcessCluster cluster, ulong seed, int clients, 
         text.Append(CultureInfo.InvariantCulture, $"{_done} operations, {_unknown} of unknown outcome, {_holds} locks held, refused:");
         foreach (var (prefix, count) in _refusals)
             text.Append(CultureInfo.InvariantCulture, $" {prefix} {count}");
-        text.Append("\nfault            times   writes stalled, median / longest   reads stalled, median / longest   ")
+        text.Append("\nfault                 times   writes stalled, median / longest   reads stalled, median / longest   ")
             .Append("failed at others\n");
         foreach (var (kind, record) in _faults)
         {
             text.Append(CultureInfo.InvariantCulture,
-                $"{kind,-16} {record.Durations.Count,5}   {FormatStalls(record.WriteStalls),32}   {FormatStalls(record.ReadStalls),31}   ");
+                $"{kind,-21} {record.Durations.Count,5}   {FormatStalls(record.WriteStalls),32}   {FormatStalls(record.ReadStalls),31}   ");
             text.Append(CultureInfo.InvariantCulture, $"{record.Failures,16}\n");
         }
 
@@ -118,8 +118,8 @@ internal sealed class FaultRun(ProcessCluster cluster, ulong seed, int clients, 
         }
 
         log(string.Create(CultureInfo.InvariantCulture,
-            $"{kind,-16} {record.Durations[^1].TotalSeconds,5:0.0} s until all were ready; "
-            + $"writes stalled {Ms(stalls.Write)}, reads {Ms(stalls.Read)}"));
+            $"{kind,-21} {record.Durations[^1].TotalSeconds,5:0.0} s until all were ready; "
+            + $"writes stalled {Ms(stalls.Write)}, reads {Ms(stalls.Read)}; {probe.Failures(unaffected)} failed"));
     }
 
     private async Task FinishRoundAsync(RegisterWorkload workload, IReadOnlyCollection<LockHold> holds)

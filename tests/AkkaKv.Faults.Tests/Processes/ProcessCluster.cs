@@ -7,10 +7,10 @@ namespace AkkaKv.Faults.Tests.Processes;
 /// <param name="Network">Whether each server gets its own network namespace, if the machine allows it.</param>
 /// <param name="SmallDisks">The number of servers, counted from the last, that get a small tmpfs, if the machine allows it.</param>
 /// <param name="Setting">An extra line for the servers' configuration.</param>
-/// <param name="Hook">The <see cref="ServerUnderTest.Hook"/> of the first server.</param>
+/// <param name="IsMixed">Whether the first server simulates the next version.</param>
 /// <param name="Sentinel">Whether each server gets a Sentinel port.</param>
 internal sealed record ProcessClusterOptions(
-    bool Network = false, int SmallDisks = 0, string Setting = "", string? Hook = null, bool Sentinel = false);
+    bool Network = false, int SmallDisks = 0, string Setting = "", bool IsMixed = false, bool Sentinel = false);
 
 /// <summary>
 /// Three real server processes in a temporary directory. Disposing always ends the processes and removes the network and the mounts. After
@@ -39,14 +39,16 @@ internal sealed class ProcessCluster : IAsyncDisposable
         {
             _network = TestNetwork.TryCreate(ServerCount, out var reason);
             NoNetworkReason = reason;
+            Filter = _network is null ? null : PacketFilter.TryCreate(_network, out reason);
+            NoFilterReason = reason;
         }
 
         var config = Path.Combine(Folder, "cluster.conf");
-        var ports = FreePorts.Take(ServerCount * 3);
+        var ports = FreePorts.Take(ServerCount * 4);
         Servers = [.. Enumerable.Range(1, ServerCount).Select(id => new ServerUnderTest(
-            id, _network?.Address(id) ?? "127.0.0.1", ports.AsSpan((id - 1) * 3, 3), config, Folder, _network?.Namespace(id))
+            id, _network?.Address(id) ?? "127.0.0.1", ports.AsSpan((id - 1) * 4, 4), config, Folder, _network?.Namespace(id))
         {
-            Hook = id == 1 ? options.Hook : null,
+            IsNextVersion = id == 1 && options.IsMixed,
             SentinelPort = options.Sentinel ? FreePorts.Take(1)[0] : 0,
         })];
         File.WriteAllText(config, Configuration(options.Setting));
@@ -64,6 +66,12 @@ internal sealed class ProcessCluster : IAsyncDisposable
 
     /// <summary>The reason why <see cref="Network"/> is null.</summary>
     public string NoNetworkReason { get; } = "not requested";
+
+    /// <summary>Drops selected packets in the <see cref="Network"/>; null if that is not possible.</summary>
+    public PacketFilter? Filter { get; }
+
+    /// <summary>The reason why <see cref="Filter"/> is null.</summary>
+    public string NoFilterReason { get; } = "not requested";
 
     public bool HasSmallDisks => _mounts.Count > 0;
 
@@ -111,12 +119,14 @@ internal sealed class ProcessCluster : IAsyncDisposable
 
     public IEnumerable<ServerUnderTest> Others(ServerUnderTest server) => Servers.Where(other => other != server);
 
-    /// <summary>Heals the network, resumes or starts every server, and waits until all are ready.</summary>
+    /// <summary>Heals the network and the disks, resumes or starts every server, and waits until all are ready.</summary>
     public async Task HealAsync()
     {
         _network?.Heal();
+        Filter?.Heal();
         foreach (var server in Servers)
         {
+            server.Disk.Heal();
             server.Thaw();
             if (!server.IsRunning)
                 server.Start();
@@ -169,7 +179,8 @@ internal sealed class ProcessCluster : IAsyncDisposable
         foreach (var server in Servers)
         {
             text.Append($"    {{ id = {server.Id}, host = \"{server.Host}\", cluster-port = {server.ClusterPort}, ")
-                .Append($"client-port = {server.ClientPort}, http-port = {server.HttpPort}, sentinel-port = {server.SentinelPort} }}\n");
+                .Append($"stream-port = {server.StreamPort}, client-port = {server.ClientPort}, ")
+                .Append($"http-port = {server.HttpPort}, sentinel-port = {server.SentinelPort} }}\n");
         }
 
         return text.Append("  ]\n}\n").ToString();

@@ -29,7 +29,7 @@ internal sealed class ServerUnderTest : IDisposable
     /// <summary>Prepares a server without starting it.</summary>
     /// <param name="id">The server's id in the configuration.</param>
     /// <param name="host">The address to bind to.</param>
-    /// <param name="ports">The cluster, client and HTTP ports.</param>
+    /// <param name="ports">The cluster, client, HTTP and stream ports.</param>
     /// <param name="configFile">The cluster's configuration file.</param>
     /// <param name="directory">The parent of the data directory and the log file.</param>
     /// <param name="networkNamespace">The server's network namespace; null for that of this process.</param>
@@ -40,6 +40,8 @@ internal sealed class ServerUnderTest : IDisposable
         ClusterPort = ports[0];
         ClientPort = ports[1];
         HttpPort = ports[2];
+        StreamPort = ports[3];
+        Disk = new SlowDisk(Path.Combine(directory, $"server-{id}.sync-delay"));
         DataDirectory = Path.Combine(directory, $"server-{id}");
         Directory.CreateDirectory(DataDirectory);
         _configFile = configFile;
@@ -60,6 +62,8 @@ internal sealed class ServerUnderTest : IDisposable
 
     public int SentinelPort { get; init; }
 
+    public int StreamPort { get; }
+
     public string DataDirectory { get; }
 
     public string LogFile { get; }
@@ -68,8 +72,13 @@ internal sealed class ServerUnderTest : IDisposable
 
     public bool IsFrozen { get; private set; }
 
-    /// <summary>The assembly whose StartupHook runs before the server's entry point; null for none.</summary>
-    public string? Hook { get; set; }
+    /// <summary>Whether the server simulates the next version from its next start on.</summary>
+    public bool IsNextVersion { get; set; }
+
+    public SlowDisk Disk { get; }
+
+    /// <summary>The <see cref="Stopwatch"/> timestamp of the last start.</summary>
+    public long StartedAt { get; private set; }
 
     /// <summary>The exit code of the last process; null while it runs.</summary>
     public int? ExitCode => _process is { HasExited: true } ended ? ended.ExitCode : null;
@@ -103,6 +112,7 @@ internal sealed class ServerUnderTest : IDisposable
         _process.BeginErrorReadLine();
         ShouldRun = true;
         IsFrozen = false;
+        StartedAt = Stopwatch.GetTimestamp();
         Volatile.Write(ref _joined, Stopwatch.GetTimestamp());
     }
 
@@ -142,6 +152,14 @@ internal sealed class ServerUnderTest : IDisposable
         Annotate("sent SIGTERM");
         HostSystem.Signal(_process!.Id, HostSystem.SigTerm);
         return await WaitForExitAsync(timeout);
+    }
+
+    /// <summary>Stops the server with SIGTERM, which must succeed.</summary>
+    public async Task StopCleanlyAsync()
+    {
+        var code = await StopAsync(ProcessCluster.Timeout);
+        if (code != 0)
+            throw new InvalidOperationException($"Server {Id} exited after SIGTERM with code {code}: {Errors}");
     }
 
     /// <summary>Waits for the process to exit, and returns its exit code.</summary>
@@ -216,7 +234,10 @@ internal sealed class ServerUnderTest : IDisposable
             RedirectStandardError = true,
         };
         start.Environment[SupervisedVariable] = "1";
-        start.Environment["DOTNET_STARTUP_HOOKS"] = Hook;
+        start.Environment["DOTNET_STARTUP_HOOKS"] = typeof(StartupHook).Assembly.Location;
+        start.Environment[StartupHook.SlowDiskVariable] = Disk.ControlFile;
+        if (IsNextVersion)
+            start.Environment[StartupHook.NextVersionVariable] = "1";
         return start;
     }
 

@@ -48,6 +48,16 @@ internal sealed class TestNetwork : IDisposable
     public void Cut(int from, int to) =>
         Ip($"-n {Namespace(from)} neigh replace {Address(to)} lladdr {UnusedMacAddress} dev eth0 nud permanent");
 
+    /// <summary>Drops all packets between one server and the others.</summary>
+    public void Isolate(int server)
+    {
+        foreach (var other in Enumerable.Range(1, _servers).Where(other => other != server))
+        {
+            Cut(server, other);
+            Cut(other, server);
+        }
+    }
+
     /// <summary>Restores every link.</summary>
     public void Heal()
     {

@@ -5,13 +5,12 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 /// <summary>Tests rule R22 with real servers. Most of the time goes into starting servers.</summary>
 public sealed class MixedVersionTests
 {
-    private static readonly string NextVersion = typeof(StartupHook).Assembly.Location;
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(15);
 
     [Fact]
     public async Task Mixed_versions_serve_under_either_leader_and_new_commands_work_once_all_are_upgraded()
     {
-        await using var cluster = await ProcessCluster.StartAsync(new ProcessClusterOptions(Hook: NextVersion));
+        await using var cluster = await ProcessCluster.StartAsync(new ProcessClusterOptions(IsMixed: true));
         var upgraded = cluster.Servers[0];
         var first = await cluster.LeaderAsync();
         await CheckMixedAsync(cluster, "first");
@@ -25,12 +24,12 @@ public sealed class MixedVersionTests
             await cluster.HealAsync();
             second = await cluster.LeaderAsync();
         }
-        while (second.Hook == first.Hook);
+        while (second.IsNextVersion == first.IsNextVersion);
         await CheckMixedAsync(cluster, "second");
 
         foreach (var server in cluster.Others(upgraded))
         {
-            server.Hook = NextVersion;
+            server.IsNextVersion = true;
             Assert.Equal(0, await server.StopAsync(ProcessCluster.Timeout));
         }
 
@@ -55,7 +54,7 @@ public sealed class MixedVersionTests
             Assert.True((await ExecuteAsync(server, "SET", "k", value)).IsDone);
             var outcome = await ExecuteAsync(server, "NOVELTY", "k", "early");
             Assert.Equal(OutcomeKind.Refused, outcome.Kind);
-            Assert.Equal(server.Hook is null ? "ERR" : "TRYAGAIN", outcome.Prefix);
+            Assert.Equal(server.IsNextVersion ? "TRYAGAIN" : "ERR", outcome.Prefix);
             Assert.Equal("ERR", (await ExecuteAsync(server, "EVAL", "return redis.call('novelty', KEYS[1], 'early')", "1", "k")).Prefix);
         }
 

@@ -20,7 +20,7 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
         var others = Cluster.Others(leader).ToList();
         var key = NewKey();
         await SetAsync(leader, key, "old");
-        Isolate(leader);
+        Cluster.Network!.Isolate(leader.Id);
 
         await SetAsync(others[0], key, "new");
         await AssertValueAsync(others[1], key, "new");
@@ -46,7 +46,7 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
 
         var isolated = Cluster.Servers[0];
         isolated.Kill();
-        Isolate(isolated);
+        Cluster.Network!.Isolate(isolated.Id);
         isolated.Start();
         await Task.Delay(TimeSpan.FromSeconds(5)); // Long enough for the server's join attempts to time out.
         Assert.False(await isolated.IsReadyAsync());
@@ -87,15 +87,6 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
         await Cluster.HealAsync();
         await AssertEverywhereAsync(key, "after");
     });
-
-    private void Isolate(ServerUnderTest server)
-    {
-        foreach (var other in Cluster.Others(server))
-        {
-            Cluster.Network!.Cut(server.Id, other.Id);
-            Cluster.Network.Cut(other.Id, server.Id);
-        }
-    }
 
     /// <summary>Writes until the reply is MISCONF. Writes just after the disks fill up may have any outcome.</summary>
     /// <returns>The number of keys that may exist.</returns>

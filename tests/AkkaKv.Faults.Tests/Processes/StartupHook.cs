@@ -1,0 +1,38 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+using AkkaKv.Faults.Tests.Processes;
+using Operation = AkkaKv.Core.Operations.Operation;
+
+/// <summary>
+/// The test code that runs inside a server's process. The runtime calls this class before the server's entry point when
+/// DOTNET_STARTUP_HOOKS names this assembly, and requires exactly this class name.
+/// </summary>
+internal static class StartupHook
+{
+    /// <summary>If set, the server simulates the next version, which has one extra command.</summary>
+    public const string NextVersionVariable = "FAULTS_NEXT_VERSION";
+
+    /// <summary>The control file of the server's <see cref="SlowDisk"/>.</summary>
+    public const string SlowDiskVariable = "FAULTS_SLOW_DISK";
+
+    public static void Initialize()
+    {
+        if (Environment.GetEnvironmentVariable(NextVersionVariable) is not null)
+            OperationTable.Added = [new FutureCommand()];
+        if (Environment.GetEnvironmentVariable(SlowDiskVariable) is { } controlFile)
+            new SlowDisk(controlFile).AttachToCurrentProcess();
+    }
+
+    private sealed class FutureCommand() : Operation(
+        499, "string", "NOVELTY key value", "A command that only the next version has.", CommandFlags.Write, KeySpec.One)
+    {
+        public override int Level => FeatureLevel.Current + 1;
+
+        internal override void Run(ref Execution x)
+        {
+            x.Write(x.LookupForWrite(x[1]), x[2], Item.NoExpiry);
+            x.Reply.Ok();
+        }
+    }
+}
