@@ -204,7 +204,7 @@ internal sealed class KeyValueActor : ReplicationShell
             "Recovered {0} keys from the snapshot at entry {1}, and {2} later log entries, in {3:F0} ms",
             read.State.Count, read.Snapshot.Index, read.Entries.Count, recovered.Duration.TotalMilliseconds);
         _store = store;
-        _writer = recovered.StartWriter(new LogWriterRelay(Self));
+        _writer = recovered.StartWriter(new LogWriterRelay(Self, Log));
         _schedule.OnRecovered(store.SnapshotLength, read.Entries);
         _snapshots = new SnapshotFiles(_store);
         _replica = new(Options.Replication, read, RandomNonce(), Options.Clock) { Changes = Options.View.Changes, Log = store.Log };

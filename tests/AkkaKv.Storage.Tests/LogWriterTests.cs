@@ -34,7 +34,7 @@ public sealed class LogWriterTests
     }
 
     [Fact]
-    public void A_ticket_is_reported_after_its_sync_and_not_before()
+    public void A_ticket_is_reported_after_its_sync_and_a_hanging_sync_meanwhile()
     {
         using var store = Records.Open(_disk);
         using var hold = new ManualResetEventSlim();
@@ -49,9 +49,12 @@ public sealed class LogWriterTests
         using var writer = new LogWriter(store, _listener);
         writer.Enqueue([Ticketed(Records.Promise(3))]);
         Assert.True(reached.Wait(TestTimeout));
+        var hanging = Assert.IsType<DiskReport.Hanging>(_listener.WaitForReport());
+        Assert.True(writer.BlockedFor >= hanging.Duration);
         Assert.Empty(_listener.Tickets);
         hold.Set();
         _listener.WaitForTicket(1);
+        Assert.IsType<DiskReport.Completed>(_listener.WaitForReport());
     }
 
     [Fact]
@@ -204,6 +207,7 @@ public sealed class LogWriterTests
         private readonly BlockingCollection<DiskRoom> _diskSpace = [];
         private readonly BlockingCollection<LogPosition> _checkpoints = [];
         private readonly BlockingCollection<Exception> _failures = [];
+        private readonly BlockingCollection<DiskReport> _reports = [];
         private readonly List<long> _tickets = [];
 
         public IReadOnlyList<long> Tickets
@@ -227,6 +231,8 @@ public sealed class LogWriterTests
 
         public void OnDiskSpaceChanged(DiskRoom space) => _diskSpace.Add(space);
 
+        public void OnDiskReport(DiskReport report) => _reports.Add(report);
+
         public void OnFailed(Exception failure) => _failures.Add(failure);
 
         public void WaitForTicket(long ticket)
@@ -243,6 +249,8 @@ public sealed class LogWriterTests
         }
 
         public LogPosition WaitForCheckpoint() => Wait(_checkpoints);
+
+        public DiskReport WaitForReport() => Wait(_reports);
 
         public Exception WaitForFailure() => Wait(_failures);
 

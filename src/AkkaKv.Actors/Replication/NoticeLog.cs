@@ -3,6 +3,7 @@ using System.Globalization;
 using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Actors;
 
@@ -28,6 +29,30 @@ internal static class NoticeLog
             log.Warning("The disk is full and accepts no more data until space is freed. Reads and deletions still work");
         else if (wasShort && !isShort)
             log.Warning("The disk has free space again");
+    }
+
+    public static void WriteDiskReport(ILoggingAdapter log, DiskReport report)
+    {
+        switch (report)
+        {
+            case DiskReport.Hanging r:
+                log.Warning(
+                    "A log write (fsync) is still outstanding after {0}. This server acknowledges no writes until it completes. "
+                    + "Check the disk and the kernel log",
+                    FormatDuration(r.Duration));
+                break;
+            case DiskReport.Completed r:
+                log.Warning("The outstanding log write (fsync) completed after {0}", FormatDuration(r.Duration));
+                break;
+            case DiskReport.Slow r:
+                log.Warning(
+                    "Slow log writes (fsync over {0:F0} ms): {1} since the last report, the longest took {2:F0} ms. Check the disk's load",
+                    LogWriter.SlowSync.TotalMilliseconds, r.Count, r.Longest.TotalMilliseconds);
+                break;
+            case DiskReport.Recovered:
+                log.Info("Log writes (fsync) are fast again");
+                break;
+        }
     }
 
     private static void Write(ILoggingAdapter log, ImmutableArray<int> serverIds, Notice notice)

@@ -22,6 +22,9 @@ internal interface ILogWriterListener
     /// </summary>
     void OnDiskSpaceChanged(DiskRoom space);
 
+    /// <summary>Reports slow or hanging writes, or their end. The rate is limited, so that each report can be logged.</summary>
+    void OnDiskReport(DiskReport report);
+
     /// <summary>Reports a disk failure or a broken invariant. Nothing more is written, and the process must stop (rule R13).</summary>
     void OnFailed(Exception failure);
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
@@ -33,6 +32,7 @@ internal sealed class LogWriter : IDisposable
     private readonly Thread _thread;
     private readonly Thread _cleanupThread;
     private readonly Histogram _times = new();
+    private readonly WriteWatchdog _watchdog;
     private List<DurableRecord> _incoming = [];
     private List<DurableRecord> _pending = [];
     private LogPosition? _checkpoint;
@@ -50,6 +50,7 @@ internal sealed class LogWriter : IDisposable
     {
         _store = store;
         _listener = listener;
+        _watchdog = new WriteWatchdog(TimeProvider.System, listener.OnDiskReport);
         _thread = new Thread(Run) { IsBackground = true, Name = "log writer" };
         _cleanupThread = new Thread(RunCleanup) { IsBackground = true, Name = "log cleanup", Priority = ThreadPriority.BelowNormal };
         _thread.Start();
@@ -63,6 +64,9 @@ internal sealed class LogWriter : IDisposable
             lock (_lock) return _counters with { Waiting = _incoming.Count + _pending.Count, Times = _times };
         }
     }
+
+    /// <summary>How long the writer has been blocked in its current write; zero between writes, and while it waits for space.</summary>
+    public TimeSpan BlockedFor => _watchdog.Outstanding;
 
     /// <summary>Queues records, which must be in ticket order. Never waits for the disk.</summary>
     public void Enqueue(ReadOnlySpan<DurableRecord> records)
@@ -113,16 +117,20 @@ internal sealed class LogWriter : IDisposable
                 var work = WaitForWork(isMarked);
                 if (work == Work.Stop) break;
                 isMarked = work == Work.Mark;
-                if (isMarked) _store.Log.MarkDurable();
+                if (isMarked) WriteMarker();
                 else WritePending();
                 WriteCheckpoint();
             }
 
-            if (!_hasFailed) _store.Log.MarkDurable();
+            if (!_hasFailed) WriteMarker();
         }
         catch (Exception failure)
         {
             Fail(failure);
+        }
+        finally
+        {
+            _watchdog.Dispose();
         }
     }
 
@@ -177,6 +185,13 @@ internal sealed class LogWriter : IDisposable
         return true;
     }
 
+    private void WriteMarker()
+    {
+        _watchdog.BeginWrite();
+        _store.Log.MarkDurable();
+        _watchdog.EndWrite();
+    }
+
     private void WritePending()
     {
         var done = 0;
@@ -184,9 +199,9 @@ internal sealed class LogWriter : IDisposable
         while (done < _pending.Count)
         {
             var records = CollectionsMarshal.AsSpan(_pending)[done..];
-            var start = Stopwatch.GetTimestamp();
+            _watchdog.BeginWrite();
             var count = _store.Log.Write(records);
-            RecordBatch(count, Stopwatch.GetElapsedTime(start));
+            RecordBatch(count, _watchdog.EndWrite());
             if (count == 0) break;
 
             foreach (ref readonly var record in records[..count])
@@ -218,7 +233,9 @@ internal sealed class LogWriter : IDisposable
 
         // A newer snapshot may have been installed in the meantime.
         if (position.Index <= _store.Log.Base.Index) return;
+        _watchdog.BeginWrite();
         _isCheckpointStuck = !_store.Log.TryCheckpoint(position);
+        _watchdog.EndWrite();
         if (_isCheckpointStuck)
         {
             // The disk is too full even for the checkpoint record. Retry later.
