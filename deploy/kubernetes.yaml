@@ -106,8 +106,12 @@ spec:
           readinessProbe:
             httpGet: { path: /readyz, port: 8080 }
             periodSeconds: 2
+          # /healthz fails once a thread or a disk write has been stuck for a minute. It succeeds during recovery and without a quorum,
+          # so no startup probe is needed.
           livenessProbe:
             httpGet: { path: /healthz, port: 8080 }
+            periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 6
           resources:
             requests: { cpu: 500m, memory: 1Gi }

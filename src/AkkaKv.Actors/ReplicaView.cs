@@ -16,6 +16,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     private readonly NoReplica _noReplica = new(self);
     private volatile IReplicaView? _replica;
     private volatile LogWriter? _writer;
+    private volatile ReplicationThread? _thread;
     private volatile bool _isDraining;
 
     /// <inheritdoc/>
@@ -43,6 +44,11 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// <inheritdoc/>
     public ChangeFeed Changes { get; } = new();
 
+    /// <inheritdoc/>
+    Stall IReplicaView.Stall => Stall.Longer(
+        new(WatchedThread.Replication, _thread?.BusyFor ?? TimeSpan.Zero),
+        new(WatchedThread.LogWriter, _writer?.BlockedFor ?? TimeSpan.Zero));
+
     private IReplicaView Current => _replica ?? _noReplica;
 
     /// <summary>The log writer's counters; null while there is no replica.</summary>
@@ -53,6 +59,9 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// the next replica starts.
     /// </summary>
     internal void SendClientsAway() => _isDraining = true;
+
+    /// <summary>Watches a thread for stalls, also after <see cref="Clear"/>: a stopping replica may hang in its log writer.</summary>
+    internal void Watch(ReplicationThread thread) => _thread = thread;
 
     internal void Set(Replica replica, LogWriter writer)
     {

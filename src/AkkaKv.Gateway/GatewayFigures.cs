@@ -25,6 +25,9 @@ public sealed class GatewayFigures
     /// <summary>The bytes held for clients: replies, messages and queued transaction commands.</summary>
     public long HeldBytes => _gateway?.HeldBytes ?? 0;
 
+    /// <summary>The longest current step of the client loops.</summary>
+    internal Stall Stall => new(WatchedThread.ClientLoop, _gateway?.Statistics.LoopBusyFor ?? TimeSpan.Zero);
+
     /// <summary>Returns the server-side latency of non-blocking data commands, for either writes or reads.</summary>
     public Histogram Times(bool ofWrites)
     {

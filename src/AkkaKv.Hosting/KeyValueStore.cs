@@ -9,6 +9,7 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Polling;
 using AkkaKv.Storage;
@@ -124,7 +125,8 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     }
 
     /// <summary>Returns the server's current statistics.</summary>
-    public Moment ReadStatistics() => new(View.Status, View.State, View.DiskCounters ?? default, Gateway);
+    public Moment ReadStatistics() =>
+        new(View.Status, View.State, View.DiskCounters ?? default, Gateway) { Stall = Liveness.LongestStall(View, Gateway) };
 
     /// <summary>The former name of <see cref="ReadStatistics"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]

@@ -9,6 +9,8 @@ namespace AkkaKv.Polling;
 /// </summary>
 internal class EventLoop : IDisposable
 {
+    private const long NotBusy = long.MaxValue;
+
     private readonly Poller _poller;
     private readonly PriorityQueue<LoopMember, long> _timers = new();
     private List<LoopMember> _nextSlices = [];
@@ -22,6 +24,9 @@ internal class EventLoop : IDisposable
 
     /// <summary>1 while the thread may be blocked in the poller, in which case a post must wake it.</summary>
     private int _isAsleep;
+
+    /// <summary>The <see cref="Clock"/> at the start of the current iteration; <see cref="NotBusy"/> while the thread polls.</summary>
+    private long _busySince = NotBusy;
 
     private volatile bool _isStopping;
     private readonly Thread _thread;
@@ -50,6 +55,9 @@ internal class EventLoop : IDisposable
 
     /// <summary>The value of <see cref="Clock"/> when the loop last woke up.</summary>
     public long Now { get; private set; } = Clock;
+
+    /// <summary>How long the loop has been running callbacks without polling; zero while it waits. Readable from any thread.</summary>
+    public TimeSpan BusyFor => TimeSpan.FromMilliseconds(Math.Max(0, Clock - Volatile.Read(ref _busySince)));
 
     /// <summary>The number of times the loop has polled. Events in the same iteration are handled one after another.</summary>
     public long Iterations { get; private set; }
@@ -180,6 +188,7 @@ internal class EventLoop : IDisposable
         {
             var count = Wait();
             Now = Clock;
+            Volatile.Write(ref _busySince, Now);
             Iterations++;
             IsDispatchingBatch = count > 1;
             for (var i = 0; i < count; i++)
@@ -197,6 +206,7 @@ internal class EventLoop : IDisposable
             DispatchSignals();
             RunTimeSlices();
             RunTimers();
+            Volatile.Write(ref _busySince, NotBusy);
         }
 
         OnStopped();

@@ -85,6 +85,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
     public bool IsReady { get; set; } = true;
 
+    public Stall Stall { get; set; }
+
     public bool HasLargeCommands { get; set; }
 
     public KeyValueState State { get; } = new(Cluster);

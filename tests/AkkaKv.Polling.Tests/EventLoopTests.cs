@@ -103,6 +103,27 @@ public sealed class EventLoopTests
         loop.Dispose();
     }
 
+    [Fact]
+    public void Loop_is_busy_while_a_callback_blocks_and_not_while_it_waits()
+    {
+        using var loop = new EventLoop("test");
+        using var release = new ManualResetEventSlim();
+        Assert.Equal(TimeSpan.Zero, loop.BusyFor);
+
+        new BlockingMember(loop, release).Post(1);
+
+        Assert.True(SpinWait.SpinUntil(() => loop.BusyFor > TimeSpan.FromMilliseconds(50), TestTimeout));
+        release.Set();
+        Assert.True(SpinWait.SpinUntil(() => loop.BusyFor == TimeSpan.Zero, TestTimeout));
+    }
+
+    private sealed class BlockingMember(EventLoop loop, ManualResetEventSlim release) : LoopMember(loop)
+    {
+        public override void OnSignals(int signals) => release.Wait(TestTimeout);
+
+        public override void OnFailure(Exception failure) => release.Set();
+    }
+
     private sealed class Probe(EventLoop loop, Socket? socket = null) : LoopMember(loop)
     {
         public const int Register = 1 << 20;

@@ -24,6 +24,7 @@ internal abstract class ReplicationShell : UntypedActor
         Options = options;
         _part = part;
         var thread = ReplicationThread.Of(Context.System);
+        options.View.Watch(thread);
         Peers = thread.Peers(options);
         _timer = thread.CreateTimer(Self, Tick.Instance);
     }

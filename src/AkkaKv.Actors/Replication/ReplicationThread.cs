@@ -29,6 +29,9 @@ internal sealed class ReplicationThread : IExtension, IDisposable
         system.RegisterOnTermination(Dispose);
     }
 
+    /// <inheritdoc cref="EventLoop.BusyFor"/>
+    public TimeSpan BusyFor => _loop.BusyFor;
+
     /// <summary>Returns an actor system's replication thread, starting it on first use.</summary>
     public static ReplicationThread Of(ActorSystem system) => system.WithExtension<ReplicationThread, Provider>();
 

@@ -13,6 +13,9 @@ internal interface IReplicaView
     /// <summary>The last published status, at most one heartbeat old.</summary>
     ReplicaStatus Status { get; }
 
+    /// <summary>The longest current step of the threads that drive the replica. Only a host with threads has one.</summary>
+    Stall Stall => default;
+
     /// <summary>
     /// The cluster time by which keys expire (rule R14). It is the same on all servers except for message latency. Its error hardly ever
     /// exceeds that of the majority's clocks, and it never depends on the local clock alone.

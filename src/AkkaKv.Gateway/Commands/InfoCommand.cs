@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -185,6 +186,7 @@ internal static class InfoCommand
         Field(text, "diverged_peers", string.Join(',', status.DivergedPeers.Select(IdOf)));
         Field(text, "checksum_disputed", status.IsChecksumDisputed ? 1 : 0);
         Field(text, "leader", gateway.LeaderEndpoint ?? "");
+        Field(text, "leader_standby", status.IsLeaderStandby ? 1 : 0);
         Field(text, "epoch", status.Epoch.ToString());
         Field(text, "commit_index", status.Commit.Value);
         Field(text, "last_log_index", status.Last.Index.Value);
@@ -195,7 +197,17 @@ internal static class InfoCommand
         {
             Field(text, string.Create(CultureInfo.InvariantCulture, $"peer{IdOf(peer.Id)}"), string.Create(
                 CultureInfo.InvariantCulture,
-                $"match={peer.Match.Value},reachable={(peer.Reachable ? 1 : 0)},lease={(peer.LeaseGranted ? 1 : 0)}"));
+                $"match={peer.Match.Value},reachable={(peer.Reachable ? 1 : 0)},lease={(peer.LeaseGranted ? 1 : 0)},"
+                + $"lag={status.LagOf(peer)},ack_usec={(long)peer.AckTime.TotalMicroseconds},"
+                + $"disk_wait_usec={(long)peer.DiskWait.TotalMicroseconds},condition={peer.Condition.ToName()}"));
+        }
+
+        foreach (var problem in Diagnosis.Of(status, Liveness.LongestStall(gateway.View, gateway.Settings.Statistics), IdOf))
+        {
+            var name = string.Create(CultureInfo.InvariantCulture, $"problem{problem.Server}");
+            Field(text, name, problem.Condition);
+            Field(text, $"{name}_cause", problem.Cause);
+            Field(text, $"{name}_advice", problem.Advice);
         }
     }
 }

@@ -43,6 +43,9 @@ internal sealed class ServerStatistics
         }
     }
 
+    /// <summary>The longest time for which one of the event loops has not polled.</summary>
+    public TimeSpan LoopBusyFor => Loops?.All.Max(static loop => loop.BusyFor) ?? TimeSpan.Zero;
+
     public long ConnectionsReceived => Volatile.Read(ref _connectionsReceived);
 
     public long ConnectionsRejected => Volatile.Read(ref _connectionsRejected);

@@ -12,11 +12,13 @@ namespace AkkaKv.Hosting;
 /// <param name="Read">Extracts the value from a set of statistics.</param>
 public sealed record Figure(string Name, string Unit, bool IsCounter, string Help, Func<Moment, double> Read)
 {
-    /// <summary>All metrics of a server.</summary>
+    /// <summary>All metrics of a server that have a single value.</summary>
     public static ImmutableArray<Figure> All { get; } =
     [
         Gauge("ready", "1 while linearizable reads and writes are served.", m => m.Status.Ready ? 1 : 0),
         Gauge("leader", "1 while the leader runs on this server.", m => m.Status.Role == ReplicaRole.Leader ? 1 : 0),
+        Gauge("leader.standby", "1 while the leader runs apart from the cluster singleton.", m => m.Status.IsLeaderStandby ? 1 : 0),
+        Gauge("stall", "Longest current step of replication, a client thread or a log write.", m => m.Stall.Duration.TotalSeconds, "s"),
         Gauge("lease.valid", "1 while this server holds a read lease and serves reads locally.", m => m.Status.LeaseValid ? 1 : 0),
         Gauge("disk.full", "1 while this server's disk is too full for more data.", m => m.Status.Room <= DiskRoom.Short ? 1 : 0),
         Gauge("diverged", "1 while this server's data differs from the majority's.", m => m.Status.Divergence == Divergence.None ? 0 : 1),
@@ -27,6 +29,7 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
         Gauge("snapshot.index", "Index of the newest snapshot.", m => m.Status.Snapshot.Value),
         Gauge("keys", "Number of keys.", m => m.State.Count),
         Gauge("data", "Memory used by the data.", m => m.State.MemoryBytes, "By"),
+        Gauge("out.of.memory", "1 while max-memory is reached and writes are rejected.", m => m.Status.IsOutOfMemory ? 1 : 0),
         Counter("evicted.keys", "Keys evicted because of max-memory.", m => m.State.EvictedCount),
         Gauge("pending.requests", "Client requests waiting to be committed.", m => m.Status.PendingRequests),
         Gauge("parked.reads", "Reads waiting for a commit or for the leader.", m => m.Status.ParkedReads),

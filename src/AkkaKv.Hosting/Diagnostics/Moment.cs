@@ -10,4 +10,8 @@ namespace AkkaKv.Hosting;
 /// <param name="State">The replica's data, for approximate counts.</param>
 /// <param name="Disk">The log writer's counters; all 0 while no writer is running.</param>
 /// <param name="Gateway">The client statistics.</param>
-public sealed record Moment(ReplicaStatus Status, KeyValueState State, LogWriterCounters Disk, GatewayFigures Gateway);
+public sealed record Moment(ReplicaStatus Status, KeyValueState State, LogWriterCounters Disk, GatewayFigures Gateway)
+{
+    /// <summary>The longest current step of the server's threads.</summary>
+    internal Stall Stall { get; init; }
+}

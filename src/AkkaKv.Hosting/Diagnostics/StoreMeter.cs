@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using AkkaKv.Gateway.Health;
 
 namespace AkkaKv.Hosting;
 
@@ -28,9 +29,16 @@ internal sealed class StoreMeter : IDisposable
             else
                 _meter.CreateObservableGauge(metric.Name, () => metric.Read(GetStatistics()), metric.Unit, metric.Help);
         }
+
+        foreach (var metric in PeerMetric.All)
+            _meter.CreateObservableGauge(metric.Name, () => Measure(metric), metric.Unit, metric.Help);
     }
 
     public void Dispose() => _meter.Dispose();
+
+    private IEnumerable<Measurement<double>> Measure(PeerMetric metric) => metric
+        .ReadAll(GetStatistics().Status, peer => _store.Options.Servers[peer.Slot].Id)
+        .Select(static sample => new Measurement<double>(sample.Value, sample.Labels));
 
     private Moment GetStatistics()
     {

@@ -11,6 +11,14 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     /// <summary>The leader counts a dead server as reachable until its lease has expired, which takes 400 ms by default.</summary>
     private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>The sick servers in the order of their ids, whether or not they answered.</summary>
+    public ImmutableArray<SickServer> Sick { get; init; } = [];
+
+    /// <summary>A remark on a leader that is a standby; null if the leader is not one.</summary>
+    public Finding? StandbyLeader => !Servers.Any(static server => server.IsReady && server.Text("leader_standby") == "1") ? null : new(
+        Severity.Warning, "The leader is a standby: it does not run on the cluster singleton's server",
+        "This is normal for some seconds after a failover. It lasts while a server is sick or down.");
+
     public int Count => Servers.Length + Unreached.Length;
 
     public int ServingCount => Servers.Count(static server => server.IsReady) + Unreached.Count(static server => server.IsServing);
@@ -23,7 +31,7 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     /// <summary>Queries the named servers, then every other member that they list.</summary>
     /// <param name="named">The servers of the command line.</param>
     /// <param name="query">Returns one report for each address.</param>
-    /// <param name="confirmationDelay">The time after which the leader's view of an unreached server is read again.</param>
+    /// <param name="confirmationDelay">The time after which the leader's view is read again, if it may be outdated.</param>
     public static async Task<ClusterReport> CollectAsync(
         ImmutableArray<ServerAddress> named, Func<ImmutableArray<ServerAddress>, Task<ServerReport[]>> query, TimeSpan confirmationDelay)
     {
@@ -43,17 +51,29 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
                 unreached.Add((member, probe is null ? "its address is unknown" : probe.Problem ?? "another server answers there"));
         }
 
+        // The named servers may be the sick ones, which have no report from the leader.
+        witness = FindBestInformed(servers)!;
+
         // An unreachable server counts as healthy only if it still answers the leader after a delay, and has caught up by then.
+        // Likewise, a server that is ready may have recovered since the leader's last heartbeat.
         var commitIndex = witness.Number("commit_index");
-        if (unreached.Exists(server => witness.PeerOf(server.Member.Id) is { IsReachable: true }))
+        if (unreached.Exists(server => witness.PeerOf(server.Member.Id) is { IsReachable: true })
+            || witness.SickServers.Any(sick => servers.Exists(server => server.IsReady && server.Id == sick.Member.Id)))
         {
             await Task.Delay(confirmationDelay).ConfigureAwait(false);
             witness = (await query([witness.Server]).ConfigureAwait(false))[0];
         }
 
-        return new ClusterReport([.. servers], [.. unreached.Select(server => new UnreachedServer(
-            server.Member, server.Reason, StateOf(witness.PeerOf(server.Member.Id), commitIndex)))]);
+        var judged = unreached.Select(
+            server => new UnreachedServer(server.Member, server.Reason, StateOf(witness.PeerOf(server.Member.Id), commitIndex)));
+        return new ClusterReport([.. servers], [.. judged]) { Sick = [.. FindSick(servers, witness)] };
     }
+
+    /// <summary>A server's diagnosis of itself takes precedence: only the server knows that one of its threads is stuck.</summary>
+    private static IEnumerable<SickServer> FindSick(List<ServerReport> reports, ServerReport witness) => reports
+        .Where(report => report.Id != witness.Id)
+        .SelectMany(static report => report.SickServers.Where(sick => sick.Member.Id == report.Id && sick.IsLocal))
+        .Concat(witness.SickServers).DistinctBy(static sick => sick.Member.Id).OrderBy(static sick => sick.Member.Id);
 
     private static ServerReport? FindBestInformed(List<ServerReport> reports) => reports
         .Where(static report => report.Problem is null)
@@ -83,6 +103,7 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
         null => UnreachedState.Unknown,
         { IsReachable: false } => UnreachedState.Down,
         { IsDiverged: true } => UnreachedState.Diverged,
+        { IsDiskStalled: true } => UnreachedState.DiskStalled,
         _ => peer.MatchIndex < commitIndex ? UnreachedState.CatchingUp : UnreachedState.Replicating,
     };
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using AkkaKv.Cli;
+using AkkaKv.Core;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
 
@@ -45,8 +46,7 @@ internal static class DoctorCommand
 
         // An invalid configuration provides no server addresses.
         var cluster = problem is null ? await ClusterReport.CollectAsync(servers).ConfigureAwait(false) : new ClusterReport([], []);
-        Print(CheckServers(cluster.Servers));
-        Print(cluster.Unreached.Select(CheckUnreached));
+        Print(CheckCluster(cluster));
         Print(MachineChecks.Run(data ?? ".", options, cluster.Servers));
         output.WriteLine(worst switch
         {
@@ -57,11 +57,23 @@ internal static class DoctorCommand
         return worst == Severity.Problem ? ExitCode.RuntimeFailure : ExitCode.Success;
     }
 
+    /// <summary>
+    /// Checks the servers that answered, then those that only the leader can report on. A server that neither this machine nor the leader
+    /// reaches gets one finding.
+    /// </summary>
+    public static IEnumerable<Finding> CheckCluster(ClusterReport cluster) => CheckServers(cluster.Servers, cluster.Sick)
+        .Concat(cluster.Unreached.Select(CheckUnreached))
+        .Concat(cluster.Sick
+            .Where(sick => !sick.Is(PeerCondition.Unreachable) && !cluster.Servers.Any(report => report.Id == sick.Member.Id))
+            .Select(static sick => sick.Finding))
+        .Append(cluster.StandbyLeader).OfType<Finding>();
+
     /// <summary>Checks each server's INFO report, and compares the servers' versions.</summary>
-    public static IEnumerable<Finding> CheckServers(IReadOnlyList<ServerReport> reports)
+    public static IEnumerable<Finding> CheckServers(IReadOnlyList<ServerReport> reports, IReadOnlyList<SickServer>? sick = null)
     {
         foreach (var report in reports)
         {
+            var diagnosis = sick?.FirstOrDefault(server => server.Member.Id == report.Id)?.Finding;
             yield return report switch
             {
                 { Problem: { } problem } => new(
@@ -70,6 +82,7 @@ internal static class DoctorCommand
                 { IsChecksumDisputed: true } => new(
                     Severity.Problem, $"{report.Server}: the servers' data differs, and no majority agrees",
                     "Take a backup from each server, then start any server that is down. See docs/operations.md."),
+                _ when diagnosis is not null => report.IsReady ? diagnosis : diagnosis with { Severity = Severity.Problem },
                 { IsReady: false } => new(
                     Severity.Problem, $"{report.Server} is not ready",
                     "It is catching up, or cannot reach a majority. Check its log, and that the cluster and stream ports are open."),
@@ -108,6 +121,7 @@ internal static class DoctorCommand
         UnreachedState.Replicating => new(
             Severity.Warning, server.Description, "To check its disk, clock and memory, add an address that reaches it to --servers."),
         UnreachedState.Diverged => new(Severity.Problem, server.Description, DivergedAdvice),
+        UnreachedState.DiskStalled => new(Severity.Problem, server.Description, "Check its disk, and that its client port is open."),
         UnreachedState.CatchingUp => new(Severity.Problem, server.Description, "Wait for it. If it stays behind, check its log."),
         _ => new(Severity.Problem, server.Description, "Start it, or check its log and the network."),
     };

@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Cli;
+using AkkaKv.Core;
+using AkkaKv.Gateway.Health;
 
 namespace AkkaKv.Server.Commands;
 
@@ -22,6 +24,11 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     /// <summary>All servers of its cluster. Older releases list only the peers of a leader, and without addresses.</summary>
     public IEnumerable<ClusterMember> Members =>
         IdsAfter("member").Union(IdsAfter("peer")).Order().Select(id => new ClusterMember(id, AddressOf(id)));
+
+    /// <summary>The sick servers that this server knows of, itself included. Older releases report none.</summary>
+    public IEnumerable<SickServer> SickServers => IdsAfter("problem").Select(id => new SickServer(
+        new ClusterMember(id, AddressOf(id)),
+        new ServerProblem(id, Text($"problem{id}"), Text($"problem{id}_cause"), Text($"problem{id}_advice"))));
 
     /// <summary>How far the server's clock is ahead of this machine's; null if the server does not report its time.</summary>
     public TimeSpan? ClockAhead { get; init; }
@@ -48,7 +55,8 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
         var parts = peer.Split(',');
         var match = parts.FirstOrDefault(static part => part.StartsWith("match=", StringComparison.Ordinal), "");
         var isDiverged = Text("diverged_peers").Split(',').Contains($"{id}");
-        return new PeerView(parts.Contains("reachable=1"), Parse(match.Split('=')[^1]), isDiverged);
+        var isDiskStalled = parts.Contains($"condition={PeerCondition.DiskStalled.ToName()}");
+        return new PeerView(parts.Contains("reachable=1"), Parse(match.Split('=')[^1]), isDiverged, isDiskStalled);
     }
 
     /// <summary>Parses a reply to INFO.</summary>

@@ -26,24 +26,27 @@ internal static class StatusCommand
         string[][] rows =
         [
             Headers,
-            .. cluster.Servers.Select(report => FormatRow(report, index)),
+            .. cluster.Servers.Select(report => FormatRow(report, index, cluster.Sick.FirstOrDefault(s => s.Member.Id == report.Id))),
             .. cluster.Unreached.Select(static server => (string[])[server.Member.ShortName, server.Summary]),
         ];
         var notes = cluster.Servers.Where(report => report.Problem is not null)
             .Select(report => $"{report.Server} is unreachable: {report.Problem}\n")
-            .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"));
+            .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"))
+            .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader).OfType<Finding>()
+                .Select(static finding => $"{finding.Message}.\n  {finding.Advice}\n"));
         if (cluster.IsChecksumDisputed)
             notes = notes.Append("The servers' data differs, and no majority agrees.\n");
         var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
         return $"{new TextTable(rows)}\n{string.Concat(notes)}{serving} servers serve reads and writes.\n";
     }
 
-    private static string[] FormatRow(ServerReport report, long index)
+    private static string[] FormatRow(ServerReport report, long index, SickServer? sick)
     {
         if (report.Problem is not null)
             return [report.Server.ToString(), "unreachable"];
 
-        var role = report.Text("state") + (report.IsDiverged ? ", diverged" : report.IsReady ? "" : ", not ready");
+        var condition = report.IsDiverged ? "diverged" : sick?.Summary ?? (report.IsReady ? null : "not ready");
+        var role = report.Text("state") + (condition is null ? "" : $", {condition}");
         return
         [
             report.Server.ToString(), role, report.Text("epoch").Split('.')[0].TrimStart('e'), FormatCount(report.Number("commit_index")),

@@ -7,6 +7,7 @@ internal enum UnreachedState
     Unknown,
     Down,
     Diverged,
+    DiskStalled,
     CatchingUp,
     Replicating,
 }
@@ -25,6 +26,7 @@ internal sealed record UnreachedServer(ClusterMember Member, string Reason, Unre
         UnreachedState.Replicating => "seen by leader",
         UnreachedState.CatchingUp => "catching up",
         UnreachedState.Diverged => "diverged",
+        UnreachedState.DiskStalled => "disk stalled",
         _ => "unreachable",
     };
 
@@ -33,6 +35,7 @@ internal sealed record UnreachedServer(ClusterMember Member, string Reason, Unre
         UnreachedState.Replicating => $"{Member} is up to date according to the leader, but cannot be queried from here: {Reason}",
         UnreachedState.CatchingUp => $"{Member} is catching up according to the leader, and cannot be queried from here: {Reason}",
         UnreachedState.Diverged => $"{Member} has diverged according to the leader, and cannot be queried from here: {Reason}",
+        UnreachedState.DiskStalled => $"{Member} has a stalled disk according to the leader, and cannot be queried from here: {Reason}",
         UnreachedState.Down => $"{Member} is unreachable: {Reason}; the leader cannot reach it either",
         _ => $"{Member} is unreachable: {Reason}",
     };

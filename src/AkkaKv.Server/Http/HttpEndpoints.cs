@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Hosting;
 using Microsoft.AspNetCore.Builder;
@@ -11,7 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace AkkaKv.Server.Http;
 
 /// <summary>
-/// The HTTP endpoints: <c>/healthz</c> (the process is alive), <c>/readyz</c> (linearizable reads and writes are being served),
+/// The HTTP endpoints: <c>/healthz</c> (no restart is needed), <c>/readyz</c> (linearizable reads and writes are being served),
 /// <c>/metrics</c> (Prometheus), and the status page at <c>/</c> with its JSON routes. They outlive the server's incarnations. The first
 /// three reveal no keys or values and are public. Every other route, including any future one, requires a login.
 /// </summary>
@@ -75,6 +76,8 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
     {
         switch (request.Path.Value)
         {
+            case "/healthz" when Liveness.ReasonToRestart(Liveness.LongestStall(store.View, store.Gateway)) is { } reason:
+                return (StatusCodes.Status503ServiceUnavailable, Plain, $"restart this server: {reason}\n");
             case "/healthz":
                 return (StatusCodes.Status200OK, Plain, "ok\n");
             case "/readyz" when store.View.Status.Ready:

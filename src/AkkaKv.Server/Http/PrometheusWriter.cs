@@ -2,11 +2,16 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using AkkaKv.Core;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 
 namespace AkkaKv.Server.Http;
 
 /// <summary>Writes a server's metrics in the Prometheus text exposition format 0.0.4.</summary>
+/// <remarks>
+/// No library does this, because OpenTelemetry's Prometheus exporter has no stable release, and prometheus-net spells the smallest bucket
+/// bounds differently, which would change the <c>le</c> labels of existing series.
+/// </remarks>
 internal static class PrometheusWriter
 {
     public static string Write(KeyValueStore store)
@@ -14,6 +19,9 @@ internal static class PrometheusWriter
         var (text, statistics) = (new StringBuilder(), store.ReadStatistics());
         foreach (var metric in Figure.All)
             WriteMetric(text, metric.PrometheusName, metric.IsCounter, metric.Help, metric.Read(statistics));
+        WriteMetric(text, "akkakv_server_id", false, "This server's id, as in the label peer.", store.Options.ServerId);
+        foreach (var metric in PeerMetric.All)
+            WritePeerMetric(text, metric, metric.ReadAll(statistics.Status, peer => store.Options.Servers[peer.Slot].Id));
         WriteHistograms(
             text, "akkakv_command_seconds", "Latency of commands that read or write data.", "kind",
             ("read", statistics.Gateway.Times(ofWrites: false)), ("write", statistics.Gateway.Times(ofWrites: true)));
@@ -37,6 +45,18 @@ internal static class PrometheusWriter
         WriteMetric(text, "dotnet_gc_collections_total", true, "Garbage collections.", GC.CollectionCount(0));
         WriteMetric(text, "dotnet_gc_full_collections_total", true, "Full (gen2) garbage collections.", GC.CollectionCount(2));
         return text.ToString();
+    }
+
+    /// <summary>Label values are numbers and identifiers, which need no escaping.</summary>
+    private static void WritePeerMetric(StringBuilder text, PeerMetric metric, IEnumerable<PeerSample> samples)
+    {
+        var name = metric.PrometheusName;
+        text.Append(CultureInfo.InvariantCulture, $"# HELP {name} {metric.Help}\n# TYPE {name} gauge\n");
+        foreach (var (value, labels) in samples)
+        {
+            var pairs = labels.Select(static label => string.Create(CultureInfo.InvariantCulture, $"{label.Key}=\"{label.Value}\""));
+            text.Append(CultureInfo.InvariantCulture, $"{name}{{{string.Join(',', pairs)}}} {value:R}\n");
+        }
     }
 
     /// <summary>

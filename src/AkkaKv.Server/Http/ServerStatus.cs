@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using AkkaKv.Core;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Hosting;
 
@@ -13,6 +14,7 @@ internal static class ServerStatus
     {
         var (options, statistics) = (store.Options, store.ReadStatistics());
         var status = statistics.Status;
+        var problems = Diagnosis.Of(status, Liveness.LongestStall(store.View, store.Gateway), peer => options.Servers[peer.Slot].Id);
         using var process = Process.GetCurrentProcess();
         return new JsonObject
         {
@@ -23,6 +25,8 @@ internal static class ServerStatus
             ["ready"] = status.Ready,
             ["state"] = status.Role.ToString().ToLowerInvariant(),
             ["leader"] = status.Leader is { } leader ? options.Servers[leader.Slot].Id : null,
+            ["leaderStandby"] = status.IsLeaderStandby,
+            ["problems"] = new JsonArray([.. problems.Select(Describe)]),
             ["epoch"] = status.Epoch.Round,
             ["epochSince"] = status.EpochSince / 1000,
             ["lease"] = status.LeaseValid,
@@ -47,6 +51,9 @@ internal static class ServerStatus
                 new DateTimeOffset(logged.Time).ToUnixTimeMilliseconds(), logged.Level.ToString().ToLowerInvariant(), logged.Text))]),
         };
     }
+
+    private static JsonObject Describe(ServerProblem problem) =>
+        new() { ["server"] = problem.Server, ["condition"] = problem.Condition, ["cause"] = problem.Cause, ["advice"] = problem.Advice };
 
     private static JsonObject DescribeDisk(string directory, bool isFull)
     {

@@ -93,6 +93,61 @@ public sealed class ClusterReportTests
         Assert.Equal("server 3", $"{(await CollectAsync("a")).Unreached.Single(server => !server.IsServing).Member}");
     }
 
+    [Fact]
+    public async Task Status_and_doctor_name_a_stalled_disk_of_a_server_that_does_not_answer()
+    {
+        SetReplies("a", Info(1, $"{UpToDate},condition=disk_stalled") + Problem(3, "disk_stalled"));
+        SetReplies("b", Info(2));
+
+        var cluster = await CollectAsync("a");
+
+        Assert.Matches(
+            @"(?s)c:1 +disk stalled.*c:1 \(server 3\): cause of disk_stalled\.\n  Advice\.\n2 of 3 servers serve",
+            StatusCommand.Format(cluster));
+        Assert.Contains(
+            new Finding(Severity.Problem, "c:1 (server 3): cause of disk_stalled", "Advice."), DoctorCommand.CheckCluster(cluster));
+    }
+
+    [Fact]
+    public async Task Slow_server_and_standby_leader_are_warnings_and_all_servers_count_as_serving()
+    {
+        SetReplies("a", Info(1) + Problem(2, "slow") + "leader_standby:1");
+        SetReplies("b", Info(2) + "state:follower");
+        SetReplies("c", Info(3));
+
+        var cluster = await CollectAsync("a");
+
+        Assert.Matches("(?s)follower, slow.*cause of slow.*is a standby.*All servers serve", StatusCommand.Format(cluster));
+        Assert.Equal(
+            [Severity.Good, Severity.Warning, Severity.Good, Severity.Warning],
+            DoctorCommand.CheckCluster(cluster).Select(finding => finding.Severity));
+    }
+
+    [Fact]
+    public async Task Own_observation_of_a_server_overrides_the_leaders_report()
+    {
+        SetReplies("a", Info(1) + Problem(2, "unreachable") + Problem(3, "cut_off"));
+        SetReplies("b", Info(2) + "ready:0\n" + Problem(2, "stuck") + Problem(1, "unreachable"));
+        SetReplies("c", Info(3) + "ready:0\n" + Problem(3, "unreachable"));
+
+        var cluster = await CollectAsync("b");
+
+        Assert.Equal([(2, "stuck"), (3, "cut_off")], cluster.Sick.Select(sick => (sick.Member.Id, sick.Problem.Condition)));
+    }
+
+    [Fact]
+    public async Task Outdated_report_on_a_server_that_is_ready_is_read_again()
+    {
+        SetReplies("a", Info(1) + Problem(2, "unreachable"), Info(1));
+        SetReplies("b", Info(2));
+        SetReplies("c", Info(3));
+
+        Assert.Empty((await CollectAsync("a")).Sick);
+    }
+
+    private static string Problem(int id, string condition) =>
+        $"problem{id}:{condition}\nproblem{id}_cause:cause of {condition}\nproblem{id}_advice:Advice.\n";
+
     private static string Info(int id, string third = UpToDate) =>
         $"server:{id}\nready:1\nepoch:e1.0.a\ncommit_index:100\n{Members}peer1:{UpToDate}\npeer2:{UpToDate}\npeer3:{third}\n";
 

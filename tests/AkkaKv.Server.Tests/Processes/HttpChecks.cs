@@ -66,6 +66,8 @@ internal static partial class HttpChecks
         Assert.True(values["akkakv_command_seconds_count{kind=\"write\"}"] > 0);
         foreach (var part in new[] { "queue", "replicate", "sync", "apply" })
             Assert.True(values[$"akkakv_write_seconds_bucket{{part=\"{part}\",le=\"+Inf\"}}"] > 0, part);
+        Assert.Equal(1, values["akkakv_peer_condition{peer=\"1\",condition=\"healthy\"}"]);
+        Assert.Equal(0, values["akkakv_peer_lag{peer=\"1\"}"]);
         // The status may be a heartbeat old.
         Assert.True(values["akkakv_commit_index"] >= 1);
     }

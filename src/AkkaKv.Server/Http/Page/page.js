@@ -81,17 +81,44 @@ function percentile(times, percent) {
   return null;
 }
 
+// Returns the problem of a server: what it observes by itself, or else the report of the leader, which every ready server repeats.
+function diagnose(server, servers) {
+  const reportOf = witness => witness?.problems?.find(problem => problem.server === server.id);
+  const witness = servers.find(other => other.ready && other.state === 'leader') ?? servers.find(other => other.ready);
+  const own = reportOf(server);
+  return own?.condition === 'stuck' ? own : reportOf(witness) ?? own;
+}
+
+const describeCondition = problem => [problem.condition.replace('_', ' '), problem.condition === 'slow' ? 'warn' : 'bad'];
+
+// Returns the text and the class of a server's cell in the Role column.
+function describeRole(server) {
+  const withRole = ([text, className]) => [server.problem ? text : `${server.state}, ${text}`, className];
+  if (server.divergence && server.divergence !== 'none') return withRole(['diverged', 'bad']);
+  if (server.checksumDisputed) return withRole(['data disputed', 'bad']);
+  if (server.diagnosis) return withRole(describeCondition(server.diagnosis));
+  if (server.problem) return server.isThere ? ['up, status unavailable', 'muted'] : ['unreachable', 'bad'];
+  if (!server.ready) return withRole(['not ready', 'bad']);
+  return server.refusesGrowth ? withRole(['full', 'warn']) : [server.state, 'good'];
+}
+
+function showProblems(servers) {
+  const lines = servers.filter(server => server.diagnosis).map(({ id, address, diagnosis }) => {
+    const line = make('p');
+    line.append(make('b', `Server ${id} (${address}): ${diagnosis.cause}.`, describeCondition(diagnosis)[1]), diagnosis.advice);
+    return line;
+  });
+  find('problems').replaceChildren(...lines);
+  find('problems').hidden = lines.length === 0;
+}
+
 function showServers(servers, self) {
   const headers = [...document.querySelectorAll('#servers th')].map(header => header.textContent);
   const highestCommit = Math.max(0, ...servers.map(server => server.commit ?? 0));
   const body = servers.map((server, i) => {
     const name = make('td');
     name.append(make('span', '', `mark series-${i}`), link(server, server.id === self));
-    const state = server.isThere ? ['up, status unavailable', 'muted'] : server.problem ? ['unreachable', 'bad']
-      : server.divergence && server.divergence !== 'none' ? [`${server.state}, diverged`, 'bad']
-      : server.checksumDisputed ? [`${server.state}, data disputed`, 'bad'] : !server.ready ? [`${server.state}, not ready`, 'bad']
-      : server.refusesGrowth ? [`${server.state}, full`, 'warn'] : [server.state, 'good'];
-    const cells = [name, make('td', state[0], state[1])];
+    const cells = [name, make('td', ...describeRole(server))];
     if (server.problem) {
       const reason = make('td', server.problem, 'muted');
       reason.colSpan = 8;
@@ -121,17 +148,19 @@ function link(server, isSelf) {
 }
 
 function showHealth(servers) {
-  const serving = servers.filter(server => server.ready || server.isThere).length;
+  const serving = servers.filter(server => server.ready || (server.isThere && !server.diagnosis)).length;
+  const isSick = servers.some(server => server.diagnosis);
   const isFull = servers.some(server => server.refusesGrowth);
   const health = find('health');
   health.textContent = serving === 0 ? 'No server is ready.'
     : serving < servers.length ? `${serving} of ${servers.length} servers are ready.`
-      : isFull ? 'All servers are ready, but memory or disk space is exhausted.' : 'All servers are ready.';
-  health.className = serving === 0 ? 'bad' : serving < servers.length || isFull ? 'warn' : 'good';
+      : isFull ? 'All servers are ready, but memory or disk space is exhausted.'
+        : isSick ? 'All servers are ready, but not all are healthy.' : 'All servers are ready.';
+  health.className = serving === 0 ? 'bad' : serving < servers.length || isFull || isSick ? 'warn' : 'good';
   const leader = servers.find(server => server.state === 'leader');
   find('leader').textContent = leader
     ? `Server ${leader.id} is the leader (epoch ${leader.epoch}, for ${duration(leader.time - leader.epochSince)}, `
-      + `since ${clock(leader.epochSince)}).`
+      + `since ${clock(leader.epochSince)}).${leader.leaderStandby ? " It is a standby until the singleton's server is healthy." : ''}`
     : 'There is no leader.';
   document.title = `AkkaKv: ${serving} of ${servers.length}`;
 }
@@ -194,8 +223,10 @@ async function poll() {
     if (!response.ok) throw new Error(`status ${response.status}`);
     const { self, servers } = await response.json();
     for (const server of servers) server.rates = server.problem ? null : rates(server);
+    for (const server of servers) server.diagnosis = diagnose(server, servers);
     otherServers = servers.filter(server => server.id !== self && server.page);
     showHealth(servers);
+    showProblems(servers);
     showServers(servers, self);
     showCharts(servers);
     showEvents(servers);
