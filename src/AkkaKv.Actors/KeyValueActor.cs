@@ -128,6 +128,9 @@ internal sealed class KeyValueActor : ReplicationShell
             case KillScripts kill:
                 replica.Kill(kill);
                 return true;
+            case ChangeMembers change:
+                replica.ChangeMembers(change);
+                return true;
             case LogRead read:
                 replica.OnLogRead(read.Ticket, read.Previous, read.Entries);
                 return true;
@@ -181,6 +184,9 @@ internal sealed class KeyValueActor : ReplicationShell
                 break;
             case ClientRead read:
                 read.Sink.OnRefused(ReplyStatus.Loading);
+                break;
+            case ChangeMembers change:
+                change.Done("this server is not ready");
                 break;
             case Stop:
                 _stopped = true;

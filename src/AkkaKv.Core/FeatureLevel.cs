@@ -18,6 +18,9 @@ internal static class FeatureLevel
     /// </summary>
     public const int V3 = 3;
 
+    /// <summary>Adds rosters.</summary>
+    public const int V4 = 4;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Current = V3;
+    public const int Current = V4;
 }

@@ -6,8 +6,8 @@ namespace AkkaKv.Core;
 /// </summary>
 internal static class Limits
 {
-    /// <summary>The maximum number of servers in a cluster. Supported sizes are 1, 3, 5 and 7.</summary>
-    public const int ReplicasMax = 7;
+    /// <summary>The number of slots: one for each bit of a <c>ReplicaSet</c>.</summary>
+    public const int ReplicasMax = 32;
 
     /// <summary>The number of databases that a client can select.</summary>
     public const int DatabasesMax = 16;

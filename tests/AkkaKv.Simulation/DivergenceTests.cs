@@ -219,6 +219,6 @@ public sealed class DivergenceTests
 
     private sealed class SingleVoteRules : ProtocolRules
     {
-        public override bool IsChecksumAgreed(int votes, int replicas) => votes > 0;
+        public override bool IsChecksumAgreed(ReplicaSet votes, Quorum quorum) => !votes.IsEmpty;
     }
 }

@@ -21,7 +21,8 @@ internal static class HeartbeatCodec
             .Guid(m.Cluster.Value).UInt64(m.Configuration).Bool(m.DiskFull).Int64(m.Time).Int32(m.Peers.Length);
         foreach (var peer in m.Peers)
             writer.Byte(peer.Id.Slot).Index(peer.Match).Bool(peer.LeaseGranted).Bool(peer.Reachable);
-        ChecksumCodec.Write(writer.Int64(m.CommandMemoryBytesMax), m.Checksums).Bool(m.IsStalled).Bool(m.IsStandby);
+        ChecksumCodec.Write(writer.Int64(m.CommandMemoryBytesMax), m.Checksums).Bool(m.IsStalled).Bool(m.IsStandby)
+            .Byte(m.HasQuorum switch { null => 0, false => 1, true => 2 });
         foreach (var peer in m.Peers)
             writer.Byte((byte)peer.Condition).Int64(peer.AckTime.Ticks).Int64(peer.DiskWait.Ticks);
         return writer;
@@ -44,10 +45,10 @@ internal static class HeartbeatCodec
         for (var i = 0; i < peers.Length; i++)
             peers[i] = new PeerStatus(reader.Replica(), reader.Index(), reader.Bool(), reader.Bool());
         var (memory, checksums) = reader.IsAtEnd ? default : (reader.Int64(), ChecksumCodec.ReadRound(ref reader));
-        var (isStalled, isStandby) = (false, false);
+        var (isStalled, isStandby, quorum) = (false, false, 0);
         if (!reader.IsAtEnd)
         {
-            (isStalled, isStandby) = (reader.Bool(), reader.Bool());
+            (isStalled, isStandby, quorum) = (reader.Bool(), reader.Bool(), reader.Byte());
             foreach (ref var peer in peers.AsSpan())
                 peer = peer with { Condition = ReadCondition(ref reader), AckTime = reader.Duration(), DiskWait = reader.Duration() };
         }
@@ -56,6 +57,7 @@ internal static class HeartbeatCodec
         {
             CommandMemoryBytesMax = memory,
             Checksums = checksums,
+            HasQuorum = quorum == 0 ? null : quorum == 2,
             IsStalled = isStalled,
             IsStandby = isStandby,
         };

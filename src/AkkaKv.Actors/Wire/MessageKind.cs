@@ -42,4 +42,6 @@ internal enum MessageKind : byte
     PromiseDelayed = 44,
     RequestHandOver = 45,
     HandOver = 46,
+    ChangeRoster = 47,
+    AnnounceRoster = 48,
 }

@@ -67,6 +67,8 @@ internal static class PeerMessageCodec
         Message.PromiseDelayed => MessageKind.PromiseDelayed,
         Message.RequestHandOver => MessageKind.RequestHandOver,
         Message.HandOver => MessageKind.HandOver,
+        Message.ChangeRoster => MessageKind.ChangeRoster,
+        Message.AnnounceRoster => MessageKind.AnnounceRoster,
         _ => throw new UnreachableException($"{message.GetType()} has no wire code."),
     };
 
@@ -84,6 +86,9 @@ internal static class PeerMessageCodec
                 break;
             case Message.SendSnapshot or Message.SnapshotChunk or Message.SnapshotAcknowledged or Message.RequestSnapshot:
                 WriteSnapshot(writer, message);
+                break;
+            case Message.ChangeRoster or Message.AnnounceRoster:
+                MembershipCodec.Write(writer, message);
                 break;
             default:
                 WriteReplication(writer, message);
@@ -109,7 +114,8 @@ internal static class PeerMessageCodec
         var epoch = reader.Epoch();
         var message = ReadTakeover(ref reader, epoch, kind)
             ?? ReadReplication(ref reader, epoch, kind)
-            ?? ReadSnapshot(ref reader, epoch, kind);
+            ?? ReadSnapshot(ref reader, epoch, kind)
+            ?? MembershipCodec.Read(ref reader, epoch, kind);
         if (message is null)
             return null;
         return new PeerMessage(from, part, message);
@@ -150,7 +156,7 @@ internal static class PeerMessageCodec
 
     private static WireWriter WriteTakeover(WireWriter writer, Message message) => message switch
     {
-        Message.Inspect m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
+        Message.Inspect m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration).Int64(m.RosterVersion),
         Message.Nominate m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
         Message.Promote m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.Proven),
         Message.Prepare m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
@@ -173,7 +179,10 @@ internal static class PeerMessageCodec
 
     private static Message? ReadTakeover(ref WireReader reader, Epoch epoch, MessageKind kind) => kind switch
     {
-        MessageKind.Inspect => new Message.Inspect(epoch, new ClusterId(reader.Guid()), reader.UInt64()),
+        MessageKind.Inspect => new Message.Inspect(epoch, new ClusterId(reader.Guid()), reader.UInt64())
+        {
+            RosterVersion = reader.IsAtEnd ? 0 : reader.Int64(),
+        },
         MessageKind.Nominate => new Message.Nominate(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Promote => new Message.Promote(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool()),
         MessageKind.Prepare => new Message.Prepare(epoch, new ClusterId(reader.Guid()), reader.UInt64()),

@@ -1,8 +1,8 @@
 namespace AkkaKv.Core;
 
 /// <summary>
-/// Identifies a replica by its slot, the zero-based position of its server in the configured list. Slots are static; the disk behind a slot
-/// is identified by its <see cref="StoreId"/>.
+/// Identifies a replica by its slot. The first servers of a cluster have their zero-based position in the configured list, and a later one
+/// gets a free slot. A server keeps its slot; the disk behind a slot is identified by its <see cref="StoreId"/>.
 /// </summary>
 public readonly record struct ReplicaId(byte Slot) : IComparable<ReplicaId>
 {

@@ -112,6 +112,9 @@ public sealed record ReplicaStatus
     /// <summary>The limit and policy of the configuration files, without what CONFIG SET has changed.</summary>
     internal MemoryLimit ConfiguredMemoryLimit { get; init; }
 
-    /// <summary>The leader's last report on every replica, in slot order; empty while no leader is known.</summary>
+    /// <summary>The leader's last report on every member, in slot order; empty while no leader is known.</summary>
     public required ImmutableArray<PeerStatus> Peers { get; init; }
+
+    /// <summary>The newest roster that is known to be committed; null while there is no replica.</summary>
+    internal Roster? Roster { get; init; }
 }

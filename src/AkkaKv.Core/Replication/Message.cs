@@ -13,7 +13,11 @@ internal abstract record Message(Epoch Epoch)
     // Leader to replica: starting an epoch.
 
     /// <summary>Asks whether the store is initialized (rule R15) and the replica is led (rule R29). It changes nothing.</summary>
-    public sealed record Inspect(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch);
+    public sealed record Inspect(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch)
+    {
+        /// <summary>The version of the committed roster that the sender knows. A replica that knows a later one announces it.</summary>
+        public long RosterVersion { get; init; }
+    }
 
     /// <summary>
     /// Nominates an uninitialized store for a new cluster: the first phase of bootstrap (rule R15). It names the store, so that a duplicate
@@ -67,6 +71,9 @@ internal abstract record Message(Epoch Epoch)
 
         /// <summary>The smallest memory limit for one command that any server has reported (rule R27); 0 if there is none.</summary>
         public long CommandMemoryBytesMax { get; init; }
+
+        /// <summary>Whether a majority has responded within the lease duration; null from a build that has no rosters.</summary>
+        public bool? HasQuorum { get; init; }
 
         /// <summary>Whether the leader lacks a majority of replicas that respond and whose disks work (rule R29).</summary>
         public bool IsStalled { get; init; }
@@ -227,6 +234,9 @@ internal abstract record Message(Epoch Epoch)
     /// <summary>Requests the commit index, because a read is waiting for it.</summary>
     public sealed record RequestCommit(Epoch Epoch) : Message(Epoch);
 
+    /// <summary>Requests a change of the servers (M4). There is no reply; the requester sees the roster change.</summary>
+    public sealed record ChangeRoster(Epoch Epoch, MembershipChange Change) : Message(Epoch);
+
     // Leader to leader.
 
     /// <summary>Asks a standby leader to hand over to the sender, which is the singleton (rule R30).</summary>
@@ -238,6 +248,9 @@ internal abstract record Message(Epoch Epoch)
     public sealed record HandOver(Epoch Epoch) : Message(Epoch);
 
     // Replica to replica.
+
+    /// <summary>Tells a server that has missed a change the committed roster (M10). It belongs to no epoch.</summary>
+    public sealed record AnnounceRoster(Epoch Epoch, ClusterId Cluster, Roster Roster) : Message(Epoch);
 
     /// <summary>The sender's state has diverged (rule R25). It requests a snapshot that includes <paramref name="AtLeast"/>.</summary>
     public sealed record RequestSnapshot(Epoch Epoch, LogIndex AtLeast) : Message(Epoch);

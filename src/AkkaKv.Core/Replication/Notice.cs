@@ -1,6 +1,6 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>An event for the operator's log. The protocol does not depend on notices.</summary>
+/// <summary>An event for the operator's log. Safety does not depend on notices.</summary>
 internal abstract record Notice
 {
     /// <summary>Another server has another configuration, or belongs to another cluster; the two ignore each other (rule R17).</summary>
@@ -79,6 +79,14 @@ internal abstract record Notice
 
     /// <summary>A majority agrees on a checksum again.</summary>
     public sealed record ChecksumsAgree : Notice;
+
+    /// <summary>This server has learned of another roster. Unlike other notices, the host must act on this one.</summary>
+    /// <param name="Committed">The roster to store for the next start.</param>
+    /// <param name="Newest">The roster with the addresses to use from now on. It may be uncommitted.</param>
+    public sealed record RosterChanged(Roster Committed, Roster Newest) : Notice;
+
+    /// <summary>This server was removed from the cluster (M10). The host must shut it down cleanly.</summary>
+    public sealed record Removed : Notice;
 
     /// <summary>Forwarded requests were malformed or above the cluster's feature level, and were ignored.</summary>
     public sealed record BadRequests(ReplicaId From, int Length) : Notice;

@@ -1,3 +1,5 @@
+using AkkaKv.Core.State;
+
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
@@ -109,8 +111,35 @@ internal class ProtocolRules
     public virtual bool MaySeed(bool knownUninitializedBefore, int promised, int uninitialized, int replicas) =>
         knownUninitializedBefore && promised + uninitialized == replicas;
 
-    /// <summary>R25: a checksum counts as correct only if a majority of the configured servers reports it.</summary>
-    public virtual bool IsChecksumAgreed(int votes, int replicas) => votes >= Quorum.Size(replicas);
+    /// <summary>M1: a majority is one of the old and one of the new voters. Other members never count.</summary>
+    public virtual Quorum QuorumOf(Roster roster, QuorumPurpose purpose) => roster.Quorum;
+
+    /// <summary>M2: a takeover counts by the roster of the best log, because its own may be stale.</summary>
+    public virtual StoreRegistry TakeoverStores(StoreRegistry best, StoreRegistry own) => best;
+
+    /// <summary>M3: a leader changes the roster only after it has committed a barrier with the present one.</summary>
+    public virtual bool MayChangeRoster(bool isBarrierCommitted) => isBarrierCommitted;
+
+    /// <summary>M3: a planned roster is void if another leader has written since, because that one may have changed the roster.</summary>
+    public virtual bool ContinuesPlan(Epoch bestLog, Epoch previous) => bestLog == previous;
+
+    /// <summary>M4: the voters change through a joint roster, because old and new majorities need not intersect.</summary>
+    public virtual Roster AfterLearning(Roster joint) => joint;
+
+    /// <summary>M5: only a new voter gets a lease. A later leader waits for no other member's promise.</summary>
+    public virtual bool MayHoldLease(Roster roster, ReplicaId member) => roster.Quorum.New.Contains(member);
+
+    /// <summary>M6: a leader knows all valid leases only if no other leader has written since its previous epoch.</summary>
+    public virtual bool KnowsOldLeases(Epoch bestLog, Epoch previous) => bestLog == previous;
+
+    /// <summary>M8: a barrier names the stores of voters only, so that a slot's next member does not inherit one.</summary>
+    public virtual bool RecordsStore(Roster roster, ReplicaId slot) => roster.Voters.Contains(slot);
+
+    /// <summary>M9: a server that knows a logged roster knows that the cluster exists.</summary>
+    public virtual bool MayBootstrap(Roster roster) => !roster.IsLogged;
+
+    /// <summary>R25: a checksum counts as correct only if a majority of the voters reports it.</summary>
+    public virtual bool IsChecksumAgreed(ReplicaSet votes, Quorum quorum) => quorum.IsMetBy(votes);
 
     /// <summary>Option R: what a replica has only in memory counts only for that incarnation.</summary>
     public virtual LogIndex Received(LogIndex known, long knownIncarnation, LogIndex reported, long incarnation)

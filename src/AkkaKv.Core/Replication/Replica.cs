@@ -32,6 +32,7 @@ internal sealed class Replica : IReplicaView
     private readonly PersistQueue _disk;
     private readonly PeerContacts _contacts;
     private readonly Acceptor _acceptor;
+    private readonly RosterView _rosters;
     private readonly LeaderView _leader;
     private readonly LeaderWatch _watch;
     private readonly LogApplier _applier;
@@ -67,7 +68,7 @@ internal sealed class Replica : IReplicaView
 
     internal Replica(ReplicationSettings settings, RecoveredReplica recovered, long nonce, IClock clock, ProtocolRules rules)
     {
-        Invariant.Holds(settings.Self.Slot < settings.ReplicaCount && settings.ReplicaCount <= Limits.ReplicasMax);
+        Invariant.Holds(settings.Roster.Find(settings.Self) is not null);
         Invariant.Holds(recovered.State.Applied == recovered.Snapshot);
         Invariant.Holds(nonce > 0);
         _settings = settings;
@@ -86,6 +87,7 @@ internal sealed class Replica : IReplicaView
         _disk = new PersistQueue(settings, rules, clock, Ready);
         _contacts = new PeerContacts(settings, clock);
         _acceptor = new Acceptor(settings, rules, clock, Ready, _disk);
+        _rosters = new RosterView(settings, Ready, _acceptor);
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
         _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, Ready, recovered.State);
@@ -100,6 +102,7 @@ internal sealed class Replica : IReplicaView
         _acceptor.Recover(recovered);
         _snapshots.OnTaken(recovered.Snapshot);
         _divergence.OnState(State);
+        UpdateRosters();
         _status = Describe(_leader.LastAck);
     }
 
@@ -182,7 +185,7 @@ internal sealed class Replica : IReplicaView
     private bool RefusesGrowth => _leader.AreDisksFull == true && _leader.IsActive;
 
     /// <summary>Selects the error of a request that times out. Servers without a leader keep inspecting each other (R29).</summary>
-    private bool IsMajorityReachable => _leader.IsServing || _contacts.Recent.Count >= _settings.Majority;
+    private bool IsMajorityReachable => _leader.IsServing || _rosters.Newest.Quorum.IsMetBy(_contacts.Recent);
 
     private Fitness Fitness => _leavesBy is not null ? Fitness.Leaving
         : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly ? Fitness.Impaired
@@ -197,7 +200,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>Processes a message. Messages from unknown slots are ignored.</summary>
     public void Step(ReplicaId from, Message message)
     {
-        if (from.Slot >= _settings.ReplicaCount || _stopped) return;
+        if (from.Slot >= Limits.ReplicasMax || _stopped) return;
         _contacts.OnHeard(from);
         switch (message)
         {
@@ -215,7 +218,8 @@ internal sealed class Replica : IReplicaView
             case Message.RequestSnapshot request: _snapshots.OnRequestSnapshot(from, request); break;
             case Message.SnapshotChunk chunk: OnSnapshotChunk(from, chunk); break;
             case Message.SnapshotAcknowledged acknowledged: _snapshots.Sender.OnAcknowledged(from, acknowledged, _clock.Now); break;
-            case Message.Inspect inspect: OnInspect(inspect); break;
+            case Message.Inspect inspect: OnInspect(from, inspect); break;
+            case Message.AnnounceRoster announced: _rosters.OnAnnounced(announced); break;
             case Message.Nominate nominate: OnNominate(nominate); break;
             case Message.Promote promote: OnPromote(promote); break;
             default: throw new UnreachableException($"{message.GetType().Name} is not for a replica.");
@@ -242,6 +246,16 @@ internal sealed class Replica : IReplicaView
         kill.Done(killed, left);
     }
 
+    /// <summary>Passes a membership change on to the leader, unless the leader would refuse it (M4).</summary>
+    public void ChangeMembers(ChangeMembers request)
+    {
+        var problem = !_status.Ready ? "this server is not ready"
+            : State.Level < FeatureLevel.V4 ? $"all servers must run a release that supports feature level {FeatureLevel.V4}"
+            : request.Change.FindProblem(_rosters.Committed, _leader.Working);
+        if (problem is null) ToLeader(new Message.ChangeRoster(_acceptor.Promised, request.Change));
+        request.Done(problem);
+    }
+
     /// <summary>Queues a read that <see cref="Reads"/> could not serve. The sink is called exactly once, now or later.</summary>
     public void Read(ClientRead read)
     {
@@ -257,6 +271,7 @@ internal sealed class Replica : IReplicaView
         var now = _clock.Now;
         if (!IsExecutingLargeEntry) State.SetTime(now);
         AdvanceCommit();
+        UpdateRosters();
         var serviceTime = ServiceTime(now);
         if (_leases.IsValid(now)) _reads.OnLease(State, serviceTime);
         _reads.OnLogReceived(_follower.Received, State, serviceTime);
@@ -271,7 +286,8 @@ internal sealed class Replica : IReplicaView
         var reachable = IsMajorityReachable;
         _forwarder.Expire(reachable, serviceTime);
         _reads.Expire(RefusalOfRead(reachable), serviceTime);
-        if (_statusDue <= now || IsOutOfMemory() != _status.IsOutOfMemory) Publish(now);
+        if (_statusDue <= now || !ReferenceEquals(_status.Roster, _rosters.Committed) || IsOutOfMemory() != _status.IsOutOfMemory)
+            Publish(now);
         NextWake = Wake(now);
         TryLeave(now);
     }
@@ -293,7 +309,7 @@ internal sealed class Replica : IReplicaView
     {
         if (_leavesBy is not null) return;
         var now = _clock.Now;
-        var isPromiseNeeded = _acceptor.MayVote && _settings.ReplicaCount > 1;
+        var isPromiseNeeded = _acceptor.MayVote && _rosters.Newest.Voters is { Count: > 1 } voters && voters.Contains(_settings.Self);
         _leavesBy = isPromiseNeeded ? _leader.LastAck + _settings.LeaseWait : now;
         _leases.Close();
         _forwarder.FailAll(IsMajorityReachable);
@@ -439,11 +455,16 @@ internal sealed class Replica : IReplicaView
     }
 
     /// <summary>R29: a replica with a stalled disk abstains, because a takeover could not use its promise.</summary>
-    private void OnInspect(Message.Inspect inspect)
+    private void OnInspect(ReplicaId from, Message.Inspect inspect)
     {
+        if (from != _settings.Self) _rosters.OnInspect(from, inspect);
         if (_acceptor.RefuseIdentity(inspect.Epoch, inspect.Cluster, inspect.Configuration)) return;
         if (!_acceptor.IsSettled || _disk.IsStalled) return;
-        var standing = new Standing(_acceptor.Promised, _watch.LedFor, Fitness, _leader.IsStandby);
+        var standing = new Standing(_acceptor.Promised, _watch.LedFor, Fitness, _leader.IsStandby)
+        {
+            Roster = _rosters.Newest,
+            CommittedVersion = _rosters.Committed.Version,
+        };
         var isLed = standing.LedFor > TimeSpan.Zero;
         ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, isLed) { Standing = standing });
     }
@@ -649,6 +670,12 @@ internal sealed class Replica : IReplicaView
         _watch.OnLargeEntryStarted();
     }
 
+    private void UpdateRosters()
+    {
+        _rosters.Update(State.Stores.Roster, _follower.NewestStores().Roster);
+        _memory.Servers = _forwarder.LargeCommands.Servers = _rosters.Committed.Members.Length;
+    }
+
     private Instant ServiceTime(Instant now) => _applier.ServiceClock.At(now);
 
     private void OnEntryApplied()
@@ -753,6 +780,7 @@ internal sealed class Replica : IReplicaView
             Divergence = _divergence.Repair.Divergence,
             DivergedPeers = _divergence.DivergedPeers,
             IsChecksumDisputed = _divergence.IsDisputed,
+            Roster = _rosters.Committed,
             Room = DiskRoom,
             DiskWait = _disk.Wait,
             IsLeaderStandby = isLeaderActive && _leader.IsStandby,

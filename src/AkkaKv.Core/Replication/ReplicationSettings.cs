@@ -21,11 +21,17 @@ internal sealed record ReplicationSettings
     /// <summary>The replica of this server.</summary>
     public required ReplicaId Self { get; init; }
 
-    /// <summary>N: the number of configured servers.</summary>
-    public required int ReplicaCount { get; init; }
+    /// <summary>
+    /// The roster that is known at the start: the last committed one that the host has stored or was given on joining, or else the
+    /// configured list. A server with a logged roster never bootstraps a cluster (M9).
+    /// </summary>
+    public required Roster Roster { get; init; }
 
     /// <summary>The result of <see cref="HashConfiguration"/>. Servers with different hashes refuse each other (rule R17).</summary>
     public required ulong Configuration { get; init; }
+
+    /// <summary>The same hash without the list of servers. It replaces <see cref="Configuration"/> once the log has a roster.</summary>
+    public ulong? SharedSettings { get; init; }
 
     /// <summary>D: the duration of a lease on its holder's clock. It must be at least six heartbeat intervals.</summary>
     public TimeSpan Lease { get; init; } = TimeSpan.FromMilliseconds(400);
@@ -157,11 +163,8 @@ internal sealed record ReplicationSettings
     /// <summary>Returns the size of the next batch of entries, which is at least 1 byte.</summary>
     internal int BatchBytes(CatchUpThrottle throttle) => throttle.IsActive ? Math.Max(1, MessageBytes / throttle.Divisor) : MessageBytes;
 
-    /// <summary>The size of a majority of the configured servers.</summary>
-    public int Majority => Quorum.Size(ReplicaCount);
-
-    /// <summary>All replicas, in slot order.</summary>
-    public IEnumerable<ReplicaId> Replicas => Enumerable.Range(0, ReplicaCount).Select(static slot => new ReplicaId((byte)slot));
+    /// <summary>Returns the hash with which a leader of a roster identifies its configuration (rule R17).</summary>
+    public ulong ConfigurationOf(Roster roster) => roster.IsLogged ? SharedSettings ?? Configuration : Configuration;
 
     /// <summary>Returns the hash of the settings that all servers must agree on (rule R17).</summary>
     /// <param name="servers">The configured servers in slot order, as <c>host:port</c>.</param>

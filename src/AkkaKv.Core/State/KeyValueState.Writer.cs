@@ -325,6 +325,7 @@ public sealed partial class KeyValueState
     private void ApplyBarrier(Entry entry)
     {
         Invariant.Holds(StoreRegistry.TryDecode(entry.Payload.Span, out var stores));
+        if (stores.Roster is { } roster) _sessions.CloseAllExcept(roster.Slots);
         Stores = stores;
     }
 

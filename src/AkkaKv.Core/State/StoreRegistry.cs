@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.State;
 
 /// <summary>
 /// The store id of each replica slot according to the log (rule R12, hazard H33). It is part of the replicated state, is the payload of a
-/// barrier entry, and is immutable. Encoding: count u8, then slot u8 and store id (16 bytes, big-endian) for each slot in ascending order.
+/// barrier entry, and is immutable. Encoding: count u8, then slot u8 and store id (16 bytes, big-endian) for each slot in ascending order;
+/// then the roster, if the servers have ever changed.
 /// </summary>
 public sealed class StoreRegistry
 {
@@ -12,16 +14,22 @@ public sealed class StoreRegistry
 
     private readonly ImmutableArray<StoreId> _bySlot;
 
-    private StoreRegistry(ImmutableArray<StoreId> bySlot) => _bySlot = bySlot;
+    private StoreRegistry(ImmutableArray<StoreId> bySlot, Roster? roster) => (_bySlot, Roster) = (bySlot, roster);
 
     /// <summary>The registry without any store.</summary>
-    public static StoreRegistry Empty { get; } = new([.. new StoreId[Limits.ReplicasMax]]);
+    public static StoreRegistry Empty { get; } = new([.. new StoreId[Limits.ReplicasMax]], roster: null);
+
+    /// <summary>The roster; null while the cluster has the servers with which it was configured.</summary>
+    internal Roster? Roster { get; }
 
     /// <summary>Returns the store of a slot; <see cref="StoreId.None"/> if none is registered.</summary>
     public StoreId this[ReplicaId replica] => replica.Slot < _bySlot.Length ? _bySlot[replica.Slot] : StoreId.None;
 
     /// <summary>Returns a copy with the store of one slot replaced.</summary>
-    public StoreRegistry With(ReplicaId replica, StoreId store) => new(_bySlot.SetItem(replica.Slot, store));
+    public StoreRegistry With(ReplicaId replica, StoreId store) => new(_bySlot.SetItem(replica.Slot, store), Roster);
+
+    /// <summary>Returns a copy with another roster.</summary>
+    internal StoreRegistry With(Roster roster) => new(_bySlot, roster);
 
     public byte[] Encode()
     {
@@ -37,17 +45,20 @@ public sealed class StoreRegistry
             rest = rest[ItemBytes..];
         }
 
-        return bytes;
+        return Roster is null ? bytes : [.. bytes, .. RosterCodec.Encode(Roster)];
     }
 
     /// <summary>Decodes the result of <see cref="Encode"/>. Returns false for any other bytes.</summary>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, out StoreRegistry registry)
     {
         registry = Empty;
-        if (bytes.IsEmpty || bytes.Length != 1 + (bytes[0] * ItemBytes)) return false;
+        if (bytes.IsEmpty || bytes.Length < 1 + (bytes[0] * ItemBytes)) return false;
+        var end = 1 + (bytes[0] * ItemBytes);
+        var roster = end < bytes.Length ? RosterCodec.Decode(bytes[end..]) : null;
+        if (end < bytes.Length && roster is null) return false;
         var stores = new StoreId[Limits.ReplicasMax];
         var previous = -1;
-        for (var rest = bytes[1..]; !rest.IsEmpty; rest = rest[ItemBytes..])
+        for (var rest = bytes[1..end]; !rest.IsEmpty; rest = rest[ItemBytes..])
         {
             int slot = rest[0];
             var store = new StoreId(new Guid(rest[1..ItemBytes], bigEndian: true));
@@ -56,7 +67,7 @@ public sealed class StoreRegistry
             previous = slot;
         }
 
-        registry = new StoreRegistry([.. stores]);
+        registry = new StoreRegistry([.. stores], roster);
         return true;
     }
 }

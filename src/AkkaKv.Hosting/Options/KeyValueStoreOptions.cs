@@ -186,7 +186,8 @@ public sealed record KeyValueStoreOptions
     internal ReplicationSettings Replication => new()
     {
         Self = Self.Slot,
-        ReplicaCount = Servers.Length,
+        Roster = Roster.Configured(Servers.Select(server => (server.Id, server.ClusterAddress))),
+        SharedSettings = ReplicationSettings.HashConfiguration([], Lease, CountReceived, WireFormat.Version),
         Configuration = ReplicationSettings.HashConfiguration(
             [.. Servers.Select(server => server.ClusterAddress)], Lease, CountReceived, WireFormat.Version),
         Lease = Lease,

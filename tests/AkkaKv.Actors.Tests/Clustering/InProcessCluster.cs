@@ -186,7 +186,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
             Replication = new ReplicationSettings
             {
                 Self = id,
-                ReplicaCount = servers._addresses.Length,
+                Roster = Roster.Configured(servers._addresses.Length),
                 Configuration = 7,
                 // Long enough to survive the pauses of a loaded machine.
                 Lease = TimeSpan.FromSeconds(1),

@@ -24,7 +24,7 @@ public sealed class HeartbeatCodecTests
         var peers = plain.Peers.Select(static peer =>
             peer with { Condition = PeerCondition.CutOff, AckTime = TimeSpan.FromTicks(5), DiskWait = TimeSpan.FromTicks(6) });
 
-        AssertExtends(plain, extended, extended with { IsStalled = flag, IsStandby = !flag, Peers = [.. peers] });
+        AssertExtends(plain, extended, extended with { IsStalled = flag, IsStandby = !flag, HasQuorum = flag, Peers = [.. peers] });
     }
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class HeartbeatCodecTests
 
     private static int HealthBytes(Message message) => message switch
     {
-        Message.Heartbeat heartbeat => 2 + (heartbeat.Peers.Length * 17),
+        Message.Heartbeat heartbeat => 3 + (heartbeat.Peers.Length * 17),
         Message.HeartbeatAcknowledged => 12,
         _ => 0,
     };

@@ -44,8 +44,7 @@ public sealed class PeerMessageCodecTests
 
         // Without their last fields, some messages are what older builds send.
         var optional = HeartbeatCodecTests.OptionalBytes(Peer(kind).Message);
-        if (kind == nameof(Message.Inspected))
-            optional = EpochBytes;
+        optional += kind switch { nameof(Message.Inspected) => EpochBytes, nameof(Message.Inspect) => sizeof(long), _ => 0 };
         for (var length = 0; length < bytes.Length - optional; length++)
             Assert.Throws<SerializationException>(() => PeerMessageCodec.Decode(bytes.AsMemory(0, length), Sender));
     }

@@ -42,6 +42,8 @@ internal sealed class SampleMessages
             _ when type == typeof(StoreId) => new StoreId(Id(n)),
             _ when type == typeof(ClusterId) => new ClusterId(Id(n)),
             _ when type == typeof(ReplicaSet) => new ReplicaSet(uint.MaxValue - (uint)n),
+            _ when type == typeof(MembershipChange) => Change(n),
+            _ when type == typeof(Roster) => Change(n).Begin(Roster.Configured(3)).EnterJoint().LeaveJoint().DropDismissed(),
             _ when type == typeof(StoreMode) => StoreMode.Voter,
             _ when type == typeof(LeaseGrant) => new LeaseGrant((ulong)n, n + 1),
             _ when type == typeof(FeatureLevels) => new FeatureLevels(n, n + 1),
@@ -63,6 +65,8 @@ internal sealed class SampleMessages
         new Entry(new LogPosition(new Epoch(3, 1, 9), new LogIndex(n)), n, EntryKind.Barrier, new byte[] { 9, 8, 7 }),
         new Entry(new LogPosition(new Epoch(4, 2, 8), new LogIndex(n + 1)), n + 5, EntryKind.Requests, ReadOnlyMemory<byte>.Empty),
     ];
+
+    private static MembershipChange Change(int n) => new(n, [new(2, "host=b", IsVoter: true), new(9, "host=ü", IsVoter: false)]);
 
     private static Guid Id(int n) => new(n, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11);
 }

@@ -81,8 +81,8 @@ public sealed class ChecksumPollTests
 
     private static ChecksumPoll Open(int servers)
     {
-        var settings = new ReplicationSettings { Self = new ReplicaId(0), ReplicaCount = servers, Configuration = 1 };
-        var poll = new ChecksumPoll(settings, ProtocolRules.Default);
+        var settings = new ReplicationSettings { Self = new ReplicaId(0), Roster = Roster.Configured(servers), Configuration = 1 };
+        var poll = new ChecksumPoll(settings, ProtocolRules.Default, settings.Roster);
         poll.NextRound(Probe, Start);
         return poll;
     }

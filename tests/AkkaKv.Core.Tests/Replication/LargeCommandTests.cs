@@ -182,7 +182,7 @@ public sealed class LargeCommandTests
     [Fact]
     public void A_series_that_delayed_no_write_causes_no_long_pause()
     {
-        var (throttle, now, took) = (new LargeCommandThrottle(replicas: 3), new Instant(1), TimeSpan.FromSeconds(5));
+        var (throttle, now, took) = (new LargeCommandThrottle { Servers = 3 }, new Instant(1), TimeSpan.FromSeconds(5));
         for (var i = 0; i < 100; i++) throttle.OnApplied(now, took);
         Assert.True(throttle.MayStart(now));
 

@@ -290,7 +290,7 @@ public sealed partial class ReplicaRuleTests
         }
     }
 
-    private static ReplicationSettings Settings() => new() { Self = new ReplicaId(2), ReplicaCount = 3, Configuration = 42 };
+    private static ReplicationSettings Settings() => new() { Self = new ReplicaId(2), Roster = Roster.Configured(3), Configuration = 42 };
 
     private Replica Recover(
         IReadOnlyList<Entry> entries,

@@ -14,8 +14,8 @@ public sealed class ReplicationPrimitiveTests
     [InlineData("9 9 9 1 1 1 1", "1")]
     public void Committed_index_is_the_highest_that_a_majority_holds(string matched, string committed)
     {
-        var indexes = matched.Split(' ').Select(static text => new LogIndex(long.Parse(text))).ToArray();
-        Assert.Equal(committed, Quorum.Committed(indexes).ToString());
+        var indexes = matched.Split(' ').Select(long.Parse).ToArray();
+        Assert.Equal(committed, Roster.Configured(indexes.Length).Quorum.Reached(indexes).ToString());
     }
 
     [Theory]

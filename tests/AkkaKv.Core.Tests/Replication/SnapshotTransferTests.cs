@@ -18,7 +18,7 @@ public sealed class SnapshotTransferTests
     private readonly ReplicationSettings _settings = new()
     {
         Self = Sender,
-        ReplicaCount = 3,
+        Roster = Roster.Configured(3),
         Configuration = 42,
         SnapshotChunkBytes = 10,
     };

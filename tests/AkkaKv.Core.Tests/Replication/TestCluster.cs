@@ -59,7 +59,7 @@ internal sealed class TestCluster
     public StoreId NewStore() => new(NextGuid());
 
     public ReplicationSettings Settings(ReplicaId self) =>
-        _configure(new ReplicationSettings { Self = self, ReplicaCount = Count, Configuration = 42 });
+        _configure(new ReplicationSettings { Self = self, Roster = Roster.Configured(Count), Configuration = 42 });
 
     public void Post(ReplicaId from, Outgoing outgoing)
     {

@@ -282,7 +282,7 @@ internal sealed class SimulatedCluster
     public ReplicationSettings SettingsOf(ReplicaId id) => new()
     {
         Self = id,
-        ReplicaCount = Plan.Servers,
+        Roster = Roster.Configured(Plan.Servers),
         Configuration = 1,
         CountReceived = Plan.CountReceived,
         Reads = Plan.ReadMode,

@@ -7,11 +7,11 @@ namespace AkkaKv.Core.Replication;
 /// The leader's side of rule R25: asks all replicas for their checksum at one committed index, and publishes the value that a majority
 /// reports. The leader only counts. Its own replica has one vote, and each replica judges itself by the published value.
 /// </summary>
-internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules rules)
+internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules rules, Roster roster)
 {
-    private readonly StateChecksum?[] _votes = new StateChecksum?[settings.ReplicaCount];
-    private readonly ChecksumReport?[] _reports = new ChecksumReport?[settings.ReplicaCount];
-    private readonly ulong[] _sequences = new ulong[settings.ReplicaCount];
+    private readonly StateChecksum?[] _votes = new StateChecksum?[Limits.ReplicasMax];
+    private readonly ChecksumReport?[] _reports = new ChecksumReport?[Limits.ReplicasMax];
+    private readonly ulong[] _sequences = new ulong[Limits.ReplicasMax];
     private LogIndex _probe;
     private Instant _closesAt = Instant.LongAgo;
     private ChecksumSample? _agreed;
@@ -34,8 +34,9 @@ internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules r
     {
         if (sequence < _sequences[from.Slot]) return;
         (_sequences[from.Slot], _reports[from.Slot]) = (sequence, report);
-        if (report?.Sample is { } sample && sample.Index == _probe) _votes[from.Slot] = sample.Checksum;
-        _isProbeTooOld |= report?.Sample?.Index > _probe;
+        if (report?.Sample is { } sample && sample.Index == _probe && roster.Voters.Contains(from))
+            _votes[from.Slot] = sample.Checksum;
+        _isProbeTooOld |= report?.Sample?.Index > _probe && roster.Voters.Contains(from);
         if (from == settings.Self) OwnDivergedSince = report?.Divergence == Divergence.Detected ? OwnDivergedSince ?? now : null;
     }
 
@@ -56,16 +57,31 @@ internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules r
             (_probe, _closesAt, _isProbeTooOld) = (commit, now + settings.TakeoverTimeout, false);
         }
 
-        var isSameBuild = Array.TrueForAll(_reports, report => report?.Build == settings.Build);
-        ImmutableArray<ReplicaId> diverged = [.. settings.Replicas.Where(IsDiverged)];
+        // A voter that has not reported may run another build. The other members do not influence the verdict.
+        var members = roster.Members.Select(static member => member.Slot);
+        var isSameBuild = members.All(member =>
+            _reports[member.Slot] is { } report ? report.Build == settings.Build : !roster.Voters.Contains(member));
+        ImmutableArray<ReplicaId> diverged = [.. members.Where(IsDiverged)];
         return new ChecksumRound(_probe, _agreed, _isDisputed, isSameBuild, diverged);
     }
 
-    /// <summary>A copy counts only if all servers agree. Otherwise a wrong state and its copy could outvote the correct state.</summary>
+    /// <summary>A copy counts only if all voters agree. Otherwise a wrong state and its copy could outvote the correct state.</summary>
     private StateChecksum? FindMajority()
     {
-        if (Array.TrueForAll(_votes, vote => vote == _votes[0])) return _votes[0];
-        var independent = _votes.Where((vote, slot) => vote is not null && _reports[slot] is { IsCopy: false }).ToList();
-        return independent.Find(vote => rules.IsChecksumAgreed(independent.Count(other => other == vote), _votes.Length));
+        foreach (var voter in roster.Voters)
+        {
+            if (_votes[voter.Slot] is not { } vote) continue;
+            var (agreeing, independent) = (ReplicaSet.Empty, ReplicaSet.Empty);
+            foreach (var other in roster.Voters)
+            {
+                if (_votes[other.Slot] != vote) continue;
+                agreeing = agreeing.With(other);
+                if (_reports[other.Slot] is { IsCopy: false }) independent = independent.With(other);
+            }
+
+            if (agreeing == roster.Voters || rules.IsChecksumAgreed(independent, roster.Quorum)) return vote;
+        }
+
+        return null;
     }
 }

@@ -36,7 +36,7 @@ internal sealed class DivergenceMonitor(ReplicationSettings settings, Ready read
     public void OnRound(ChecksumRound round)
     {
         if (round.Agreed is { } agreed) _detector.OnAgreed(agreed);
-        var peers = round.Diverged.RemoveAll(peer => peer == settings.Self || peer.Slot >= settings.ReplicaCount);
+        var peers = round.Diverged.RemoveAll(peer => peer == settings.Self);
         foreach (var peer in peers)
         {
             if (!DivergedPeers.Contains(peer)) ready.Notices.Add(new Notice.PeerDiverged(peer));

@@ -53,7 +53,7 @@ internal sealed class ClusterClock(IClock clock)
     /// is used. Of two medians the earlier is used, because expiring late does less harm than expiring early.
     /// </summary>
     /// <param name="readings">The readings of a majority.</param>
-    /// <param name="replicas">The number of configured servers.</param>
+    /// <param name="replicas">The number of voters.</param>
     /// <param name="lastTimestamp">The last timestamp in the log, in milliseconds. The result is never earlier.</param>
     /// <param name="isCertain">False if more readings might change the result.</param>
     public static long ChooseInitialTime(ReadOnlySpan<ClockReading> readings, int replicas, long lastTimestamp, out bool isCertain)
@@ -117,10 +117,11 @@ internal sealed class ClusterClock(IClock clock)
         return change;
     }
 
+    /// <summary>Of two medians, the smaller correction is used, so that half of the voters cannot move the time.</summary>
     private static long Median(Span<long> votes)
     {
         votes.Sort();
-        return votes[votes.Length / 2];
+        return Math.Clamp(0, votes[(votes.Length - 1) / 2], votes[votes.Length / 2]);
     }
 
     private static long Microseconds(TimeSpan time) => time.Ticks / TimeSpan.TicksPerMicrosecond;

@@ -15,6 +15,9 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     private MemoryFigures _announced;
     private Instant _announcedUntil = new(long.MinValue);
 
+    /// <summary>The number of servers, which share the memory that is left.</summary>
+    public int Servers { get; set; } = 1;
+
     /// <summary>Records the size and the limit that the leader announced.</summary>
     public void OnLimit(MemoryFigures memory, Instant now)
     {
@@ -77,7 +80,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         var evicts = isAnnounced && !state.Settings.HasPolicy ? _announced.Evicts : Evicts(state);
         return evicts
             ? left + Math.Max(EvictionLagBytesMax, max / 8) <= 0
-            : left <= 0 || waiting > left / settings.ReplicaCount;
+            : left <= 0 || waiting > left / Servers;
     }
 
     /// <summary>Returns true if an open staging area may not grow. Nothing is evicted for it, whatever the policy.</summary>

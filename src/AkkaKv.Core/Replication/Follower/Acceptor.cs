@@ -53,7 +53,7 @@ internal sealed class Acceptor(ReplicationSettings settings, ProtocolRules rules
     public bool RefuseIdentity(Epoch epoch, ClusterId cluster, ulong configuration)
     {
         var otherCluster = Mode == StoreMode.Voter && cluster != ClusterId.None && cluster != Cluster;
-        if (!otherCluster && configuration == settings.Configuration) return false;
+        if (!otherCluster && (configuration == settings.Configuration || configuration == settings.SharedSettings)) return false;
         ready.ToLeader(epoch.Leader, new Message.Misconfigured(epoch, Cluster, settings.Configuration));
         _mismatches.Report(
             ready.Notices,

@@ -8,6 +8,9 @@ namespace AkkaKv.Core.Replication;
 /// </summary>
 internal sealed class FollowerLog(ReplicaLog log, LogApplier applier, PersistQueue disk, EntryTracer tracer, Ready ready)
 {
+    /// <summary>The result of <see cref="FindNewestBarrier"/>; null if the barriers in the log have changed since.</summary>
+    private (LogIndex Index, StoreRegistry Stores)? _newestBarrier;
+
     /// <summary>The last durable entry that is known to match the log of this epoch's leader.</summary>
     public LogIndex Verified { get; private set; } = applier.Applied;
 
@@ -72,16 +75,9 @@ internal sealed class FollowerLog(ReplicaLog log, LogApplier applier, PersistQue
         position.Index <= Applied || (log.KnowsPosition(position.Index) && log.PositionOf(position.Index) == position);
 
     /// <summary>Returns the store registry of the newest barrier in the log, committed or not.</summary>
-    public StoreRegistry NewestStores()
-    {
-        for (var index = log.Last.Index; Applied < index; index = index.Previous)
-        {
-            var entry = log[index];
-            if (entry.Kind == EntryKind.Barrier && StoreRegistry.TryDecode(entry.Payload.Span, out var stores)) return stores;
-        }
-
-        return applier.State.Stores;
-    }
+    public StoreRegistry NewestStores() => (_newestBarrier ??= FindNewestBarrier()) is var (index, stores) && Applied < index
+        ? stores
+        : applier.State.Stores;
 
     /// <summary>Appends an entry unless the log has it. A conflicting entry and all later ones are removed first.</summary>
     public void Append(Entry entry)
@@ -94,6 +90,7 @@ internal sealed class FollowerLog(ReplicaLog log, LogApplier applier, PersistQue
         }
 
         log.Append(entry);
+        if (entry.Kind == EntryKind.Barrier) _newestBarrier = null;
         tracer.OnReceived(entry.Index);
         applier.State.MarkPending(entry);
         disk.Append(entry);
@@ -103,7 +100,20 @@ internal sealed class FollowerLog(ReplicaLog log, LogApplier applier, PersistQue
     public void Restart(LogPosition position)
     {
         log.Restart(position);
+        _newestBarrier = null;
         disk.Restart(position);
+    }
+
+    /// <summary>Returns the newest barrier that is not applied; index zero if there is none.</summary>
+    private (LogIndex Index, StoreRegistry Stores) FindNewestBarrier()
+    {
+        for (var index = log.Last.Index; Applied < index; index = index.Previous)
+        {
+            var entry = log[index];
+            if (entry.Kind == EntryKind.Barrier && StoreRegistry.TryDecode(entry.Payload.Span, out var stores)) return (index, stores);
+        }
+
+        return (LogIndex.Zero, StoreRegistry.Empty);
     }
 
     private void Truncate(LogIndex from)
@@ -112,6 +122,7 @@ internal sealed class FollowerLog(ReplicaLog log, LogApplier applier, PersistQue
         Invariant.Holds(Received < from);
         ready.Notices.Add(new Notice.LogTruncated(from, log.Last.Index));
         log.TruncateFrom(from);
+        _newestBarrier = null;
         applier.State.TruncateAfter(from.Previous, Math.Max(log.LastTimestamp, applier.State.Timestamp));
         disk.Truncate(from);
     }

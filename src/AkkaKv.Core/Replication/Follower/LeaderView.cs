@@ -37,8 +37,12 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
     public ImmutableArray<PeerStatus> Peers { get; private set; } = [];
 
     /// <summary>The leader's diagnosis of this replica.</summary>
-    public PeerCondition OwnCondition =>
-        settings.Self.Slot < Peers.Length ? Peers[settings.Self.Slot].Condition : PeerCondition.Unreachable;
+    public PeerCondition OwnCondition => Peers.Where(peer => peer.Id == settings.Self).Select(static peer => peer.Condition)
+        .FirstOrDefault(PeerCondition.Unreachable);
+
+    /// <summary>The members that respond to the leader and whose disks work.</summary>
+    public ReplicaSet Working => ReplicaSet.Of(
+        Peers.Where(static peer => peer.Reachable && peer.Condition != PeerCondition.DiskStalled).Select(static peer => peer.Id));
 
     /// <summary>The time at which the replica last acknowledged a heartbeat of any epoch, or started (R1, R11).</summary>
     public Instant LastAck { get; private set; } = clock.Now;
@@ -60,7 +64,7 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
     public void OnHeartbeat(Message.Heartbeat heartbeat, Instant now)
     {
         (LastAck, AreDisksFull, Peers, IsStandby) = (now, heartbeat.DiskFull, heartbeat.Peers, heartbeat.IsStandby);
-        HasQuorum = Peers.Count(static peer => peer.Reachable) >= settings.Majority;
+        HasQuorum = heartbeat.HasQuorum ?? Peers.Count(static peer => peer.Reachable) >= Quorum.Size(Peers.Length);
         OnContact();
     }
 

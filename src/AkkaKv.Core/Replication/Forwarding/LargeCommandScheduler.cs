@@ -11,8 +11,8 @@ namespace AkkaKv.Core.Replication;
 internal sealed class LargeCommandScheduler
 {
     private readonly ReplicationSettings _settings;
-    private readonly LargeCommandThrottle _commandThrottle;
-    private readonly LargeCommandThrottle _uploadThrottle;
+    private readonly LargeCommandThrottle _commandThrottle = new();
+    private readonly LargeCommandThrottle _uploadThrottle = new();
     private readonly LargeCommandQueue _commands;
     private readonly UploadQueue _uploads;
     private long _clusterMemoryBytesMax;
@@ -20,9 +20,14 @@ internal sealed class LargeCommandScheduler
     public LargeCommandScheduler(ReplicationSettings settings, ProtocolRules rules)
     {
         _settings = settings;
-        (_commandThrottle, _uploadThrottle) = (new(settings.ReplicaCount), new(settings.ReplicaCount));
         _commands = new LargeCommandQueue(_commandThrottle);
         _uploads = new UploadQueue(settings, rules, _uploadThrottle);
+    }
+
+    /// <summary>The number of servers, each of which may submit large commands.</summary>
+    public int Servers
+    {
+        set => _commandThrottle.Servers = _uploadThrottle.Servers = value;
     }
 
     /// <summary>False if <c>max-command-time</c> allows no more than the ordinary budget, so that nothing is resubmitted.</summary>

@@ -4,10 +4,13 @@ namespace AkkaKv.Core.Replication;
 /// Gives large commands at most half of the time while other clients write (rule R27): the next one starts only after a pause as long as
 /// the earlier ones have run. All times are <see cref="ServiceClock"/> times.
 /// </summary>
-internal sealed class LargeCommandThrottle(int replicas)
+internal sealed class LargeCommandThrottle
 {
-    private Instant _pausedUntil = new(long.MinValue / 2);
+    private Instant _pausedUntil = Instant.LongAgo;
     private bool _haveOthersWritten;
+
+    /// <summary>The number of servers, each of which may submit large commands.</summary>
+    public int Servers { get; set; } = 1;
 
     /// <summary>The earliest start of the next large command.</summary>
     public Instant NextStart => _haveOthersWritten ? _pausedUntil : default;
@@ -24,7 +27,7 @@ internal sealed class LargeCommandThrottle(int replicas)
     public void OnApplied(Instant now, TimeSpan took)
     {
         var from = Instant.Max(_pausedUntil, now);
-        _pausedUntil = Instant.Max(from, Instant.Min(from + took, now + (took * replicas)));
+        _pausedUntil = Instant.Max(from, Instant.Min(from + took, now + (took * Servers)));
         _haveOthersWritten = false;
     }
 }

@@ -8,7 +8,7 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
     /// <summary>The weight of older samples in the acknowledgement time, as in TCP's smoothed round-trip time.</summary>
     private const int Smoothing = 8;
 
-    private readonly Peer[] _peers = [.. settings.Replicas.Select(static _ => new Peer())];
+    private readonly Peer[] _peers = [.. Enumerable.Range(0, replicas.SlotCount).Select(static _ => new Peer())];
 
     public TimeSpan OwnDiskWait => _peers[settings.Self.Slot].Health.DiskWait;
 
@@ -21,21 +21,26 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
         (peer.Health, peer.PromiseDelayedAt) = (peer.Health with { DiskWait = diskWait }, now);
     }
 
-    /// <summary>R29: returns true if fewer than a majority of the replicas respond and have a working disk.</summary>
-    public bool IsStalled(Instant now)
-    {
-        var working = 0;
-        foreach (var progress in replicas.All) working += IsWorking(progress, now) ? 1 : 0;
-        return working < settings.Majority;
-    }
+    /// <summary>Records that a replica has much to apply, or is loading a snapshot.</summary>
+    public void OnBacklog(ReplicaId from, Instant now) => _peers[from.Slot].BacklogAt = now;
+
+    /// <summary>Returns the members that have responded within the lease duration.</summary>
+    public ReplicaSet Reachable(Instant now) => replicas.Where(progress => IsReachable(progress, now));
+
+    /// <summary>R29: returns the members that respond promptly and have a working disk.</summary>
+    public ReplicaSet Working(Instant now) => replicas.Where(progress => IsWorking(progress, now));
 
     /// <summary>Returns true if another server could take over and commit.</summary>
-    public bool HasSuccessor(Instant now) =>
-        !IsStalled(now) && Array.Exists(replicas.All, other => other != replicas.Own && IsWorking(other, now) && !other.DiskFull);
+    public bool HasSuccessor(Instant now) => Working(now) is var working && replicas.Roster.Quorum.IsMetBy(working)
+        && !((working & replicas.Roster.Voters).Without(settings.Self) - replicas.Where(static other => other.DiskFull)).IsEmpty;
 
-    /// <summary>Returns true if every replica that this leader reaches is in the set.</summary>
-    public bool ReachesNoMoreThan(ReplicaSet set, Instant now) =>
-        Array.TrueForAll(replicas.All, progress => set.Contains(progress.Id) || !IsReachable(progress, now));
+    /// <summary>M4: returns true if a learner has stored and applied nearly the whole log, so that it would delay no commit.</summary>
+    public bool KeepsUp(ReplicaId learner, Instant now)
+    {
+        var progress = replicas[learner];
+        return IsWorking(progress, now) && progress.AckSequence > 0 && term.Barrier <= progress.Match
+            && ConditionOf(progress, now) == PeerCondition.Healthy;
+    }
 
     /// <summary>Times one entry after another for each replica, from its append to its acknowledgement.</summary>
     public void Sample(Instant now)
@@ -56,7 +61,7 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
 
     public ImmutableArray<PeerStatus> Describe(Instant now)
     {
-        var statuses = ImmutableArray.CreateBuilder<PeerStatus>(_peers.Length);
+        var statuses = ImmutableArray.CreateBuilder<PeerStatus>(replicas.All.Length);
         foreach (var progress in replicas.All)
         {
             var (peer, isReachable) = (_peers[progress.Id.Slot], IsReachable(progress, now));
@@ -87,6 +92,7 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
         if (progress.DiskFull) return PeerCondition.DiskFull;
         if (_peers[progress.Id.Slot].Health.DiskWait >= settings.Lease) return PeerCondition.DiskStalled;
         if (progress.Mode == ProgressMode.Snapshot || settings.IsFarBehind(term.Log, progress.Match)) return PeerCondition.CatchingUp;
+        if (now < _peers[progress.Id.Slot].BacklogAt + settings.StallTimeout) return PeerCondition.CatchingUp;
         return leases.IsSuspended(progress.Id) ? PeerCondition.Slow : PeerCondition.Healthy;
     }
 
@@ -98,6 +104,8 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
         public ReplicaHealth Health { get; set; }
 
         public Instant PromiseDelayedAt { get; set; } = Instant.LongAgo;
+
+        public Instant BacklogAt { get; set; } = Instant.LongAgo;
 
         public TimeSpan AckTime { get; set; }
 

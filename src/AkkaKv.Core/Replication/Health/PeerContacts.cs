@@ -3,7 +3,7 @@ namespace AkkaKv.Core.Replication;
 /// <summary>The servers from which a replica or a standby has recently received a message.</summary>
 internal sealed class PeerContacts(ReplicationSettings settings, IClock clock)
 {
-    private readonly Instant[] _heardAt = [.. settings.Replicas.Select(static _ => Instant.LongAgo)];
+    private readonly Instant[] _heardAt = [.. Enumerable.Repeat(Instant.LongAgo, Limits.ReplicasMax)];
 
     /// <summary>The servers that were heard within the takeover timeout, and this one.</summary>
     public ReplicaSet Recent

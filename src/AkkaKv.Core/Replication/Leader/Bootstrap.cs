@@ -20,7 +20,7 @@ namespace AkkaKv.Core.Replication;
 /// <param name="seen">The stores that the previous inspection found; empty for the first.</param>
 internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, ClusterId proposal, Ready ready, StoreId[] seen)
 {
-    private readonly Message.Inspected?[] _inspected = new Message.Inspected?[settings.ReplicaCount];
+    private readonly Message.Inspected?[] _inspected = new Message.Inspected?[settings.Roster.Members[^1].Slot.Slot + 1];
     private bool _hasReportedExclusion;
 
     /// <summary>
@@ -31,7 +31,9 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
     /// <summary>The reply of a store that is already a voter; null if there is none.</summary>
     private Message.Inspected? Voter => Array.Find(_inspected, static inspected => inspected is { Mode: StoreMode.Voter });
 
-    private bool HaveAllReplied => Array.TrueForAll(_inspected, static inspected => inspected is not null);
+    private bool HaveAllReplied => Replies.Count() == settings.Roster.Members.Length;
+
+    private IEnumerable<Message.Inspected> Replies => _inspected.OfType<Message.Inspected>();
 
     /// <summary>
     /// Inspects the stores that have not replied, and continues with what is known. If all have replied or a voter exists, all are
@@ -40,7 +42,7 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
     public void Tick()
     {
         var mayBeOld = Voter is not null || HaveAllReplied;
-        foreach (var replica in settings.Replicas)
+        foreach (var replica in settings.Roster.Slots)
         {
             if (mayBeOld || _inspected[replica.Slot] is null) SendInspect(replica);
         }
@@ -50,6 +52,7 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
 
     public void OnInspected(ReplicaId from, Message.Inspected inspected)
     {
+        if (settings.Roster.Find(from) is null) return;
         var isFirstVoter = inspected.Mode == StoreMode.Voter && Voter is null;
         _inspected[from.Slot] = inspected;
         if (isFirstVoter)
@@ -64,6 +67,7 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
 
     public void OnNominated(ReplicaId from, Message.Nominated nominated)
     {
+        if (settings.Roster.Find(from) is null) return;
         if (_inspected[from.Slot] is not { Mode: StoreMode.Blank } known || known.Store != nominated.Store) return;
         _inspected[from.Slot] = known with { Cluster = nominated.Cluster };
         Advance();
@@ -92,21 +96,21 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
         }
 
         if (!HaveAllReplied) return;
-        var stores = Array.ConvertAll(_inspected, static inspected => inspected!.Store);
+        StoreId[] stores = [.. Replies.Select(static inspected => inspected.Store)];
         Unconfirmed = stores.AsSpan().SequenceEqual(seen) ? null : stores;
         if (Unconfirmed is not null) return;
-        var cluster = _inspected.Max(static inspected => inspected!.Cluster.Value) is var greatest && greatest != Guid.Empty
+        var cluster = Replies.Max(static inspected => inspected.Cluster.Value) is var greatest && greatest != Guid.Empty
             ? new ClusterId(greatest)
             : proposal;
         var nominated = 0;
-        foreach (var replica in settings.Replicas)
+        foreach (var replica in settings.Roster.Slots)
         {
             var inspected = _inspected[replica.Slot]!;
             if (inspected.Cluster == cluster) nominated++;
             else ready.ToReplica(replica, new Message.Nominate(epoch, inspected.Store, cluster));
         }
 
-        if (nominated == settings.ReplicaCount)
+        if (nominated == settings.Roster.Members.Length)
             ready.ToReplica(settings.Self, new Message.Promote(epoch, own.Store, cluster, Proven: false));
     }
 }

@@ -13,7 +13,7 @@ internal sealed class EntryBatcher(
     /// <summary>Beyond this many uncommitted bytes, throughput limits a long link, and more entries would not hide its latency.</summary>
     private const int ShortBacklogBytesMax = 2 * 1024 * 1024;
 
-    private readonly RequestQueue _requests = new(settings.ReplicaCount, settings.Operations) { Level = initialLevel };
+    private readonly RequestQueue _requests = new(replicas.SlotCount, settings.Operations) { Level = initialLevel };
 
     /// <summary>The uncommitted entries, with the time at which each was appended.</summary>
     private readonly Queue<(LogIndex Index, Instant At)> _uncommitted = new();
@@ -29,6 +29,9 @@ internal sealed class EntryBatcher(
 
     /// <summary>The payload bytes of all entries of this term.</summary>
     private long _bytesAppended;
+
+    /// <summary>The feature level that a replica has applied, so that it is committed (R22).</summary>
+    public int AgreedLevel { get; private set; } = initialLevel;
 
     /// <summary>Returns the next time at which a waiting request may be appended without a commit.</summary>
     public Instant NextWake(Instant now)
@@ -54,7 +57,8 @@ internal sealed class EntryBatcher(
     }
 
     /// <summary>Accepts the commands of a feature level that a replica has found in the log (R22).</summary>
-    public void OnLevelAgreed(int level) => _requests.Level = Math.Max(_requests.Level, level);
+    public void OnLevelAgreed(int level) =>
+        (AgreedLevel, _requests.Level) = (Math.Max(AgreedLevel, level), Math.Max(_requests.Level, level));
 
     /// <summary>R22: logs a higher feature level once all servers support it. Its commands are accepted after that entry.</summary>
     public void RaiseLevel(Instant now)
@@ -99,14 +103,15 @@ internal sealed class EntryBatcher(
     }
 
     /// <summary>
-    /// Returns true if a responding replica lags by more than half of the log tail, but is gaining. It would soon need a snapshot, so new
+    /// Returns true if a responding voter lags by more than half of the log tail, but is gaining. It would soon need a snapshot, so new
     /// entries are limited to the slowest supported transfer rate.
     /// </summary>
     private bool IsAnyReplicaCatchingUp(Instant now)
     {
         var isAnyCatchingUp = false;
-        foreach (var progress in replicas.All)
+        foreach (var voter in replicas.Roster.Voters)
         {
+            var progress = replicas[voter];
             var responds = progress.HasPromised && !progress.DiskFull && progress.Match != LogIndex.Zero && replicas.IsAlive(progress, now);
             if (!responds || term.Log.BytesAfter(progress.Match) <= settings.LogTailBytes / 2)
             {

@@ -22,7 +22,6 @@ internal sealed class LeaderInstance
     private Bootstrap? _bootstrap;
     private Takeover? _takeover;
     private LeaderTerm? _term;
-    private UninitializedStores _uninitialized = UninitializedStores.None;
     private Instant _deadline;
     private Instant _retryAt;
     private Instant _rejoinAt = Instant.LongAgo;
@@ -45,7 +44,7 @@ internal sealed class LeaderInstance
         _clock = clock;
         _nonce = nonce;
         _proposal = newCluster;
-        _standby = new Standby(settings, new Epoch(0, settings.Self.Slot, nonce), clock, Ready);
+        _standby = new Standby(settings, rules, new Epoch(0, settings.Self.Slot, nonce), clock, Ready);
     }
 
     /// <summary>The work for the host, which clears it afterwards.</summary>
@@ -84,7 +83,7 @@ internal sealed class LeaderInstance
     /// <summary>Processes a message.</summary>
     public void Step(ReplicaId from, Message message)
     {
-        if (from.Slot >= _settings.ReplicaCount || Phase == LeaderPhase.Stopped) return;
+        if (from.Slot >= Limits.ReplicasMax || Phase == LeaderPhase.Stopped) return;
         if (Phase == LeaderPhase.Dormant)
         {
             StepDormant(from, message);
@@ -96,7 +95,7 @@ internal sealed class LeaderInstance
         {
             case Message.Acknowledged or Message.HeartbeatAcknowledged or Message.Forward or Message.Diverged or Message.Fetched
                 or Message.FetchMissed or Message.DeclineLease or Message.Revoked or Message.Leave or Message.MemoryMeasured
-                or Message.ReadIndex or Message.RequestCommit or Message.RequestHandOver or Message.PromiseDelayed:
+                or Message.ReadIndex or Message.RequestCommit or Message.RequestHandOver or Message.PromiseDelayed or Message.ChangeRoster:
                 _term?.Step(from, message);
                 break;
             case Message.Promised promised: OnPromised(from, promised); break;
@@ -141,7 +140,7 @@ internal sealed class LeaderInstance
                 break;
             case LeaderPhase.Preparing:
                 if (_deadline <= now) BecomeDormant();
-                else if (_retryAt <= now && !TryBeginTerm(now)) RequestPromises(now);
+                else if (_retryAt <= now && !TryBeginTerm(now)) RepeatPrepare(now);
                 break;
             case LeaderPhase.Adopting or LeaderPhase.Leading:
                 _term!.Tick(now);
@@ -176,7 +175,7 @@ internal sealed class LeaderInstance
             case Message.Inspected inspected when inspected.Epoch == _standby.Id:
                 var action = _standby.OnInspected(from, inspected);
                 if (action == StandbyAction.Bootstrap) StartBootstrap(seen: [], _clock.Now);
-                else if (action == StandbyAction.TakeOver) StartRound(_clock.Now);
+                else if (action == StandbyAction.TakeOver) StartRound(succession: null, _clock.Now);
                 break;
             default: break; // The message is for an epoch that this instance has abandoned.
         }
@@ -235,28 +234,32 @@ internal sealed class LeaderInstance
         else if (_takeover?.HasPromised(_settings.Self) == true)
         {
             // The store could not promise when it was asked, but can now. Asking at once saves a new cluster the retry interval.
-            Ready.ToReplica(from, new Message.Prepare(Epoch, promoted.Cluster, _settings.Configuration));
+            RequestPromises(ReplicaSet.Empty.With(from));
         }
     }
 
     // Takeover (R2).
 
-    private void StartRound(Instant now)
+    private void StartRound(Succession? succession, Instant now)
     {
         EnterNewEpoch(LeaderPhase.Preparing);
-        _takeover = new Takeover(_settings, _rules, Epoch, _uninitialized);
+        _takeover = new Takeover(_settings, _rules, Epoch, succession);
         _deadline = now + (_settings.TakeoverTimeout * 2);
         Ready.Notices.Add(new Notice.TakeoverStarted(Epoch));
-        RequestPromises(now);
+        RepeatPrepare(now);
     }
 
-    /// <summary>R2: the own replica promises durably before any other replica is asked.</summary>
-    private void RequestPromises(Instant now)
+    private void RequestPromises(ReplicaSet replicas)
+    {
+        var roster = _takeover!.HasPromised(_settings.Self) ? _takeover.Roster : _settings.Roster;
+        var prepare = new Message.Prepare(Epoch, _standby.Cluster, _settings.ConfigurationOf(roster));
+        foreach (var replica in replicas) Ready.ToReplica(replica, prepare);
+    }
+
+    private void RepeatPrepare(Instant now)
     {
         _retryAt = now + _settings.RetryInterval;
-        var prepare = new Message.Prepare(Epoch, _standby.Cluster, _settings.Configuration);
-        IEnumerable<ReplicaId> recipients = _takeover!.HasPromised(_settings.Self) ? _settings.Replicas : [_settings.Self];
-        foreach (var replica in recipients.Where(replica => !_takeover.HasPromised(replica))) Ready.ToReplica(replica, prepare);
+        RequestPromises(_takeover!.Awaited);
     }
 
     private void OnPromised(ReplicaId from, Message.Promised promised)
@@ -269,12 +272,14 @@ internal sealed class LeaderInstance
         }
 
         if (Phase != LeaderPhase.Preparing) return;
-        var isOwn = from == _settings.Self && !_takeover!.HasPromised(from);
-        _takeover!.OnPromised(from, promised, now);
-        if (isOwn) RequestPromises(now);
+
+        // The own promise, or a better log with another roster, names voters that have not been asked yet.
+        var asked = _takeover!.Awaited;
+        _takeover.OnPromised(from, promised, now);
+        RequestPromises(_takeover.Awaited - asked);
         if (TryBeginTerm(now)) return;
 
-        // If the cluster has replaced the own store, the delay lets another server take over, which then notifies that store (R12).
+        // If this server must not lead, the delay lets another take over, which then notifies it (R12, M10).
         if (_takeover.IsOwnRejected) BecomeDormant(_settings.TakeoverTimeout * 5);
         else _retryAt = _takeover.ClockWaitEnd ?? _retryAt;
     }
@@ -331,9 +336,12 @@ internal sealed class LeaderInstance
         else if (_rejoinAt <= now && term.RejoinCandidate is { } candidate)
         {
             _rejoinAt = now + (_settings.TakeoverTimeout * 5);
-            _uninitialized = term.UninitializedStores;
             Ready.Notices.Add(new Notice.RejoinStarted(candidate.Id, candidate.Store));
-            StartRound(now);
+            StartRound(term.Succeed(roster: null), now);
+        }
+        else if (term.PlanRoster(now) is { } roster)
+        {
+            StartRound(term.Succeed(roster), now);
         }
     }
 }

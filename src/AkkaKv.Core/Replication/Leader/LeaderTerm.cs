@@ -21,7 +21,9 @@ internal sealed class LeaderTerm
     private readonly EntryBatcher _batcher;
     private readonly LogReplicator _replicator;
     private readonly LeaseGranter _leases;
+    private readonly OldLeases _oldLeases;
     private readonly HealthMonitor _health;
+    private readonly RosterPlanner _planner;
     private readonly ClockVotes _clockVotes;
     private readonly ReadIndexRounds _reads;
     private readonly ChecksumPoll _checksums;
@@ -29,7 +31,7 @@ internal sealed class LeaderTerm
     /// <summary>The replica whose promise had the best log.</summary>
     private readonly ReplicaId _best;
 
-    /// <summary>The store of each slot according to the best log.</summary>
+    /// <summary>The stores and the roster that the takeover has determined.</summary>
     private readonly StoreRegistry _stores;
 
     /// <summary>The store of each slot according to this term's barrier.</summary>
@@ -56,13 +58,16 @@ internal sealed class LeaderTerm
         _stores = takeover.Stores;
         _best = takeover.BestReplica;
         _reads = new ReadIndexRounds(rules, ready);
-        _checksums = new ChecksumPoll(settings, rules);
+        _checksums = new ChecksumPoll(settings, rules, takeover.Roster);
         _term = new TermLog(rules, clock, _time, takeover);
         _replicas = new ProgressTracker(settings, rules, clock, _term, takeover);
         _batcher = new EntryBatcher(settings, rules, clock, ready, _term, _replicas, takeover.Level);
         _replicator = new LogReplicator(settings, rules, clock, ready, _term, _replicas, _checksums, _best);
-        _leases = new LeaseGranter(settings, rules, ready, _term, _replicas, takeover.LeasesEnd);
+        _oldLeases = takeover.FindOldLeases();
+        _oldLeases.OnReleased(_replicas.WithoutOldLease);
+        _leases = new LeaseGranter(settings, rules, ready, _term, _replicas, _oldLeases);
         _health = new HealthMonitor(settings, _term, _replicas, _leases);
+        _planner = new RosterPlanner(settings, rules, ready, _term, _replicas, _health);
         _clockVotes = new ClockVotes(_time, _replicas);
     }
 
@@ -81,7 +86,18 @@ internal sealed class LeaderTerm
 
     public Progress? RejoinCandidate => _replicas.RejoinCandidate;
 
-    public UninitializedStores UninitializedStores => _replicas.UninitializedStores;
+    /// <summary>Returns the roster for which the leader is to start a new epoch (M4); null if there is none.</summary>
+    public Roster? PlanRoster(Instant now) => _planner.Plan(_batcher.AgreedLevel, now);
+
+    /// <summary>Returns what the leader's next epoch may rely on, if this term commits and grants nothing more.</summary>
+    /// <param name="roster">The next roster; null for the same.</param>
+    public Succession Succeed(Roster? roster)
+    {
+        var (stores, uninitialized) = (RecordStores(roster ?? _replicas.Roster), new StoreId[Limits.ReplicasMax]);
+        foreach (var progress in _replicas.All.Where(static progress => progress.IsUninitialized))
+            uninitialized[progress.Id.Slot] = progress.Store;
+        return new Succession(_term.Epoch, _leases.LeasesUntil(), roster is null ? stores : stores.With(roster), uninitialized);
+    }
 
     /// <summary>
     /// Returns why this server should stop leading (R13); null if it should not. A server that cannot apply the log proposes no expiry or
@@ -116,6 +132,7 @@ internal sealed class LeaderTerm
     /// <summary>Processes a message for the term.</summary>
     public void Step(ReplicaId from, Message message)
     {
+        if (_replicas.Find(from) is null) return;
         switch (message)
         {
             case Message.Acknowledged acknowledged: OnAcknowledged(from, acknowledged); break;
@@ -124,7 +141,8 @@ internal sealed class LeaderTerm
             case Message.Diverged diverged: _replicator.OnDiverged(from, diverged); break;
             case Message.Fetched fetched: _replicator.OnFetched(fetched); break;
             case Message.FetchMissed missed: _replicator.OnFetchMissed(missed); break;
-            case Message.DeclineLease: _leases.OnDeclineLease(from); break;
+            case Message.DeclineLease: OnDeclineLease(from); break;
+            case Message.ChangeRoster request: _planner.OnRequest(request.Change); break;
             case Message.Revoked revoked: _leases.OnRevoked(from, revoked); break;
             case Message.Leave leave: _leases.OnLeave(from, leave); break;
             case Message.MemoryMeasured measured: _replicas[from].Memory = measured.Memory; break;
@@ -141,8 +159,7 @@ internal sealed class LeaderTerm
     /// </summary>
     public void OnPromised(ReplicaId from, Message.Promised promised)
     {
-        var progress = _replicas[from];
-        if (progress.HasPromised) return;
+        if (_replicas.Find(from) is not { HasPromised: false } progress) return;
         var known = progress.IsUninitialized ? progress.Store : _stores[from];
         if (known != StoreId.None && known != promised.Store)
         {
@@ -156,14 +173,13 @@ internal sealed class LeaderTerm
         progress.Transfer = 0;
         progress.Rewind(_term.Log.Last.Index.Next);
         progress.AckedAt = _clock.Now;
-        if (_replicas.HaveAllPromised) _leases.OnAllPromised(_clock.Now);
+        _oldLeases.OnReleased(_replicas.WithoutOldLease);
     }
 
     /// <summary>Records that a replica's store is uninitialized, and seeds it if this epoch may (R12).</summary>
     public void OnUninitialized(ReplicaId from, Message.Uninitialized uninitialized)
     {
-        var progress = _replicas[from];
-        if (!_replicas.TryMarkUninitialized(progress, uninitialized.Store)) return;
+        if (_replicas.Find(from) is not { } progress || !_replicas.TryMarkUninitialized(progress, uninitialized.Store)) return;
         if (progress.Mode != ProgressMode.Snapshot && _replicas.MaySeed(progress))
             _replicator.OrderSnapshot(progress, uninitialized.Store, _clock.Now);
     }
@@ -199,7 +215,14 @@ internal sealed class LeaderTerm
     /// </summary>
     private void OnRequestHandOver(ReplicaId from, Message.RequestHandOver request)
     {
-        if (IsStandby && _health.ReachesNoMoreThan(request.Answering, _clock.Now)) _ready.ToLeader(from, new Message.HandOver(_term.Epoch));
+        if (!IsStandby || !_replicas.Roster.Quorum.New.Contains(from) || !request.Answering.Contains(_health.Reachable(_clock.Now))) return;
+        _ready.ToLeader(from, new Message.HandOver(_term.Epoch));
+    }
+
+    private void OnDeclineLease(ReplicaId from)
+    {
+        _leases.OnDeclineLease(from);
+        _health.OnBacklog(from, _clock.Now);
     }
 
     private void OnAcknowledged(ReplicaId from, Message.Acknowledged acknowledged)
@@ -248,16 +271,23 @@ internal sealed class LeaderTerm
         _ready.ToReplica(replica, new Message.Replaced(_term.Epoch, store, recorded));
     }
 
-    private void BeginWriting(Instant now)
+    /// <summary>Returns the registry with the store that each voter of a roster is known to have.</summary>
+    private StoreRegistry RecordStores(Roster roster)
     {
         var stores = _stores;
-        foreach (var progress in _replicas.All)
+        for (var slot = new ReplicaId(0); slot.Slot < Limits.ReplicasMax; slot = new ReplicaId((byte)(slot.Slot + 1)))
         {
-            if (progress.Store != StoreId.None) stores = stores.With(progress.Id, progress.Store);
+            if (!_rules.RecordsStore(roster, slot)) stores = stores.With(slot, StoreId.None);
+            else if (_replicas.Find(slot) is { } progress && progress.Store != StoreId.None) stores = stores.With(slot, progress.Store);
         }
 
-        _recorded = stores;
-        _term.AppendBarrier(stores);
+        return stores;
+    }
+
+    private void BeginWriting(Instant now)
+    {
+        _recorded = RecordStores(_replicas.Roster);
+        _term.AppendBarrier(_recorded);
         _heartbeatAt = now;
         _ready.Notices.Add(new Notice.Leading(_term.Epoch, _term.Log.Base));
     }
@@ -289,7 +319,8 @@ internal sealed class LeaderTerm
         _batcher.RaiseLevel(now);
         _leases.OnHeartbeatDue(now);
         var peers = _health.Describe(now);
-        var isStalled = _health.IsStalled(now);
+        var (quorum, configuration) = (_replicas.Roster.Quorum, _settings.ConfigurationOf(_replicas.Roster));
+        var (hasQuorum, isStalled) = (quorum.IsMetBy(_health.Reachable(now)), !quorum.IsMetBy(_health.Working(now)));
         var full = _replicas.AreDisksFull(now);
         var memory = _replicas.ClusterMemory(now);
         var checksums = _checksums.NextRound(_term.Commit, now);
@@ -297,7 +328,7 @@ internal sealed class LeaderTerm
         {
             if (!progress.HasPromised)
             {
-                _ready.ToReplica(progress.Id, new Message.Prepare(_term.Epoch, _cluster, _settings.Configuration));
+                _ready.ToReplica(progress.Id, new Message.Prepare(_term.Epoch, _cluster, configuration));
                 continue;
             }
 
@@ -305,10 +336,11 @@ internal sealed class LeaderTerm
             var grant = _leases.GrantFor(progress, _byMajority, now);
             progress.SentCommit = LogIndex.Max(progress.SentCommit, _term.Commit);
             _ready.ToReplica(progress.Id, new Message.Heartbeat(
-                _term.Epoch, _sequence, _term.Commit, grant, _cluster, _settings.Configuration, full, _time.Now, peers)
+                _term.Epoch, _sequence, _term.Commit, grant, _cluster, configuration, full, _time.Now, peers)
             {
                 Checksums = checksums,
                 CommandMemoryBytesMax = _replicas.CommandMemoryBytesMax,
+                HasQuorum = hasQuorum,
                 IsStalled = isStalled,
                 IsStandby = IsStandby,
             });

@@ -48,8 +48,7 @@ internal sealed class LogReplicator(
 
     public void OnFetched(Message.Fetched fetched)
     {
-        if (fetched.For.Slot >= replicas.All.Length) return;
-        var progress = replicas.All[fetched.For.Slot];
+        if (replicas.Find(fetched.For) is not { } progress) return;
         if (!progress.Fetching || fetched.Previous.Index.Next != progress.Next) return;
         if (fetched.Entries.IsEmpty || fetched.Entries[^1].Index > term.Log.Last.Index) return;
         progress.Fetching = false;
@@ -59,8 +58,7 @@ internal sealed class LogReplicator(
 
     public void OnFetchMissed(Message.FetchMissed missed)
     {
-        if (missed.For.Slot >= replicas.All.Length) return;
-        var progress = replicas.All[missed.For.Slot];
+        if (replicas.Find(missed.For) is not { } progress) return;
         if (!progress.Fetching || missed.After.Next != progress.Next) return;
         progress.Fetching = false;
         OrderSnapshot(progress, StoreId.None, clock.Now);
@@ -230,7 +228,7 @@ internal sealed class LogReplicator(
     /// follows the leader exactly. Any other may end in stale entries, even at indexes that this epoch has reused.
     /// </summary>
     private LogIndex KnownUpTo(ReplicaId source) =>
-        source == Best || source == settings.Self ? term.Log.Last.Index : replicas.All[source.Slot].Match;
+        source == Best || source == settings.Self ? term.Log.Last.Index : replicas[source].Match;
 
     /// <summary>R25: a diverged replica still serves its log, but sends no snapshot.</summary>
     private ReplicaId SnapshotSourceFor(Progress progress)

@@ -1,94 +1,117 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// The <see cref="Progress"/> of all replicas in one term, and what follows from them together: quorums, liveness, shared limits, and which
-/// uninitialized stores may be seeded (R12).
+/// The <see cref="Progress"/> of all members in one term, and what follows from them together: quorums, liveness, shared limits, and which
+/// uninitialized stores may be seeded (R12, M8).
 /// </summary>
-internal sealed class ProgressTracker(ReplicationSettings settings, ProtocolRules rules, IClock clock, TermLog term, Takeover takeover)
+internal sealed class ProgressTracker
 {
+    private readonly ReplicationSettings _settings;
+    private readonly ProtocolRules _rules;
+    private readonly IClock _clock;
+    private readonly TermLog _term;
+    private readonly Instant _startedAt;
+    private readonly Progress?[] _bySlot;
+
     /// <summary>See <see cref="Takeover.KnownUninitialized"/>.</summary>
-    private readonly bool[] _knownUninitialized = takeover.KnownUninitialized;
+    private ReplicaSet _knownUninitialized;
 
-    /// <summary>The progress of each replica, by slot.</summary>
-    public Progress[] All { get; } =
-    [
-        .. settings.Replicas.Select(id => new Progress(id)
-        {
-            Next = term.Log.Last.Index.Next,
-            HasPromised = takeover.HasPromised(id),
-            IsUninitialized = takeover.IsUninitialized(id),
-            Store = takeover.StoreOf(id),
-            AckedAt = takeover.HasPromised(id) ? clock.Now : Instant.LongAgo,
-        }),
-    ];
+    /// <summary>The members that have promised this epoch with any store.</summary>
+    private ReplicaSet _everPromised;
 
-    public Progress Own => All[settings.Self.Slot];
+    public ProgressTracker(ReplicationSettings settings, ProtocolRules rules, IClock clock, TermLog term, Takeover takeover)
+    {
+        (_settings, _rules, _clock, _term, _startedAt) = (settings, rules, clock, term, clock.Now);
+        (Roster, _knownUninitialized) = (takeover.Roster, takeover.KnownUninitialized);
+        All =
+        [
+            .. Roster.Members.Select(static member => member.Slot).Select(id => new Progress(id)
+            {
+                Next = term.Log.Last.Index.Next,
+                HasPromised = takeover.HasPromised(id),
+                IsUninitialized = takeover.IsUninitialized(id),
+                Store = takeover.StoreOf(id),
+                AckedAt = takeover.HasPromised(id) ? _startedAt : Instant.LongAgo,
+            }),
+        ];
+        _bySlot = new Progress?[All[^1].Id.Slot + 1];
+        foreach (var progress in All) _bySlot[progress.Id.Slot] = progress;
+    }
 
-    /// <summary>R3: whether no replica can still hold a lease of an older epoch.</summary>
-    public bool HaveAllPromised => rules.AllPromised(All.Count(HasNoOldLease), settings.ReplicaCount);
+    public Roster Roster { get; }
+
+    /// <summary>The progress of each member, in slot order.</summary>
+    public Progress[] All { get; }
+
+    /// <summary>The length of an array that has an element for each member's slot.</summary>
+    public int SlotCount => _bySlot.Length;
+
+    public Progress Own => this[_settings.Self];
+
+    /// <summary>R3: the members that cannot hold a lease of an older epoch.</summary>
+    public ReplicaSet WithoutOldLease => Promised | (Uninitialized & _knownUninitialized);
 
     /// <summary>
-    /// A store that was found uninitialized during this epoch and that a new epoch could seed, because all others respond; or null.
+    /// A store that was found uninitialized during this epoch and that only a new epoch can seed; or null. For a voter's store, all other
+    /// voters must respond.
     /// </summary>
     public Progress? RejoinCandidate
     {
         get
         {
-            if (!term.IsBarrierCommitted) return null;
-            var now = clock.Now;
-            Progress? candidate = null;
-            foreach (var progress in All)
-            {
-                if (!progress.IsUninitialized && !(progress.HasPromised && IsAlive(progress, now))) return null;
-                if (progress.IsUninitialized && !_knownUninitialized[progress.Id.Slot]) candidate ??= progress;
-            }
-
-            return candidate;
+            var uninitialized = Uninitialized;
+            if (uninitialized.IsEmpty || !_term.IsBarrierCommitted) return null;
+            var candidates = (uninitialized & _everPromised) - Roster.Voters;
+            if ((Responding(_clock.Now) | uninitialized).Contains(Roster.Voters))
+                candidates |= (uninitialized & Roster.Voters) - _knownUninitialized;
+            return Array.Find(All, progress => candidates.Contains(progress.Id));
         }
     }
 
-    /// <summary>The uninitialized stores, for the next epoch, which may seed them.</summary>
-    public UninitializedStores UninitializedStores =>
-        new(term.Epoch, [.. All.Select(static progress => progress.IsUninitialized ? progress.Store : StoreId.None)]);
+    /// <summary>The last time by which both a majority and the own replica had responded, or the start of the term.</summary>
+    public Instant LastQuorumContact => Instant.Max(
+        _startedAt,
+        Instant.Min(Own.AckedAt, new Instant(Reached(Roster.Quorum, static progress => progress.AckedAt.Nanoseconds))));
 
-    /// <summary>The last time by which both a majority and the own replica had responded.</summary>
-    public Instant LastQuorumContact
+    /// <summary>R27: the smallest memory limit for one command. A server that is down counts too, because it will replay the log.</summary>
+    public long CommandMemoryBytesMax =>
+        All.Aggregate(0L, static (max, progress) => MemoryFigures.SmallerMax(max, progress.CommandMemoryBytesMax));
+
+    private ReplicaSet Promised => Where(static progress => progress.HasPromised);
+
+    private ReplicaSet Uninitialized => Where(static progress => progress.IsUninitialized);
+
+    /// <summary>Returns the progress of a member.</summary>
+    public Progress this[ReplicaId member] => _bySlot[member.Slot]!;
+
+    /// <summary>Returns the progress of a replica; null if it is not a member.</summary>
+    public Progress? Find(ReplicaId replica) => replica.Slot < _bySlot.Length ? _bySlot[replica.Slot] : null;
+
+    public ReplicaSet Where(Func<Progress, bool> condition)
     {
-        get
+        var set = ReplicaSet.Empty;
+        foreach (var progress in All)
         {
-            Span<long> ackedAt = stackalloc long[All.Length];
-            for (var i = 0; i < ackedAt.Length; i++) ackedAt[i] = All[i].AckedAt.Nanoseconds;
-            ackedAt.Sort();
-            return Instant.Min(Own.AckedAt, new Instant(ackedAt[ackedAt.Length - Quorum.Size(ackedAt.Length)]));
+            if (condition(progress)) set = set.With(progress.Id);
         }
-    }
 
-    public Progress this[ReplicaId replica] => All[replica.Slot];
+        return set;
+    }
 
     /// <summary>Returns the highest index that is durable at a majority.</summary>
-    public LogIndex MatchedByMajority()
-    {
-        Span<LogIndex> matched = stackalloc LogIndex[All.Length];
-        for (var i = 0; i < All.Length; i++) matched[i] = All[i].Match;
-        return Quorum.Committed(matched);
-    }
+    public LogIndex MatchedByMajority() =>
+        new(Reached(_rules.QuorumOf(Roster, QuorumPurpose.Commits), static progress => progress.Match.Value));
 
     /// <summary>Returns the highest heartbeat that a majority has acknowledged.</summary>
-    public ulong AcknowledgedByMajority()
-    {
-        Span<ulong> sequences = stackalloc ulong[All.Length];
-        for (var i = 0; i < All.Length; i++) sequences[i] = All[i].AckSequence;
-        return Quorum.Acknowledged(sequences);
-    }
+    public ulong AcknowledgedByMajority() =>
+        (ulong)Reached(_rules.QuorumOf(Roster, QuorumPurpose.Heartbeats), static progress => (long)progress.AckSequence);
 
     /// <summary>Returns the network's round trip to the nearest majority that responds; zero if there is none.</summary>
     public TimeSpan RoundTripToMajority(Instant now)
     {
-        Span<TimeSpan> roundTrips = stackalloc TimeSpan[All.Length];
-        for (var i = 0; i < All.Length; i++) roundTrips[i] = IsAlive(All[i], now) ? All[i].RoundTrip.Shortest : TimeSpan.MaxValue;
-        roundTrips.Sort();
-        var roundTrip = roundTrips[settings.Majority - 1];
-        return roundTrip == TimeSpan.MaxValue ? TimeSpan.Zero : roundTrip;
+        Span<long> negated = stackalloc long[SlotCount];
+        foreach (var progress in All) negated[progress.Id.Slot] = IsAlive(progress, now) ? -progress.RoundTrip.Shortest.Ticks : -long.MaxValue;
+        return -Roster.Quorum.Reached(negated) is var ticks and not long.MaxValue ? new TimeSpan(ticks) : TimeSpan.Zero;
     }
 
     /// <summary>R22: returns the highest feature level that all servers support; 0 while one is not responding.</summary>
@@ -97,58 +120,54 @@ internal sealed class ProgressTracker(ReplicationSettings settings, ProtocolRule
     /// <summary>Records that a replica's store is uninitialized. Returns false if the report cannot be trusted yet.</summary>
     public bool TryMarkUninitialized(Progress progress, StoreId store)
     {
-        if (progress.HasPromised && progress.AckedAt + settings.LeaseWait > clock.Now) return false; // The old store may hold a lease.
+        if (progress.HasPromised && progress.AckedAt + _settings.LeaseWait > _clock.Now) return false; // The old store may hold a lease.
+        if (progress.HasPromised) _everPromised = _everPromised.With(progress.Id);
         progress.HasPromised = false;
         progress.IsUninitialized = true;
         progress.Match = progress.Received = LogIndex.Zero; // The lost disk's entries no longer count.
-        if (progress.Store != store) _knownUninitialized[progress.Id.Slot] = false;
+        if (progress.Store != store) _knownUninitialized = _knownUninitialized.Without(progress.Id);
         progress.Store = store;
         return true;
     }
 
-    public bool MaySeed(Progress progress) =>
-        progress.IsUninitialized && term.IsBarrierCommitted && rules.MaySeed(
-            _knownUninitialized[progress.Id.Slot], PromisedCount(), All.Count(static other => other.IsUninitialized),
-            settings.ReplicaCount);
+    /// <summary>
+    /// Returns true if an uninitialized store may be filled in this epoch. Nothing depends on what a member without a vote has forgotten
+    /// (M8), unless late acknowledgements of its previous store could be taken for the new one's.
+    /// </summary>
+    public bool MaySeed(Progress progress)
+    {
+        if (!progress.IsUninitialized || !_term.IsBarrierCommitted) return false;
+        var voters = Roster.Voters;
+        return voters.Contains(progress.Id)
+            ? _rules.MaySeed(_knownUninitialized.Contains(progress.Id), (Promised & voters).Count, (Uninitialized & voters).Count, voters.Count)
+            : !_everPromised.Contains(progress.Id);
+    }
 
-    public bool IsAlive(Progress progress, Instant now) => !term.IsAdopted || now < progress.AckedAt + (settings.Lease * 2);
+    public bool IsAlive(Progress progress, Instant now) => !_term.IsAdopted || now < progress.AckedAt + (_settings.Lease * 2);
 
     /// <summary>Returns the last entry that counts for a lease holder: on its disk or, with option R, in its memory.</summary>
     public LogIndex Held(Progress progress) =>
-        settings.CountReceived ? LogIndex.Max(progress.Match, progress.Received) : progress.Match;
+        _settings.CountReceived ? LogIndex.Max(progress.Match, progress.Received) : progress.Match;
 
-    /// <summary>R19: returns true if a majority responds, but fewer than a majority have free disk space.</summary>
-    public bool AreDisksFull(Instant now)
-    {
-        var (alive, withSpace) = (0, 0);
-        foreach (var progress in All)
-        {
-            if (!progress.HasPromised || !IsAlive(progress, now)) continue;
-            alive++;
-            if (!progress.DiskFull) withSpace++;
-        }
-
-        return withSpace < settings.Majority && settings.Majority <= alive;
-    }
+    /// <summary>R19: returns true if a majority responds, but no majority has free disk space.</summary>
+    public bool AreDisksFull(Instant now) =>
+        Responding(now) is var responding && Roster.Quorum.IsMetBy(responding)
+        && !Roster.Quorum.IsMetBy(responding - Where(static progress => progress.DiskFull));
 
     /// <summary>R23: all servers hold the same data, so the smallest limit among the responding servers applies to all.</summary>
     public MemoryFigures ClusterMemory(Instant now)
     {
         long max = 0;
-        foreach (var progress in All)
-        {
-            if (progress.HasPromised && IsAlive(progress, now)) max = MemoryFigures.SmallerMax(max, progress.Memory.Max);
-        }
-
+        foreach (var member in Responding(now)) max = MemoryFigures.SmallerMax(max, this[member].Memory.Max);
         return Own.Memory with { Max = max };
     }
 
-    /// <summary>R27: the smallest memory limit for one command. A server that is down counts too, because it will replay the log.</summary>
-    public long CommandMemoryBytesMax =>
-        All.Aggregate(0L, static (max, progress) => MemoryFigures.SmallerMax(max, progress.CommandMemoryBytesMax));
+    private ReplicaSet Responding(Instant now) => Where(progress => progress.HasPromised && IsAlive(progress, now));
 
-    private int PromisedCount() => All.Count(static progress => progress.HasPromised);
-
-    private bool HasNoOldLease(Progress progress) =>
-        progress.HasPromised || (progress.IsUninitialized && _knownUninitialized[progress.Id.Slot]);
+    private long Reached(Quorum quorum, Func<Progress, long> valueOf)
+    {
+        Span<long> values = stackalloc long[SlotCount];
+        foreach (var progress in All) values[progress.Id.Slot] = valueOf(progress);
+        return quorum.Reached(values);
+    }
 }

@@ -4,50 +4,30 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Acquires an epoch: collects promises from a majority that includes the own replica, and selects the best log (R2, R3).
+/// Acquires an epoch: collects promises from a majority that includes the own replica, and selects the best log (R2, R3). The majority is
+/// that of the best log's roster, so it may change with each promise (M2).
 /// </summary>
-internal sealed class Takeover
+/// <param name="settings">The replication settings.</param>
+/// <param name="rules">The protocol rules.</param>
+/// <param name="epoch">The epoch to acquire.</param>
+/// <param name="succession">What the leader knows from its previous epoch, if that has just ended; otherwise null.</param>
+internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules, Epoch epoch, Succession? succession)
 {
-    private readonly ReplicationSettings _settings;
-    private readonly ProtocolRules _rules;
-    private readonly Message.Promised?[] _promises;
-    private readonly StoreId[] _uninitialized;
-    private readonly Epoch _uninitializedIn;
-    private readonly Instant[] _leasesEnd;
-    private readonly Instant[] _receivedAt;
+    private readonly Message.Promised?[] _promises = new Message.Promised?[Limits.ReplicasMax];
+    private readonly Instant[] _receivedAt = new Instant[Limits.ReplicasMax];
+    private readonly StoreId[] _uninitialized = [.. succession?.Uninitialized ?? new StoreId[Limits.ReplicasMax]];
+    private ReplicaSet _promised;
     private Instant? _majorityAt;
 
-    /// <summary>Starts a takeover.</summary>
-    /// <param name="settings">The replication settings.</param>
-    /// <param name="rules">The protocol rules.</param>
-    /// <param name="epoch">The epoch to acquire.</param>
-    /// <param name="knownUninitialized">
-    /// The stores that were known to be uninitialized before any replica could learn of this epoch.
-    /// </param>
-    public Takeover(ReplicationSettings settings, ProtocolRules rules, Epoch epoch, UninitializedStores knownUninitialized)
-    {
-        _settings = settings;
-        _rules = rules;
-        Epoch = epoch;
-        _promises = new Message.Promised?[settings.ReplicaCount];
-        _leasesEnd = new Instant[settings.ReplicaCount];
-        _receivedAt = new Instant[settings.ReplicaCount];
-        _uninitialized = new StoreId[settings.ReplicaCount];
-        knownUninitialized.BySlot.CopyTo(_uninitialized);
-        _uninitializedIn = knownUninitialized.In;
-        KnownUninitialized = [.. _uninitialized.Select(static store => store != StoreId.None)];
-    }
-
-    public Epoch Epoch { get; }
+    public Epoch Epoch => epoch;
 
     /// <summary>The end of the wait for more promises, if the majority's clocks disagree; null without a majority.</summary>
-    public Instant? ClockWaitEnd => _majorityAt + _settings.RetryInterval;
+    public Instant? ClockWaitEnd => _majorityAt + settings.RetryInterval;
 
-    /// <summary>For each slot, whether its store was known to be uninitialized before this epoch began.</summary>
-    public bool[] KnownUninitialized { get; }
-
-    /// <summary>The time on the leader's clock by which all leases of older epochs have expired.</summary>
-    public Instant LeasesEnd { get; private set; }
+    /// <summary>The replicas whose stores were known to be uninitialized before any replica could learn of this epoch.</summary>
+    public ReplicaSet KnownUninitialized { get; private set; } = ReplicaSet.Of(
+        succession?.Uninitialized.Index().Where(static known => known.Item != StoreId.None)
+            .Select(static known => new ReplicaId((byte)known.Index)) ?? []);
 
     /// <summary>Cluster time when the takeover completed, in Unix microseconds (R14).</summary>
     public long Time { get; private set; }
@@ -55,18 +35,30 @@ internal sealed class Takeover
     /// <summary>A lower bound for the cluster's feature level (R22).</summary>
     public int Level => _promises.Max(static promise => promise?.Levels.Agreed ?? 1);
 
-    /// <summary>The promise with the best log.</summary>
+    /// <summary>The promise with the best log. There is one once the own replica has promised.</summary>
     public Message.Promised Best => _promises[BestReplica.Slot]!;
 
     public ReplicaId BestReplica { get; private set; }
 
-    /// <summary>Whether the own replica's promise came from a store that the cluster has replaced.</summary>
+    /// <summary>Whether this server must not lead: the cluster has replaced its store (R12), or it is no voter (M7).</summary>
     public bool IsOwnRejected { get; private set; }
 
-    /// <summary>The store of each slot according to the best log.</summary>
-    public StoreRegistry Stores => Best.Stores;
+    /// <summary>The stores and the roster for the barrier. They repeat the best log's, unless the leader succeeds itself (M3).</summary>
+    public StoreRegistry Stores => IsSuccession ? succession!.Stores : Best.Stores;
 
-    public bool HasPromised(ReplicaId replica) => _promises[replica.Slot] is not null;
+    /// <summary>The roster of the new epoch.</summary>
+    public Roster Roster => Stores.Roster ?? settings.Roster;
+
+    /// <summary>The voters that have not promised yet. Until the own replica has promised, no other is asked (R2).</summary>
+    public ReplicaSet Awaited =>
+        HasPromised(settings.Self) ? (CountingRoster.Voters | Roster.Voters) - _promised : ReplicaSet.Empty.With(settings.Self);
+
+    private Roster CountingRoster => rules.TakeoverStores(Best.Stores, _promises[settings.Self.Slot]!.Stores).Roster ?? settings.Roster;
+
+    /// <summary>Whether the best log ends in this leader's previous epoch. Any rival that has committed since would be in it.</summary>
+    private bool IsSuccession => succession is not null && rules.ContinuesPlan(Best.Last.Epoch, succession.Previous);
+
+    public bool HasPromised(ReplicaId replica) => _promised.Contains(replica);
 
     public bool IsUninitialized(ReplicaId replica) => _uninitialized[replica.Slot] != StoreId.None && !HasPromised(replica);
 
@@ -75,92 +67,85 @@ internal sealed class Takeover
 
     public void OnPromised(ReplicaId from, Message.Promised promised, Instant now)
     {
-        if (_promises[from.Slot] is not null) return;
-        _promises[from.Slot] = promised;
-        _receivedAt[from.Slot] = now;
-        _leasesEnd[from.Slot] = _rules.LeasesEnd(now, promised.SinceAck, _settings.LeaseWait);
+        if (HasPromised(from)) return;
+        (_promises[from.Slot], _receivedAt[from.Slot], _promised) = (promised, now, _promised.With(from));
+        FindBest();
     }
 
     public void OnUninitialized(ReplicaId from, StoreId store)
     {
         if (_uninitialized[from.Slot] == store) return;
-        KnownUninitialized[from.Slot] = false;
+        KnownUninitialized = KnownUninitialized.Without(from);
         _uninitialized[from.Slot] = store;
     }
 
     /// <summary>
     /// Returns true, and computes the results, once a majority that includes the own replica has promised. If their clocks disagree, it
-    /// waits briefly for the other replicas.
+    /// waits briefly for the other voters.
     /// </summary>
     /// <param name="rejected">Receives a notice for each promise from a replaced store (hazard H33). Such promises do not count.</param>
     public bool IsComplete(Instant now, List<Notice> rejected)
     {
-        FindBest();
-        for (byte slot = 0; slot < _promises.Length; slot++)
-        {
-            if (_promises[slot] is not { } promise) continue;
-            var known = Best.Stores[new ReplicaId(slot)];
-            if (known == StoreId.None || known == promise.Store) continue;
-            rejected.Add(new Notice.StoreRejected(new ReplicaId(slot), promise.Store, known));
-            _promises[slot] = null;
-            IsOwnRejected |= slot == _settings.Self.Slot;
-            FindBest();
-        }
-
-        var count = _promises.Count(static promise => promise is not null);
-        if (_promises[_settings.Self.Slot] is null || count < _settings.Majority) return false;
+        RejectReplacedStores(rejected);
+        if (!HasPromised(settings.Self)) return false;
+        var roster = CountingRoster;
+        IsOwnRejected |= !Roster.Voters.Contains(settings.Self);
+        if (IsOwnRejected || !rules.QuorumOf(roster, QuorumPurpose.Promises).IsMetBy(_promised)) return false;
         _majorityAt ??= now;
-        if (!FindTime(now) && count < _settings.ReplicaCount && now < ClockWaitEnd) return false;
-        if (Best.Last.Epoch != _uninitializedIn) ForgetUninitialized();
-        LeasesEnd = now;
-        var uninitialized = KnownUninitialized.Where((isKnown, slot) => isKnown && _promises[slot] is null).Count();
-        if (_rules.AllPromised(count + uninitialized, _settings.ReplicaCount)) return true;
-        for (var slot = 0; slot < _promises.Length; slot++)
-        {
-            if (_promises[slot] is not null) LeasesEnd = Instant.Max(LeasesEnd, _leasesEnd[slot]);
-        }
+        if (!FindTime(roster.Voters, now) && !_promised.Contains(roster.Voters) && now < ClockWaitEnd) return false;
 
+        // If another leader has led since the stores were found uninitialized, they may have been seeded and lost again.
+        if (Best.Last.Epoch == succession?.Previous) return true;
+        Array.Clear(_uninitialized);
+        KnownUninitialized = ReplicaSet.Empty;
         return true;
     }
 
-    private bool FindTime(Instant now)
+    /// <summary>
+    /// Returns the leases to wait out. Only voters have any (M5). A leader that succeeds itself knows which it granted (M6). Any other
+    /// waits for all of them until W after the last heartbeat that a promise reports (R3).
+    /// </summary>
+    public OldLeases FindOldLeases()
     {
-        var readings = new List<ClockReading>();
-        for (var slot = 0; slot < _promises.Length; slot++)
-        {
-            if (_promises[slot] is { } promise) readings.Add(promise.Clocks.After(now - _receivedAt[slot]));
-        }
-
-        Time = ClusterClock.ChooseInitialTime(CollectionsMarshal.AsSpan(readings), _promises.Length, Best.LastTimestamp, out var isCertain);
-        return isCertain;
+        var holders = CountingRoster.Voters;
+        if (succession is not null && rules.KnowsOldLeases(Best.Last.Epoch, succession.Previous))
+            return new OldLeases(rules, holders, succession.LeasesUntil);
+        var end = Instant.LongAgo;
+        foreach (var replica in _promised)
+            end = Instant.Max(end, rules.LeasesEnd(_receivedAt[replica.Slot], _promises[replica.Slot]!.SinceAck, settings.LeaseWait));
+        return new OldLeases(rules, holders, [.. Enumerable.Repeat(end, Limits.ReplicasMax)]);
     }
 
-    /// <summary>Forgets the uninitialized stores, because another leader has led since. They may have been seeded and lost again.</summary>
-    private void ForgetUninitialized()
+    private void RejectReplacedStores(List<Notice> rejected)
     {
-        Array.Clear(_uninitialized);
-        Array.Clear(KnownUninitialized);
+        foreach (var replica in _promised)
+        {
+            var (store, known) = (_promises[replica.Slot]!.Store, Best.Stores[replica]);
+            if (known == StoreId.None || known == store) continue;
+            rejected.Add(new Notice.StoreRejected(replica, store, known));
+            (_promises[replica.Slot], _promised) = (null, _promised.Without(replica));
+            IsOwnRejected |= replica == settings.Self;
+            FindBest();
+        }
+    }
+
+    private bool FindTime(ReplicaSet voters, Instant now)
+    {
+        var readings = new List<ClockReading>();
+        foreach (var voter in _promised & voters) readings.Add(_promises[voter.Slot]!.Clocks.After(now - _receivedAt[voter.Slot]));
+        Time = ClusterClock.ChooseInitialTime(CollectionsMarshal.AsSpan(readings), voters.Count, Best.LastTimestamp, out var isCertain);
+        return isCertain;
     }
 
     private void FindBest()
     {
         Message.Promised? best = null;
-        for (byte slot = 0; slot < _promises.Length; slot++)
+        foreach (var replica in _promised)
         {
-            if (_promises[slot] is not { } promise || (best is not null && !_rules.IsBetter(promise, best))) continue;
-            best = promise;
-            BestReplica = new ReplicaId(slot);
+            if (best is null || rules.IsBetter(_promises[replica.Slot]!, best)) (best, BestReplica) = (_promises[replica.Slot], replica);
         }
 
         // Among equal logs the own one wins, because nothing has to be fetched.
-        if (_promises[_settings.Self.Slot] is { } own && best is not null && !_rules.IsBetter(best, own)) BestReplica = _settings.Self;
+        if (_promises[settings.Self.Slot] is { } own && !rules.IsBetter(best!, own)) BestReplica = settings.Self;
     }
-}
-
-/// <summary>The uninitialized stores that a leader found.</summary>
-/// <param name="In">The epoch in which it found them.</param>
-/// <param name="BySlot">The store of each slot, or <see cref="StoreId.None"/> if it is initialized. The array is empty if all are.</param>
-internal sealed record UninitializedStores(Epoch In, StoreId[] BySlot)
-{
-    public static UninitializedStores None { get; } = new(Epoch.None, []);
 }

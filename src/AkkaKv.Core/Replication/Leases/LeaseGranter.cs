@@ -5,13 +5,10 @@ namespace AkkaKv.Core.Replication;
 /// leases of slow holders (R10).
 /// </summary>
 internal sealed class LeaseGranter(
-    ReplicationSettings settings, ProtocolRules rules, Ready ready, TermLog term, ProgressTracker replicas, Instant oldLeasesEnd)
+    ReplicationSettings settings, ProtocolRules rules, Ready ready, TermLog term, ProgressTracker replicas, OldLeases oldLeases)
 {
-    private readonly Holder[] _holders = [.. settings.Replicas.Select(_ => new Holder())];
-    private readonly LatenessMonitor _lateness = new(rules, settings.ReplicaCount);
-
-    /// <summary>The time by which the leases of older epochs have expired. Nothing commits before it (R3).</summary>
-    private Instant _notBefore = oldLeasesEnd;
+    private readonly Holder[] _holders = [.. Enumerable.Range(0, replicas.SlotCount).Select(static _ => new Holder())];
+    private readonly LatenessMonitor _lateness = new(rules, replicas.SlotCount);
 
     /// <summary>The time since which a majority has had the next entry to commit; null if it does not have it.</summary>
     private Instant? _agreedAt;
@@ -34,7 +31,7 @@ internal sealed class LeaseGranter(
     {
         var wake = Instant.Never;
         if (_agreedAt is { } agreed && now < agreed + settings.SlowHolder) wake = agreed + settings.SlowHolder;
-        if (now < _notBefore) wake = Instant.Min(wake, _notBefore);
+        if (now < oldLeases.End) wake = Instant.Min(wake, oldLeases.End);
         foreach (var holder in _holders)
         {
             if (now < holder.LeaseUntil) wake = Instant.Min(wake, holder.LeaseUntil);
@@ -43,8 +40,9 @@ internal sealed class LeaseGranter(
         return wake;
     }
 
-    /// <summary>Ends the wait for older leases, because every replica has given up its lease with its promise (R3).</summary>
-    public void OnAllPromised(Instant now) => _notBefore = Instant.Min(_notBefore, now);
+    /// <summary>Returns, for each slot, the time until which it may hold a lease of this term (M6).</summary>
+    public Instant[] LeasesUntil() =>
+        [.. Enumerable.Range(0, Limits.ReplicasMax).Select(slot => slot < _holders.Length ? _holders[slot].LeaseUntil : Instant.LongAgo)];
 
     /// <summary>
     /// R5: lowers the majority's index to what every possible lease holder has. Returns zero while older leases may be valid.
@@ -52,7 +50,7 @@ internal sealed class LeaseGranter(
     public LogIndex LimitCommit(LogIndex agreed, Instant now)
     {
         TrackAgreement(agreed, now);
-        if (now < _notBefore) return LogIndex.Zero;
+        if (now < oldLeases.End) return LogIndex.Zero;
         foreach (var progress in replicas.All)
         {
             var held = replicas.Held(progress);
@@ -73,6 +71,7 @@ internal sealed class LeaseGranter(
     public void OnHeartbeatAcknowledged(ReplicaId from, Message.HeartbeatAcknowledged acknowledged, ulong lastSent, Instant now)
     {
         var holder = _holders[from.Slot];
+        if (!rules.MayHoldLease(replicas.Roster, from)) return;
         if (holder.Candidate is null && !holder.IsSuspended && acknowledged.Incarnation > holder.LeftIncarnation)
             holder.Candidate = new Candidate(acknowledged.Sequence, acknowledged.Incarnation, lastSent, now);
     }
@@ -137,7 +136,7 @@ internal sealed class LeaseGranter(
     /// <summary>R10: revokes the lease of each possible holder that stalls a write or is consistently late.</summary>
     public void RevokeSlowHolders(Instant now)
     {
-        if (now < _notBefore) return;
+        if (now < oldLeases.End) return;
         MeasureLateness(now);
         foreach (var progress in replicas.All)
         {
@@ -152,8 +151,12 @@ internal sealed class LeaseGranter(
     {
         if (!term.IsBarrierCommitted) return;
         Span<LogIndex> held = stackalloc LogIndex[_holders.Length];
-        for (var slot = 0; slot < held.Length; slot++)
-            held[slot] = _holders[slot].IsSuspended || now < _holders[slot].LeaseUntil ? replicas.Held(replicas.All[slot]) : LogIndex.End;
+        held.Fill(LogIndex.End);
+        foreach (var progress in replicas.All)
+        {
+            if (IsSuspended(progress.Id) || MayHoldLease(progress.Id, now)) held[progress.Id.Slot] = replicas.Held(progress);
+        }
+
         _lateness.OnProgress(replicas.MatchedByMajority(), held, now);
         if (term.Commit < term.Log.Last.Index) _lateness.OnLogEnd(term.Log.Last.Index, term.Log.BytesAfter(term.Commit), now);
     }

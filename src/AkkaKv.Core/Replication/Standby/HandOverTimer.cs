@@ -3,7 +3,7 @@ namespace AkkaKv.Core.Replication;
 /// <summary>Decides when the singleton's server asks a standby leader to hand over (R30).</summary>
 internal sealed class HandOverTimer(ReplicationSettings settings)
 {
-    /// <summary>The factor on the wait while a server does not answer, because a hand-over then pauses writes for W (R3).</summary>
+    /// <summary>The factor on the wait while a voter does not answer, because a hand-over then pauses writes for W (R3).</summary>
     private const int SilentServerFactor = 5;
 
     /// <summary>The most doublings of the wait. A hand-over that has lasted for twice the longest wait resets it.</summary>
@@ -20,8 +20,8 @@ internal sealed class HandOverTimer(ReplicationSettings settings)
         _healthySince = isHealthy ? _healthySince ?? now : null;
     }
 
-    public bool IsDue(int answering, Instant now) =>
-        _healthySince + (settings.HandOverAfter * (1 << _doublings) * (answering == settings.ReplicaCount ? 1 : SilentServerFactor)) <= now;
+    public bool IsDue(bool allVotersAnswer, Instant now) =>
+        _healthySince + (settings.HandOverAfter * (1 << _doublings) * (allVotersAnswer ? 1 : SilentServerFactor)) <= now;
 
     /// <summary>Doubles the next wait, so that a server which keeps failing as the leader is tried less and less often.</summary>
     public void OnHandedOver(Instant now) =>

@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Replication;
 internal sealed class PreVote(ReplicationSettings settings)
 {
     /// <summary>For each replica, the time until which its last reply counts as a vote.</summary>
-    private readonly Instant[] _votesUntil = [.. settings.Replicas.Select(static _ => Instant.LongAgo)];
+    private readonly Instant[] _votesUntil = [.. Enumerable.Repeat(Instant.LongAgo, Limits.ReplicasMax)];
 
     /// <summary>The time between two rounds of questions.</summary>
     public TimeSpan Interval => settings.HeartbeatInterval * 2;
@@ -38,6 +38,16 @@ internal sealed class PreVote(ReplicationSettings settings)
         _votesUntil[from.Slot] = isVote ? now + Interval + settings.HeartbeatInterval : Instant.LongAgo;
     }
 
-    /// <summary>Returns true if the other replicas' votes and the own make a majority.</summary>
-    public bool IsWon(Instant now) => StartsAt <= now && _votesUntil.Count(until => now < until) + 1 >= settings.Majority;
+    /// <summary>Returns true if this server is a voter (M7), and the other replicas' votes and its own make a majority.</summary>
+    public bool IsWon(Quorum quorum, Instant now)
+    {
+        if (!(StartsAt <= now) || !quorum.Voters.Contains(settings.Self)) return false;
+        var votes = ReplicaSet.Empty.With(settings.Self);
+        foreach (var voter in quorum.Voters)
+        {
+            if (now < _votesUntil[voter.Slot]) votes = votes.With(voter);
+        }
+
+        return quorum.IsMetBy(votes);
+    }
 }

@@ -13,10 +13,11 @@ internal enum StandbyAction : byte
 /// reply, so that its decision is current: it holds a pre-vote (R29), or as the singleton requests a hand-over (R30) or bootstraps (R15).
 /// </summary>
 /// <param name="settings">The replication settings.</param>
+/// <param name="rules">The protocol rules.</param>
 /// <param name="id">Identifies the inspections. Its round is 0, so it is never an epoch.</param>
 /// <param name="clock">This machine's clocks.</param>
 /// <param name="ready">Receives the outgoing messages.</param>
-internal sealed class Standby(ReplicationSettings settings, Epoch id, IClock clock, Ready ready)
+internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules, Epoch id, IClock clock, Ready ready)
 {
     private readonly PreVote _preVote = new(settings);
     private readonly HandOverTimer _handOver = new(settings);
@@ -25,13 +26,16 @@ internal sealed class Standby(ReplicationSettings settings, Epoch id, IClock clo
     /// <summary>The epoch whose leader has handed over to this one; null if none has.</summary>
     private Epoch? _invitedBy;
 
+    private Roster _roster = settings.Roster;
+    private long _committedVersion;
+
     public Epoch Id => id;
 
     /// <summary>Whether the cluster singleton runs on this server.</summary>
     public bool IsSingleton { get; set; }
 
-    /// <summary>This server's position in the order in which the singleton moves; 0 for the first.</summary>
-    public int Rank { get; set; } = settings.Self.Slot;
+    /// <summary>This server's position in the order in which the singleton moves; 0 for the first, null if unknown.</summary>
+    public int? Rank { get; set; }
 
     /// <summary>The own store's cluster, once it is a voter.</summary>
     public ClusterId Cluster { get; private set; }
@@ -75,27 +79,34 @@ internal sealed class Standby(ReplicationSettings settings, Epoch id, IClock clo
         var now = clock.Now;
         Round = Math.Max(Round, inspected.Standing.Promised.Round);
         if (from == settings.Self) return Decide(inspected, now);
-        var wasWon = _preVote.IsWon(now);
+        var wasWon = _preVote.IsWon(_roster.Quorum, now);
         _answering.OnHeard(from);
         _preVote.OnReply(from, inspected, now);
-        if (!wasWon && _preVote.IsWon(now)) InspectOwn();
+        if (!wasWon && _preVote.IsWon(_roster.Quorum, now)) InspectOwn();
         return StandbyAction.Wait;
     }
 
     private StandbyAction Decide(Message.Inspected own, Instant now)
     {
         var (standing, invitedBy) = (own.Standing, _invitedBy);
-        _invitedBy = null;
+        (_invitedBy, _roster, _committedVersion) = (null, standing.Roster ?? _roster, standing.CommittedVersion);
         if (standing.Fitness == Fitness.Leaving) return StandbyAction.Wait;
-        if (own.Mode != StoreMode.Voter) return IsSingleton ? StandbyAction.Bootstrap : StandbyAction.Wait;
-        Cluster = own.Cluster;
-        if (invitedBy == standing.Promised)
+        if (own.Mode != StoreMode.Voter)
         {
-            _handOver.OnHandedOver(now);
+            if (IsSingleton && rules.MayBootstrap(_roster)) return StandbyAction.Bootstrap;
+            InspectOthers(); // The replies tell a server that has lost its disk, or is still to be filled, whether it is a member.
+            return StandbyAction.Wait;
+        }
+
+        Cluster = own.Cluster;
+        if (invitedBy == standing.Promised && _roster.Voters.Contains(settings.Self))
+        {
+            if (IsSingleton) _handOver.OnHandedOver(now);
             return StandbyAction.TakeOver;
         }
 
-        var wantsHandOver = IsSingleton && own.HasActiveLeader && standing is { IsLeaderStandby: true, Fitness: Fitness.Healthy };
+        var wantsHandOver = IsSingleton && own.HasActiveLeader && standing is { IsLeaderStandby: true, Fitness: Fitness.Healthy }
+            && _roster.TargetVoters.Contains(settings.Self);
         _handOver.Observe(wantsHandOver, now);
         if (!own.HasActiveLeader) return Campaign(standing.Fitness, now);
         _preVote.Cancel();
@@ -108,8 +119,8 @@ internal sealed class Standby(ReplicationSettings settings, Epoch id, IClock clo
 
     private StandbyAction Campaign(Fitness fitness, Instant now)
     {
-        _preVote.Begin(IsSingleton ? 0 : Rank, fitness, now);
-        if (_preVote.IsWon(now)) return StandbyAction.TakeOver;
+        _preVote.Begin(IsSingleton ? 0 : Rank ?? _roster.Voters.CountBefore(settings.Self), fitness, now);
+        if (_preVote.IsWon(_roster.Quorum, now)) return StandbyAction.TakeOver;
         if (_preVote.StartsAt is { } start && now < start) NextWake = start;
         else InspectOthers();
         return StandbyAction.Wait;
@@ -118,13 +129,14 @@ internal sealed class Standby(ReplicationSettings settings, Epoch id, IClock clo
     private void RequestHandOver(Epoch epoch, Instant now)
     {
         var answering = _answering.Recent;
-        if (_handOver.IsDue(answering.Count, now)) ready.ToLeader(epoch.Leader, new Message.RequestHandOver(epoch, answering));
+        if (_handOver.IsDue(answering.Contains(_roster.Voters), now))
+            ready.ToLeader(epoch.Leader, new Message.RequestHandOver(epoch, answering));
         InspectOthers();
     }
 
     private void InspectOthers()
     {
-        var inspect = new Message.Inspect(id, Cluster, settings.Configuration);
-        foreach (var replica in settings.Replicas.Where(replica => replica != settings.Self)) ready.ToReplica(replica, inspect);
+        var inspect = new Message.Inspect(id, Cluster, settings.ConfigurationOf(_roster)) { RosterVersion = _committedVersion };
+        foreach (var member in _roster.Slots.Without(settings.Self)) ready.ToReplica(member, inspect);
     }
 }

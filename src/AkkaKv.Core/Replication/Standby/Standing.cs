@@ -5,7 +5,14 @@ namespace AkkaKv.Core.Replication;
 /// <param name="LedFor">How much longer the replica counts as led without further messages.</param>
 /// <param name="Fitness">Whether the replica's server should lead.</param>
 /// <param name="IsLeaderStandby">Whether its leader runs on another server than the cluster singleton.</param>
-internal readonly record struct Standing(Epoch Promised, TimeSpan LedFor, Fitness Fitness, bool IsLeaderStandby);
+internal readonly record struct Standing(Epoch Promised, TimeSpan LedFor, Fitness Fitness, bool IsLeaderStandby)
+{
+    /// <summary>The newest roster that the replica knows; null in a reply from another server.</summary>
+    public Roster? Roster { get; init; }
+
+    /// <summary>The version of the newest roster that the replica knows to be committed.</summary>
+    public long CommittedVersion { get; init; }
+}
 
 /// <summary>How suitable a server is to run the leader.</summary>
 internal enum Fitness : byte

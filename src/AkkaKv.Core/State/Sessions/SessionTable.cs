@@ -1,3 +1,5 @@
+using AkkaKv.Core.Replication;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>The outcome of a request when its entry is applied (rule R9).</summary>
@@ -62,6 +64,12 @@ internal sealed class SessionTable
         AddMemoryBytes(-session.MemoryBytes);
         Uploads.Drop(session);
         return true;
+    }
+
+    /// <summary>Closes the sessions of servers that are no longer members (M10). The order does not affect the result.</summary>
+    public void CloseAllExcept(ReplicaSet members)
+    {
+        foreach (var session in _byId.Values.Where(session => !members.Contains(session.Slot)).ToList()) Close(session.Id);
     }
 
     public Session? Find(long id) => _byId.GetValueOrDefault(id);

@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Runtime.Serialization;
+using System.Text;
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Actors;
+
+/// <summary>Encodes the messages about rosters, in the notation of <see cref="PeerMessageCodec"/>.</summary>
+internal static class MembershipCodec
+{
+    /// <summary>The id, the voter flag and the length of the address.</summary>
+    private const int MemberBytesMin = 9;
+
+    public static void Write(WireWriter writer, Message message)
+    {
+        switch (message)
+        {
+            case Message.AnnounceRoster m:
+                writer.Guid(m.Cluster.Value).Block(RosterCodec.Encode(m.Roster));
+                break;
+            case Message.ChangeRoster { Change: var change }:
+                writer.Int64(change.Version).Int32(change.Members.Length);
+                foreach (var member in change.Members)
+                    writer.Int32(member.Id).Bool(member.IsVoter).Block(Encoding.UTF8.GetBytes(member.Address));
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    /// <returns>Null for another kind of message.</returns>
+    public static Message? Read(ref WireReader reader, Epoch epoch, MessageKind kind) => kind switch
+    {
+        MessageKind.AnnounceRoster => new Message.AnnounceRoster(
+            epoch, new ClusterId(reader.Guid()),
+            RosterCodec.Decode(reader.Block().Span) ?? throw new SerializationException("The roster is malformed.")),
+        MessageKind.ChangeRoster => new Message.ChangeRoster(epoch, new MembershipChange(reader.Int64(), ReadMembers(ref reader))),
+        _ => null,
+    };
+
+    private static ImmutableArray<DesiredMember> ReadMembers(ref WireReader reader)
+    {
+        var members = ImmutableArray.CreateBuilder<DesiredMember>(reader.Count(MemberBytesMin));
+        while (members.Count < members.Capacity)
+            members.Add(new DesiredMember(Id: reader.Int32(), IsVoter: reader.Bool(), Address: Encoding.UTF8.GetString(reader.Block().Span)));
+        return members.MoveToImmutable();
+    }
+}

@@ -1,0 +1,91 @@
+using System.Collections.Immutable;
+using System.Text;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>A server that the cluster is to have.</summary>
+/// <param name="Id">The server's id. A member with this id keeps its slot and its store.</param>
+/// <param name="Address">See <see cref="RosterMember.Address"/>.</param>
+/// <param name="IsVoter">False for a read replica.</param>
+internal sealed record DesiredMember(int Id, string Address, bool IsVoter);
+
+/// <summary>
+/// A request to change the cluster's servers (M4). It names the desired result and not the steps, so it can be repeated, and it can cancel
+/// or amend a change whose learners are still being filled.
+/// </summary>
+/// <param name="Version">The version of the roster that the requester has seen. The request has no effect on any other.</param>
+/// <param name="Members">All servers that the cluster is to have.</param>
+internal sealed record MembershipChange(long Version, ImmutableArray<DesiredMember> Members)
+{
+    /// <summary>The most voters. Every write waits for a majority of them, and for all that hold a lease.</summary>
+    public const int VotersMax = 7;
+
+    /// <summary>The most members. The other slots leave room for the servers that a change removes.</summary>
+    public const int MembersMax = Limits.ReplicasMax / 2;
+
+    /// <summary>The longest address. With it, a barrier still fits into the space that a full log reserves.</summary>
+    public const int AddressBytesMax = 700;
+
+    /// <summary>Returns why the change cannot be made now; null if it can.</summary>
+    /// <param name="roster">The committed roster.</param>
+    /// <param name="working">The members that respond and whose disks work.</param>
+    public string? FindProblem(Roster roster, ReplicaSet working)
+    {
+        var voters = Members.Where(static desired => desired.IsVoter).ToList();
+        if (voters.Count is 0 or > VotersMax) return $"a cluster needs 1 to {VotersMax} voters, but the change leaves {voters.Count}";
+        if (Members.Length > MembersMax) return $"a cluster has at most {MembersMax} servers, but the change leaves {Members.Length}";
+        foreach (var desired in Members)
+        {
+            if (desired.Id is < 1 or > byte.MaxValue) return $"server id {desired.Id} is not between 1 and {byte.MaxValue}";
+            if (Members.Count(other => other.Id == desired.Id) > 1) return $"server {desired.Id} is listed twice";
+            if (Encoding.UTF8.GetByteCount(desired.Address) > AddressBytesMax)
+                return $"the address of server {desired.Id} is longer than {AddressBytesMax} bytes";
+        }
+
+        if (Version != roster.Version) return $"the roster has changed: its version is {roster.Version}, not {Version}";
+        if (roster.IsJoint || !roster.Dismissed.IsEmpty) return "the previous change is not complete yet";
+
+        // A server that does not vote yet counts as working, because the voters change only once it does.
+        var sick = roster.Members.Where(member => (roster.Voters - working).Contains(member.Slot))
+            .Select(static member => member.Id).Intersect(voters.Select(static desired => desired.Id)).ToList();
+        if (voters.Count - sick.Count < Quorum.Size(voters.Count))
+        {
+            return $"the change would leave no working majority: of {voters.Count} voters, these are not working: {string.Join(", ", sick)}";
+        }
+
+        var added = Members.Count(desired => !roster.Members.Any(member => member.Id == desired.Id));
+        return roster.Members.Length + added > Limits.ReplicasMax ? "there are no free slots; remove servers first" : null;
+    }
+
+    /// <summary>Returns the first roster of a change that has no problem. Its voters are unchanged.</summary>
+    public Roster Begin(Roster roster)
+    {
+        var (members, last) = (roster.Members.ToList(), roster.LastSlot);
+        var (staying, voters) = (ReplicaSet.Empty, ReplicaSet.Empty);
+        foreach (var desired in Members)
+        {
+            var slot = members.Find(member => member.Id == desired.Id)?.Slot ?? (last = NextFreeSlot(members, last));
+            members.RemoveAll(member => member.Slot == slot);
+            members.Add(new RosterMember(slot, desired.Id, desired.Address));
+            staying = staying.With(slot);
+            if (desired.IsVoter) voters = voters.With(slot);
+        }
+
+        return roster with
+        {
+            Version = roster.Version + 1,
+            Members = [.. members.OrderBy(static member => member.Slot)],
+            TargetVoters = voters,
+            Leaving = roster.Slots - staying,
+            Former = roster.Former.RemoveAll(former => staying.Contains(former.Slot)),
+            LastSlot = last,
+        };
+    }
+
+    private static ReplicaId NextFreeSlot(List<RosterMember> members, ReplicaId slot)
+    {
+        do slot = new ReplicaId((byte)((slot.Slot + 1) % Limits.ReplicasMax));
+        while (members.Exists(member => member.Slot == slot));
+        return slot;
+    }
+}

@@ -1,0 +1,91 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>A server in a <see cref="Roster"/>.</summary>
+/// <param name="Slot">The server's slot, which it keeps for as long as it is a member.</param>
+/// <param name="Id">The id that operators use, 1 to 255.</param>
+/// <param name="Address">Where the server can be reached. The core only stores it.</param>
+internal sealed record RosterMember(ReplicaId Slot, int Id, string Address);
+
+/// <summary>
+/// The servers of a cluster, and which of them vote (M1 to M10). Each epoch has exactly one roster, which its barrier carries. A change
+/// passes through up to four rosters: new servers enter as learners; the old and the new voters decide jointly; the new voters decide
+/// alone; the servers that are leaving are dropped.
+/// </summary>
+internal sealed record Roster
+{
+    /// <summary>The most former members that a roster remembers.</summary>
+    public const int FormerMembersMax = 8;
+
+    /// <summary>Counts the changes; 0 for the configured list of servers, which is not in the log.</summary>
+    public long Version { get; init; }
+
+    /// <summary>The members, in slot order.</summary>
+    public required ImmutableArray<RosterMember> Members { get; init; }
+
+    /// <summary>The voters. Its two sets differ only in a joint roster.</summary>
+    public required Quorum Quorum { get; init; }
+
+    /// <summary>The voters once the change is complete. A member that is only in this set is a learner.</summary>
+    public required ReplicaSet TargetVoters { get; init; }
+
+    /// <summary>The members that the change removes.</summary>
+    public ReplicaSet Leaving { get; init; }
+
+    /// <summary>The servers that were removed last, oldest first. Their addresses are retained so that they can be notified (M10).</summary>
+    public ImmutableArray<RosterMember> Former { get; init; } = [];
+
+    /// <summary>The slot that was assigned last. Slots are assigned in rotation, so that one is reused as late as possible.</summary>
+    public required ReplicaId LastSlot { get; init; }
+
+    /// <summary>Whether this roster comes from the log, and not from the configuration.</summary>
+    public bool IsLogged => Version > 0;
+
+    public bool IsJoint => Quorum.Old != Quorum.New;
+
+    /// <summary>Whether no change is in progress.</summary>
+    public bool IsStable => !IsJoint && Quorum.New == TargetVoters && Leaving.IsEmpty;
+
+    public ReplicaSet Voters => Quorum.Voters;
+
+    public ReplicaSet Slots => ReplicaSet.Of(Members.Select(static member => member.Slot));
+
+    /// <summary>The members that are leaving and no longer vote. They shut down, and are then dropped.</summary>
+    public ReplicaSet Dismissed => Leaving - Voters;
+
+    /// <summary>Returns the roster of a configured list of servers, all of which vote.</summary>
+    public static Roster Configured(IEnumerable<(int Id, string Address)> servers)
+    {
+        ImmutableArray<RosterMember> members =
+            [.. servers.Select(static (server, slot) => new RosterMember(new ReplicaId((byte)slot), server.Id, server.Address))];
+        var all = ReplicaSet.Of(members.Select(static member => member.Slot));
+        return new Roster { Members = members, Quorum = new Quorum(all, all), TargetVoters = all, LastSlot = members[^1].Slot };
+    }
+
+    /// <summary>Returns the roster of a configured list of servers with the ids 1 to <paramref name="count"/>, without addresses.</summary>
+    public static Roster Configured(int count) => Configured(Enumerable.Range(1, count).Select(static id => (id, "")));
+
+    public RosterMember? Find(ReplicaId slot) => Members.FirstOrDefault(member => member.Slot == slot);
+
+    /// <summary>Returns true if a server has no place in the cluster any more, and must shut down (M10).</summary>
+    public bool Excludes(RosterMember server) => Find(server.Slot)?.Id != server.Id || Dismissed.Contains(server.Slot);
+
+    /// <summary>Returns the joint roster, in which the target voters decide together with the present ones.</summary>
+    public Roster EnterJoint() => this with { Version = Version + 1, Quorum = Quorum with { New = TargetVoters } };
+
+    /// <summary>Returns the roster in which the new voters decide alone.</summary>
+    public Roster LeaveJoint() => this with { Version = Version + 1, Quorum = Quorum with { Old = Quorum.New } };
+
+    /// <summary>Returns the roster without the dismissed members.</summary>
+    public Roster DropDismissed() => this with
+    {
+        Version = Version + 1,
+        Members = Members.RemoveAll(member => Dismissed.Contains(member.Slot)),
+        Leaving = Leaving - Dismissed,
+        Former = [.. Former.Concat(Members.Where(member => Dismissed.Contains(member.Slot))).TakeLast(FormerMembersMax)],
+    };
+
+    public override string ToString() =>
+        $"v{Version} members {Slots} old {Quorum.Old} new {Quorum.New} target {TargetVoters} leaving {Leaving}";
+}

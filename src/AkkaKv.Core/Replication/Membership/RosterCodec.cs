@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+using System.Text;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// The encoding of a roster in barriers, snapshots and messages, little-endian:
+/// <code>
+/// format u8 (1) | version i64 | old, new and target voters, leaving: u32 each | last slot u8 | members | former members
+/// members = count u8, then for each: slot u8 | id u8 | address (length in 7-bit groups, UTF-8)
+/// </code>
+/// </summary>
+internal static class RosterCodec
+{
+    private const byte Format = 1;
+
+    public static byte[] Encode(Roster roster)
+    {
+        using var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes, Encoding.UTF8);
+        writer.Write(Format);
+        writer.Write(roster.Version);
+        foreach (var set in (ReadOnlySpan<ReplicaSet>)[roster.Quorum.Old, roster.Quorum.New, roster.TargetVoters, roster.Leaving])
+            writer.Write(set.Bits);
+        writer.Write(roster.LastSlot.Slot);
+        Write(writer, roster.Members);
+        Write(writer, roster.Former);
+        return bytes.ToArray();
+    }
+
+    /// <summary>Decodes the result of <see cref="Encode"/>. Returns null for any other bytes.</summary>
+    public static Roster? Decode(ReadOnlySpan<byte> bytes)
+    {
+        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()), Encoding.UTF8);
+        try
+        {
+            if (reader.ReadByte() != Format) return null;
+            var roster = new Roster
+            {
+                Version = reader.ReadInt64(),
+                Quorum = new Quorum(new ReplicaSet(reader.ReadUInt32()), new ReplicaSet(reader.ReadUInt32())),
+                TargetVoters = new ReplicaSet(reader.ReadUInt32()),
+                Leaving = new ReplicaSet(reader.ReadUInt32()),
+                LastSlot = new ReplicaId(reader.ReadByte()),
+                Members = ReadMembers(reader),
+                Former = ReadMembers(reader),
+            };
+            return reader.BaseStream.Position == bytes.Length && IsWellFormed(roster) ? roster : null;
+        }
+        catch (Exception e) when (e is IOException or FormatException)
+        {
+            return null;
+        }
+    }
+
+    private static void Write(BinaryWriter writer, ImmutableArray<RosterMember> members)
+    {
+        writer.Write((byte)members.Length);
+        foreach (var member in members)
+        {
+            writer.Write(member.Slot.Slot);
+            writer.Write((byte)member.Id);
+            writer.Write(member.Address);
+        }
+    }
+
+    private static ImmutableArray<RosterMember> ReadMembers(BinaryReader reader) =>
+    [
+        .. Enumerable.Range(0, reader.ReadByte())
+            .Select(_ => new RosterMember(new ReplicaId(reader.ReadByte()), reader.ReadByte(), reader.ReadString())),
+    ];
+
+    private static bool IsWellFormed(Roster roster)
+    {
+        var slots = roster.Members.Concat(roster.Former).Select(static member => member.Slot).ToList();
+        return roster.IsLogged && slots.Append(roster.LastSlot).All(static slot => slot.Slot < Limits.ReplicasMax)
+            && ReplicaSet.Of(slots).Count == slots.Count
+            && !roster.Quorum.Old.IsEmpty && !roster.Quorum.New.IsEmpty && !roster.TargetVoters.IsEmpty
+            && roster.Slots.Contains(roster.Voters | roster.TargetVoters | roster.Leaving);
+    }
+}
