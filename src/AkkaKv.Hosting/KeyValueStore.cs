@@ -49,6 +49,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     private readonly KeyWatches _watches = new();
     private readonly StoreMeter _meter;
     private StoreLoader? _opening;
+    private volatile ServerList _servers;
 
     /// <summary>Creates a server without starting it.</summary>
     /// <param name="options">The cluster's settings and this server's id.</param>
@@ -61,6 +62,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public KeyValueStore(KeyValueStoreOptions options, Action<Exception>? onFatal = null)
     {
         Options = options.Validate();
+        _servers = new ServerList(options.Roster);
         PortGuard = new ClusterPortGuard(options);
         Certificate = options.Tls.Open();
         if (options.UsesPeerTls)
@@ -79,6 +81,10 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
 
     /// <summary>A thread-safe view of the replica's status and data.</summary>
     public ReplicaView View { get; }
+
+    /// <summary>The cluster's current servers: those of the newest roster that is known to be committed. Thread-safe.</summary>
+    internal ServerList Servers =>
+        View.Status.Roster is { } roster && roster.Version > _servers.Roster.Version ? _servers = new ServerList(roster) : _servers;
 
     internal ClusterPortGuard PortGuard { get; }
 

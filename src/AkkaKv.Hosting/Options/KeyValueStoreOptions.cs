@@ -182,11 +182,14 @@ public sealed record KeyValueStoreOptions
 
     public override string ToString() => $"server {ServerId} of {Servers.Length} in {DataDirectory}";
 
+    /// <summary>The roster with which this server starts.</summary>
+    internal Roster Roster => Roster.Configured(Servers.Select(server => (server.Id, RosterAddress.Format(server))));
+
     /// <summary>The settings of this server's replication core.</summary>
     internal ReplicationSettings Replication => new()
     {
         Self = Self.Slot,
-        Roster = Roster.Configured(Servers.Select(server => (server.Id, server.ClusterAddress))),
+        Roster = Roster,
         SharedSettings = ReplicationSettings.HashConfiguration([], Lease, CountReceived, WireFormat.Version),
         Configuration = ReplicationSettings.HashConfiguration(
             [.. Servers.Select(server => server.ClusterAddress)], Lease, CountReceived, WireFormat.Version),

@@ -68,6 +68,16 @@ internal sealed record Roster
 
     public RosterMember? Find(ReplicaId slot) => Members.FirstOrDefault(member => member.Slot == slot);
 
+    /// <summary>Returns the id of the member or former member in a slot; 0 if there is none.</summary>
+    public int IdOf(ReplicaId slot) => (Find(slot) ?? Former.FirstOrDefault(former => former.Slot == slot))?.Id ?? 0;
+
+    /// <summary>Returns the role of the member in a slot.</summary>
+    public RosterRole RoleOf(ReplicaId slot) =>
+        Leaving.Contains(slot) ? RosterRole.Leaving
+        : Voters.Contains(slot) ? RosterRole.Voter
+        : TargetVoters.Contains(slot) ? RosterRole.Learner
+        : RosterRole.ReadReplica;
+
     /// <summary>Returns true if a server has no place in the cluster any more, and must shut down (M10).</summary>
     public bool Excludes(RosterMember server) => Find(server.Slot)?.Id != server.Id || Dismissed.Contains(server.Slot);
 

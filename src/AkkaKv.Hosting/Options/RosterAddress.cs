@@ -1,0 +1,75 @@
+using System.Globalization;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Hosting;
+
+/// <summary>
+/// Converts between a <see cref="ServerEndpoint"/> and its address in a roster: <c>key=value</c> pairs with the keys of
+/// <c>akkakv.servers</c>, separated by spaces. Unknown keys are ignored, so that a later release can add some.
+/// </summary>
+internal static class RosterAddress
+{
+    public static string Format(ServerEndpoint server)
+    {
+        (string Key, object? Value)[] pairs =
+        [
+            ("host", server.Host), ("cluster-port", server.ClusterPort), ("stream-port", server.StreamPort),
+            ("client-port", server.ClientPort), ("http-host", server.HttpHost == server.Host ? null : server.HttpHost),
+            ("http-port", server.HttpPort), ("sentinel-port", server.SentinelPort), ("announce-host", server.AnnounceHost),
+            ("announce-client-port", server.AnnounceClientPort), ("announce-sentinel-port", server.AnnounceSentinelPort),
+        ];
+        return string.Join(' ', pairs.Where(static pair => pair.Value is not (null or 0)).Select(static pair => $"{pair.Key}={pair.Value}"));
+    }
+
+    /// <summary>Returns a member's endpoint. If its address is invalid, the host is empty and all ports are 0.</summary>
+    public static ServerEndpoint ToEndpoint(this RosterMember member) =>
+        (Parse(member.Id, member.Address, out _) ?? new ServerEndpoint(member.Id, "", 0, 0) { StreamPort = 0 }) with { Slot = member.Slot };
+
+    /// <summary>Parses an address. The result has no slot.</summary>
+    /// <param name="id">The server's id.</param>
+    /// <param name="address">The result of <see cref="Format"/>. The keys that are optional in <c>akkakv.servers</c> may be absent.</param>
+    /// <param name="problem">Why the result is null.</param>
+    public static ServerEndpoint? Parse(int id, string address, out string? problem)
+    {
+        problem = null;
+        try
+        {
+            return Read(id, address);
+        }
+        catch (ConfigurationProblemException invalid)
+        {
+            problem = invalid.Message;
+            return null;
+        }
+    }
+
+    private static ServerEndpoint Read(int id, string address)
+    {
+        const string Path = "server";
+        var values = new Dictionary<string, string>();
+        foreach (var pair in address.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (pair.Split('=', 2) is not [var key, var value] || !values.TryAdd(key, value))
+                throw ConfigurationProblemException.ForKey(Path, $"'{pair}' is not key=value, or repeats a key");
+        }
+
+        var host = values.GetValueOrDefault("host", "");
+        if (Uri.CheckHostName(host) == UriHostNameType.Unknown)
+            throw ConfigurationProblemException.ForKey($"{Path}.host", $"invalid host '{host}'");
+        var server = new ServerEndpoint(id, host, Port("cluster-port"), Port("client-port"))
+        {
+            HttpHost = values.GetValueOrDefault("http-host", host),
+            HttpPort = Port("http-port"),
+            SentinelPort = Port("sentinel-port"),
+            AnnounceHost = values.GetValueOrDefault("announce-host"),
+            AnnounceClientPort = Port("announce-client-port"),
+            AnnounceSentinelPort = Port("announce-sentinel-port"),
+        };
+        return (values.ContainsKey("stream-port") ? server with { StreamPort = Port("stream-port") } : server).Validate(Path);
+
+        int Port(string key) =>
+            int.TryParse(values.GetValueOrDefault(key, "0"), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+                ? port
+                : throw ConfigurationProblemException.ForKey($"{Path}.{key}", $"invalid port '{values[key]}'");
+    }
+}
