@@ -59,6 +59,25 @@ internal sealed class StallProbe : IAsyncDisposable
     public int Failures(IEnumerable<ServerUnderTest> servers) =>
         servers.Sum(server => _trackers[server.Id].Write.Failures + _trackers[server.Id].Read.Failures);
 
+    /// <summary>Waits until each of the servers has completed so many more writes, and as many reads.</summary>
+    /// <exception cref="TimeoutException">A server makes no progress.</exception>
+    public async Task WaitForProgressAsync(IEnumerable<ServerUnderTest> servers, int requests)
+    {
+        var start = Stopwatch.GetTimestamp();
+        var targets = (from server in servers
+                       from tracker in new[] { _trackers[server.Id].Write, _trackers[server.Id].Read }
+                       select (server.Id, tracker, tracker.Successes + requests)).ToList();
+        foreach (var (id, tracker, target) in targets)
+        {
+            while (tracker.Successes < target)
+            {
+                if (Stopwatch.GetElapsedTime(start) > ProcessCluster.Timeout)
+                    throw new TimeoutException($"A client of server {id} makes no progress; {tracker.Failures} of its requests failed.");
+                await Task.Delay(Interval);
+            }
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
@@ -86,6 +105,8 @@ internal sealed class StallProbe : IAsyncDisposable
         private long _last = Stopwatch.GetTimestamp();
         private TimeSpan _longest;
 
+        public int Successes { get; private set; }
+
         public int Failures { get; private set; }
 
         public void Add(Outcome outcome)
@@ -94,6 +115,7 @@ internal sealed class StallProbe : IAsyncDisposable
             {
                 if (outcome.IsDone)
                 {
+                    Successes++;
                     UpdateLongest();
                     _last = Stopwatch.GetTimestamp();
                 }
