@@ -20,8 +20,7 @@ internal static class ConnectionCommands
     public static readonly LocalCommand[] Commands =
     [
         new("connection", "PING [message]", "Returns PONG, or the message.", CommandFlags.Fast | CommandFlags.WhileSubscribed, Ping),
-        new("connection", "ECHO message", "Returns the message.", BaseFlags,
-            static (context, arguments) => context.Replies.Bulk(arguments[1])),
+        new("connection", "ECHO message", "Returns the message.", BaseFlags, Echo),
         new("connection", "HELLO [protover [AUTH username password] [SETNAME clientname]]", "Performs the handshake: RESP2 or RESP3.",
             HandshakeFlags, Hello),
         new("connection", "AUTH [username] password", "Authenticates the connection.", HandshakeFlags, Auth),
@@ -57,6 +56,18 @@ internal static class ConnectionCommands
         {
             context.Replies.SimpleString("PONG"u8);
         }
+    }
+
+    /// <summary>
+    /// StackExchange.Redis ends its handshake with ECHO. Without the error, it would return at once to a server that has just disconnected
+    /// it for being cut off.
+    /// </summary>
+    private static void Echo(CommandContext context, RequestArguments arguments)
+    {
+        if (context.Gateway.Sentinel is { IsCutOff: true } && !context.Client.IsSentinel)
+            context.Replies.Error("MASTERDOWN this server is not ready, or not in contact with a majority; connect to another server");
+        else
+            context.Replies.Bulk(arguments[1]);
     }
 
     private static void Hello(CommandContext context, RequestArguments arguments)

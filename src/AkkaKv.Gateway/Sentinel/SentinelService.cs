@@ -12,12 +12,16 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
 {
     private readonly Lock _lock = new();
     private readonly SentinelPolicy _policy = new(gateway.View.Status.Id);
+    private volatile bool _hasDisconnectedClients;
 
     /// <summary>The endpoint that the Sentinel port is bound to.</summary>
     public IPEndPoint Endpoint => endpoint;
 
     /// <summary>The subscriptions of the Sentinel port. They are separate, so that PUBLISH cannot forge events.</summary>
     public Channels Channels { get; } = new(gateway);
+
+    /// <summary>True from the disconnection of the data clients until this server is ready again.</summary>
+    public bool IsCutOff => _hasDisconnectedClients && !gateway.View.Status.Ready;
 
     /// <summary>Returns the current view, after publishing the events that led to it. Callable from any thread.</summary>
     public SentinelView Refresh()
@@ -26,6 +30,8 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
         {
             foreach (var change in _policy.Observe(gateway.View.Status, EventLoop.Clock))
                 Deliver(change);
+            if (_policy.View.Primary is not null)
+                _hasDisconnectedClients = false;
             return _policy.View;
         }
     }
@@ -46,21 +52,25 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
                 Publish("+switch-master"u8, $"{name} {AddressOf(switched.From)} {AddressOf(switched.To)}");
                 break;
             case SentinelEvent.ContactLost lost:
-                Disconnect(includesDataClients: lost.WasPrimary);
+                // StackExchange.Redis also writes to listed replicas. Its connection to this sentinel reveals it.
+                Disconnect(includesDataClients: lost.WasPrimary || gateway.Clients.Any(static client => client.Value.IsSentinel));
                 break;
         }
     }
 
     /// <summary>
-    /// Closes connections after the replies to their pending requests. Most clients query the sentinels only when they reconnect, and would
+    /// Closes connections after the replies to the requests in flight. Most clients query the sentinels only when they reconnect, and would
     /// otherwise stay with a server that is cut off from the majority.
     /// </summary>
     private void Disconnect(bool includesDataClients)
     {
+        _hasDisconnectedClients = includesDataClients;
         foreach (var (_, client) in gateway.Clients)
         {
-            if (client.IsSentinel ? client.Subscriptions is { Total: > 0 } : includesDataClients)
-                client.Connection.Signal(ClientSignals.Drain);
+            if (client.IsSentinel ? client.Subscriptions is not { Total: > 0 } : !includesDataClients)
+                continue;
+            client.Close(); // A drain alone would still start the buffered requests, and each would wait for the request timeout.
+            client.Connection.Signal(ClientSignals.Drain);
         }
     }
 

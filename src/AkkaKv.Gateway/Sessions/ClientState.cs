@@ -136,7 +136,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>The client's <see cref="Memory"/> and its queued messages, which it may share with other clients.</summary>
     public long HeldBytes => Memory.Bytes + (Messages?.Bytes ?? 0);
 
-    /// <summary>Closes the connection once the replies written so far are sent.</summary>
+    /// <summary>Closes the connection once the replies written so far are sent. Callable from any thread.</summary>
     public void Close() => _isClosing = true;
 
     /// <summary>Closes the connection immediately. Callable from any thread.</summary>

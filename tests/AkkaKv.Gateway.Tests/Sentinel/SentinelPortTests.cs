@@ -167,13 +167,28 @@ public sealed class SentinelPortTests
         Assert.Contains("flags, s_down,o_down,master", client.Do("SENTINEL", "MASTERS"), StringComparison.Ordinal);
         client.Send($"PING\r\n{GetAddress}\r\n");
         Assert.Equal("+PONG\r\n", client.ReadToEnd());
-        if (leader == 0)
-            Assert.Equal("", dataClient.ReadToEnd());
-        else
-            dataClient.Run("PING => PONG"); // No sentinel has sent a client to this server.
+        Assert.Equal("", dataClient.ReadToEnd());
+        var returning = fixture.Connect();
+        Assert.StartsWith("-MASTERDOWN ", returning.Do("ECHO", "x"), StringComparison.Ordinal);
+        returning.Run("PING => PONG");
 
         fixture.Replica.IsReady = true;
+        returning.Run("ECHO x => x");
         Connect(fixture).Run($"{GetAddress} => [kv{leader + 1}, 6379]");
+    }
+
+    [Fact]
+    public void Follower_without_Sentinel_clients_keeps_its_connections()
+    {
+        using var fixture = Start(leader: 1);
+        var dataClient = fixture.Connect();
+        dataClient.Run("ECHO x => x");
+        Assert.NotNull(fixture.Context.Sentinel!.Refresh().Primary);
+
+        fixture.Replica.IsReady = false;
+
+        Assert.True(SpinWait.SpinUntil(() => fixture.Context.Sentinel.Refresh().Primary is null, RawClient.Timeout));
+        dataClient.Run("ECHO x => x", "ECHO y => y");
     }
 
     private static GatewayFixture Start(Func<GatewaySettings, GatewaySettings>? change = null, byte leader = 0)
