@@ -103,7 +103,7 @@ internal static class AccessCommands
             return NoFile;
         try
         {
-            var text = new FileInfo(file).Length > UserList.TextBytesMax ? "?" : File.ReadAllText(file, Encoding.Latin1);
+            var text = new FileInfo(file).Length > UserList.TextBytesMax ? "?" : AclFile.Read(file).Text;
             return UserList.Read(text, out users) is { } problem ? $"ERR {file}: {problem}" : null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

@@ -53,7 +53,12 @@ public static class SettingsReader
             variables.WarnOfUnknown();
             return options.Validate() with
             {
-                Source = new() { Warnings = warnings.All, Variables = variables.Used, SetsMaxMemory = section.IsSet("max-memory") },
+                Source = new()
+                {
+                    Warnings = [.. warnings.All, .. InitialUsers.WarningsOf(options)],
+                    Variables = variables.Used,
+                    SetsMaxMemory = section.IsSet("max-memory"),
+                },
             };
         }
         catch (ConfigurationProblemException problem)

@@ -110,6 +110,9 @@ public sealed class AclCommandTests
             admin.Do("ACL", "DELUSER", "joe");
             Assert.Equal("OK", admin.Do("ACL", "LOAD"));
             Assert.Equal("[default, joe]", admin.Do("ACL", "USERS"));
+            File.WriteAllText(file, "user\tann on >€uro +@all\r\n", System.Text.Encoding.UTF8);
+            Assert.Equal("OK", admin.Do("ACL", "LOAD"));
+            Assert.Contains(User.HashOf("€uro"u8), admin.Do("ACL", "LIST"), StringComparison.Ordinal);
             File.WriteAllText(file, "nonsense");
             Assert.EndsWith("line 1 should begin with 'user' and a name", admin.Do("ACL", "LOAD"), StringComparison.Ordinal);
         }

@@ -1,0 +1,57 @@
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using AkkaKv.Core.Access;
+
+namespace AkkaKv.Gateway;
+
+/// <summary>
+/// A users file as an editor saves it. <see cref="UserList.Read"/> is part of the replicated state machine and cannot change, so the
+/// file is first converted to the format that it expects.
+/// </summary>
+/// <param name="Text">The file in the format of <see cref="UserList.Read"/>: one character per byte, with the file's line numbers.</param>
+/// <param name="Warnings">The lines that may not mean what their author intended, each with the cause but without its text.</param>
+internal sealed partial record AclFile(string Text, ImmutableArray<string> Warnings)
+{
+    /// <summary>Matches the end of a token whose last UTF-8 byte is white space in Latin-1, as that of à or Å is.</summary>
+    private const string TrimmedEnd = @"[\xC2-\xF4][\x80-\xBF]{0,2}[\x85\xA0](?= |$)";
+
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    /// <exception cref="UnauthorizedAccessException">The file cannot be read.</exception>
+    public static AclFile Read(string file)
+    {
+        // Without a byte order mark, the bytes are used unchanged, as in Redis. With one, the text becomes UTF-8, which clients send.
+        using var reader = new StreamReader(file, Encoding.Latin1);
+        var text = reader.ReadToEnd();
+        if (!reader.CurrentEncoding.Equals(Encoding.Latin1))
+            text = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));
+
+        var lines = text.Replace('\t', ' ').Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
+        var warnings = lines.Select(static (line, i) => FindDoubt(line) is { } doubt ? $"line {i + 1}: {doubt}" : null).OfType<string>();
+        return new AclFile(string.Join('\n', lines.Select(HashTrimmedPasswords)), [.. warnings]);
+    }
+
+    private static string HashTrimmedPasswords(string line) =>
+        TrimmedPassword().Replace(line, static rule => User.WithoutPassword(rule.Value));
+
+    private static string? FindDoubt(string line) =>
+        line.AsSpan().TrimStart().StartsWith('#') ? null
+        : !Utf8.IsValid(Encoding.Latin1.GetBytes(line)) ? "the line is not valid UTF-8, which most clients send; save the file as UTF-8"
+        : QuotedPassword().IsMatch(line) ? "the quotes are part of the password; an ACL file has no quoting"
+        : VariablePassword().IsMatch(line) ? "a variable is not replaced in an ACL file, so its name is the password"
+        : TrimmedToken().IsMatch(HashTrimmedPasswords(line)) ? "a name or pattern ends in a character such as à, which loses its last byte"
+        : null;
+
+    [GeneratedRegex("(?<= )[<>][^ ]*" + TrimmedEnd)]
+    private static partial Regex TrimmedPassword();
+
+    [GeneratedRegex(TrimmedEnd)]
+    private static partial Regex TrimmedToken();
+
+    [GeneratedRegex(""" >(["'])[^ ]*\1( |$)""")]
+    private static partial Regex QuotedPassword();
+
+    [GeneratedRegex(@" >\$(\{\??\w+\}|[A-Z_][A-Z0-9_]*)( |$)")]
+    private static partial Regex VariablePassword();
+}
