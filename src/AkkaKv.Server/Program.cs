@@ -2,6 +2,4 @@ using AkkaKv.Cli;
 using AkkaKv.Server.Commands;
 
 // The console bypasses System.CommandLine, so that it starts quickly.
-return args is [var first, ..] && ServerCommandLine.FirstArguments.Contains(first)
-    ? await ServerCommandLine.RunAsync(args)
-    : Terminal.Run(args);
+return SubcommandArguments.Arrange(args) is { } arguments ? await ServerCommandLine.RunAsync(arguments) : Terminal.Run(args);

@@ -21,7 +21,7 @@ internal static class ClusterCommand
     public static async Task<int> RunAsync(string? file, string? directory, TextWriter output)
     {
         var config = Path.GetFullPath(file ?? DefaultConfigFile);
-        var settings = SettingsReader.Read(config);
+        var settings = SettingsReader.ReadWithEnvironment(config);
         var data = Path.GetFullPath(directory ?? settings.DataDirectory);
         var writer = TextWriter.Synchronized(output);
         if (FindPortProblem(settings) is { } problem)

@@ -39,6 +39,11 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
         if (FindBestInformed(servers) is not { } witness)
             return new ClusterReport([.. servers], []);
 
+        // Of the default addresses, `serve` without arguments uses only the first.
+        var addresses = named.Select(static server => new ServerAddress(server.Host, server.Port));
+        if (witness.Members.Count() == 1 && addresses.SequenceEqual(ServerAddress.Local))
+            servers.RemoveAll(static report => report.Problem is not null);
+
         var unnamed = UnnamedMembers(witness, servers);
         var probes = await query([.. unnamed.Select(static member => member.Address).OfType<ServerAddress>()]).ConfigureAwait(false);
         var unreached = new List<(ClusterMember Member, string Reason)>();

@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Hosting;
-using AkkaKv.Hosting.Configuration;
 
 namespace AkkaKv.Server.Commands;
 
@@ -34,9 +33,9 @@ internal static class DoctorCommand
             }
         }
 
-        var options = ReadOptions(config, out var problem);
-        if (config is not null)
-            Print([problem ?? new Finding(Severity.Good, $"{config} is valid: {options!.Servers.Length} servers")]);
+        var configuration = ConfigurationChecks.Run(config);
+        var options = configuration.Options;
+        Print(configuration.Findings);
         if (options is not null)
         {
             Print(CheckCertificate(options.Tls.CertificateFile));
@@ -45,7 +44,7 @@ internal static class DoctorCommand
         }
 
         // An invalid configuration provides no server addresses.
-        var cluster = problem is null ? await ClusterReport.CollectAsync(servers).ConfigureAwait(false) : new ClusterReport([], []);
+        var cluster = configuration.IsInvalid ? new([], []) : await ClusterReport.CollectAsync(servers).ConfigureAwait(false);
         Print(CheckCluster(cluster));
         Print(MachineChecks.Run(data ?? ".", options, cluster.Servers));
         output.WriteLine(worst switch
@@ -148,18 +147,4 @@ internal static class DoctorCommand
         CertificateFile = options.CertificateFile,
         KeyFile = options.KeyFile,
     };
-
-    private static KeyValueStoreOptions? ReadOptions(string? config, out Finding? problem)
-    {
-        problem = null;
-        try
-        {
-            return config is null ? null : SettingsReader.Read(config);
-        }
-        catch (ConfigurationProblemException e)
-        {
-            problem = new Finding(Severity.Problem, e.Message, "hocon/akkakv.conf explains every setting.");
-            return null;
-        }
-    }
 }

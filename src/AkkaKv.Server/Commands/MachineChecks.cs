@@ -23,7 +23,8 @@ internal static partial class MachineChecks
 
         return
         [
-            CheckFsync(directory), CheckDiskSpace(directory), CheckMemory(options?.MaxMemory ?? MaxReported("maxmemory")),
+            CheckFsync(directory), CheckDiskSpace(directory),
+            CheckMemory(options is { MaxMemory: > 0 } ? options.MaxMemory : MaxReported("maxmemory")),
             .. OperatingSystem.IsLinux()
                 ? (Finding[])[CheckFileLimit(options?.MaxClients ?? Math.Max(MaxReported("maxclients"), 100)), CheckClock()]
                 : [],
@@ -63,13 +64,21 @@ internal static partial class MachineChecks
         };
     }
 
+    /// <summary>ZFS reports success for preallocation but reserves nothing, so the file <c>reserve</c> cannot free a full disk.</summary>
+    public static Finding JudgeDiskSpace(string directory, long free, string fileSystem)
+    {
+        var text = $"{TextTable.FormatBytes(free)} of disk space is free in {directory}";
+        return free < FreeBytesMin ? new(Severity.Problem, text, "A server needs four times the size of its largest snapshot, plus 300 MB.")
+            : fileSystem == "zfs" ? new(
+                Severity.Warning, $"{text}, but on ZFS the server's reserve holds no space",
+                "Once the dataset is full, deleting keys may not free it. Alert on free space, and set a quota that you can raise.")
+            : new(Severity.Good, text);
+    }
+
     private static Finding CheckDiskSpace(string directory)
     {
-        var free = new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace;
-        var text = $"{TextTable.FormatBytes(free)} of disk space is free in {directory}";
-        return free < FreeBytesMin
-            ? new(Severity.Problem, text, "A server needs four times the size of its largest snapshot, plus 300 MB.")
-            : new(Severity.Good, text);
+        var drive = new DriveInfo(Path.GetFullPath(directory));
+        return JudgeDiskSpace(directory, drive.AvailableFreeSpace, drive.DriveFormat);
     }
 
     private static Finding CheckFileLimit(long clients)

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.CommandLine;
 using AkkaKv.Cli;
 using AkkaKv.Hosting;
@@ -12,29 +11,15 @@ namespace AkkaKv.Server.Commands;
 /// <summary>Defines the subcommands and their options, and runs the one that the arguments select.</summary>
 internal static class ServerCommandLine
 {
-    /// <summary>
-    /// The first arguments that select a subcommand instead of the console. They are case-sensitive, because some are also server commands.
-    /// The options of <c>serve</c> imply that subcommand, for compatibility with releases that had no subcommands.
-    /// </summary>
-    public static readonly ImmutableArray<string> FirstArguments =
-    [
-        "cluster", "serve", "status", "restart", "backup", "restore", "import", "export", "doctor", "verify", "bench",
-        "help", "--help", "--version",
-        "--config", "--server", "--data", "--discard-damaged",
-    ];
+    /// <summary>Returns whether the arguments are a valid use of a subcommand.</summary>
+    public static bool IsValid(string[] arguments) => Parse(arguments).Errors.Count == 0;
 
-    /// <summary>Runs the subcommand that the arguments select.</summary>
+    /// <summary>Runs a subcommand.</summary>
+    /// <param name="arguments">The result of <see cref="SubcommandArguments.Arrange"/>.</param>
     /// <returns>An <see cref="ExitCode"/>.</returns>
-    public static async Task<int> RunAsync(string[] args)
+    public static async Task<int> RunAsync(string[] arguments)
     {
-        string[] arguments = args[0] switch
-        {
-            "--config" or "--server" or "--data" or "--discard-damaged" => ["serve", .. args],
-            "help" => [.. args[1..], "--help"],
-            _ => args,
-        };
-        // A password may start with '@', which would otherwise name a response file and be printed in the error.
-        var parsed = CreateRoot().Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = Parse(arguments);
         if (parsed.Errors.Count > 0)
         {
             foreach (var error in parsed.Errors)
@@ -75,6 +60,10 @@ internal static class ServerCommandLine
         }
     }
 
+    /// <summary>A password may start with '@', which would otherwise name a response file and be printed in the error.</summary>
+    private static ParseResult Parse(string[] arguments) =>
+        CreateRoot().Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
+
     private static RootCommand CreateRoot() => new(
         "AkkaKv: a replicated, strongly consistent key-value store that uses the Redis protocol.\n\n"
         + "Without a subcommand, akkakv is a console like redis-cli, for example: akkakv GET color. For its options, run akkakv -h.\n"
@@ -98,22 +87,23 @@ internal static class ServerCommandLine
 
     private static Command CreateServe()
     {
-        var config = Config("The configuration file, which is the same on all servers.");
-        config.Required = true;
-        var server = new Option<int>("--server")
+        var config = Config("The configuration file, which is the same on all servers. Variables such as AKKAKV_MAX_MEMORY override it.");
+        var server = new Option<int?>("--server")
         {
-            Description = "The id of this server in the configuration.",
+            Description = "The id of this server in the configuration. Default: AKKAKV_SERVER, or the only server.",
             HelpName = "ID",
-            Required = true,
         };
         var data = Data("This server's data directory. Default: a subdirectory of the data-directory setting, named after the id.");
         var discard = new Option<bool>("--discard-damaged")
         {
             Description = "Move damaged data aside, and resynchronize from the other servers.",
         };
-        var command = new Command("serve", "Runs one server in the foreground.") { config, server, data, discard };
+        var command = new Command("serve", "Runs one server in the foreground. Without a configuration, it runs alone on 127.0.0.1:7001.")
+        {
+            config, server, data, discard,
+        };
         command.SetAction((parsed, _) => ServeCommand.RunAsync(
-            parsed.GetValue(config)!, parsed.GetValue(server), parsed.GetValue(data), parsed.GetValue(discard)));
+            parsed.GetValue(config), parsed.GetValue(server), parsed.GetValue(data), parsed.GetValue(discard)));
         return command;
     }
 

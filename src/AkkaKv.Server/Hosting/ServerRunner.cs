@@ -61,6 +61,9 @@ internal sealed class ServerRunner
         var log = _loggers.CreateLogger("AkkaKv.Server");
         var options = _store.Options;
         log.LogInformation("Server {Id} is starting with data directory {Directory}", options.ServerId, options.DataDirectory);
+        if (options.Source.Variables is [_, ..] variables)
+            log.LogInformation("Settings from the environment: {Variables}", string.Join(", ", variables));
+        ProcessLimits.Current.Log(options, log);
         // DotNetty would reserve a 16 MiB buffer pool for a few small messages per second, and has no other way to configure this.
         Environment.SetEnvironmentVariable("io.netty.allocator.type", "unpooled");
         GcPauseLimiter.Start();

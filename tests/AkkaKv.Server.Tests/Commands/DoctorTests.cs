@@ -23,6 +23,12 @@ public sealed class DoctorTests
         Assert.All(findings, finding => Assert.Equal(finding.Severity == Severity.Good, finding.Advice.Length == 0));
     }
 
+    [Theory]
+    [InlineData("ext4", "good")]
+    [InlineData("zfs", "warning")]
+    public void Doctor_warns_that_the_reserve_holds_no_space_on_ZFS(string fileSystem, string severity) =>
+        Assert.StartsWith(severity, $"{MachineChecks.JudgeDiskSpace("data", 1L << 40, fileSystem)}", StringComparison.Ordinal);
+
     [Fact]
     public void Machine_checks_give_advice_and_leave_no_files()
     {

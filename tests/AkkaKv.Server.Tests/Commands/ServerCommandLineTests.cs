@@ -19,12 +19,30 @@ public sealed class ServerCommandLineTests
     [InlineData("backup")]
     [InlineData("status", "--servers", "here")]
     public async Task Invalid_arguments_exit_with_2(params string[] args) =>
-        Assert.Equal(ExitCode.BadConfiguration, await ServerCommandLine.RunAsync(args));
+        Assert.Equal(ExitCode.BadConfiguration, await ServerCommandLine.RunAsync(SubcommandArguments.Arrange(args)!));
 
     [Theory]
     [InlineData("--help")]
     [InlineData("help", "backup")]
     [InlineData("cluster", "--help")]
     public async Task Help_succeeds_in_every_form(params string[] args) =>
-        Assert.Equal(ExitCode.Success, await ServerCommandLine.RunAsync(args));
+        Assert.Equal(ExitCode.Success, await ServerCommandLine.RunAsync(SubcommandArguments.Arrange(args)!));
+
+    [Theory]
+    [InlineData("--servers a:1 status", "status --servers a:1")]
+    [InlineData("--tls -a status --servers=a:1 backup file", "backup --tls -a status --servers=a:1 file")]
+    [InlineData("-h ::1 -a -p -p 2 doctor", "doctor -a -p --servers ::1:2")]
+    [InlineData("-p 2 restart -- ssh {host}", "restart --servers 127.0.0.1:2 -- ssh {host}")]
+    [InlineData("-s a:1 restore file --force", "restore -s a:1 file --force")]
+    [InlineData("--config a.conf cluster", "cluster --config a.conf")]
+    [InlineData("--data status --config a.conf", "serve --data status --config a.conf")]
+    [InlineData("--config=a.conf", "serve --config=a.conf")]
+    [InlineData("-s a:1 restore key 0 payload", null)]
+    [InlineData("-x restore key", null)]
+    [InlineData("-p 1 cluster info", null)]
+    [InlineData("-p 1 GET status", null)]
+    [InlineData("-a status PING", null)]
+    [InlineData("-h", null)]
+    public void Options_may_precede_a_subcommand_without_hiding_a_server_command(string typed, string? arranged) =>
+        Assert.Equal(arranged?.Split(' '), SubcommandArguments.Arrange(typed.Split(' ')));
 }

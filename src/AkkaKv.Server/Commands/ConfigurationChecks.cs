@@ -1,0 +1,29 @@
+using AkkaKv.Hosting;
+using AkkaKv.Hosting.Configuration;
+
+namespace AkkaKv.Server.Commands;
+
+/// <summary>What <c>doctor</c> finds in the configuration that <c>serve</c> would use.</summary>
+/// <param name="Options">The configuration; null if there is none, or if it is invalid.</param>
+/// <param name="Findings">The verdict and the warnings; empty if there is no configuration.</param>
+internal sealed record ConfigurationChecks(KeyValueStoreOptions? Options, IReadOnlyList<Finding> Findings)
+{
+    public bool IsInvalid => Options is null && Findings.Count > 0;
+
+    /// <param name="file">The configuration file; null if the environment has the configuration, or there is none.</param>
+    public static ConfigurationChecks Run(string? file)
+    {
+        try
+        {
+            return ProgramSettings.Read(file, SettingVariables.OfProcess()) is not { } options ? new(null, []) : new(options,
+            [
+                new(Severity.Good, $"{file ?? "the configuration in the environment"} is valid: {options.Servers.Length} servers"),
+                .. options.Source.Warnings.Select(static warning => new Finding(Severity.Warning, warning)),
+            ]);
+        }
+        catch (ConfigurationProblemException problem)
+        {
+            return new(null, [new(Severity.Problem, problem.Message, "hocon/akkakv.conf explains every setting.")]);
+        }
+    }
+}

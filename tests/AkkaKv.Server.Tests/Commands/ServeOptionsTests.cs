@@ -1,0 +1,48 @@
+using AkkaKv.Cli;
+using AkkaKv.Hosting;
+using AkkaKv.Hosting.Configuration;
+using AkkaKv.Server.Commands;
+using AkkaKv.Server.Hosting;
+using AkkaKv.TestSupport;
+
+namespace AkkaKv.Server.Tests.Commands;
+
+public sealed class ServeOptionsTests
+{
+    [Fact]
+    public void Without_arguments_one_server_runs_where_the_console_looks_first()
+    {
+        var options = Resolve(null, "AKKAKV_MAX_CLIENTS=7");
+
+        var server = Assert.Single(options.Servers);
+        Assert.Equal(ServerAddress.Local[0], new ServerAddress(server.Host, server.ClientPort));
+        Assert.Equal((1, Path.GetFullPath("data/local/1"), 7), (options.ServerId, options.DataDirectory, options.MaxClients));
+    }
+
+    [Theory]
+    [InlineData(null, 1, "AKKAKV_SERVERS=a")]
+    [InlineData(null, 2, "AKKAKV_SERVERS=a,b,c", "AKKAKV_SERVER=2")]
+    [InlineData(3, 3, "AKKAKV_SERVERS=a,b,c", "AKKAKV_SERVER=not an id")]
+    public void Server_is_selected_by_the_option_then_the_variable(int? option, int id, params string[] variables) =>
+        Assert.Equal(id, Resolve(option, variables).ServerId);
+
+    [Theory]
+    [InlineData(1, "A server id requires a list of servers")]
+    [InlineData(null, "A server id requires a list of servers", "AKKAKV_SERVER=1")]
+    [InlineData(null, "Select a server with --server or AKKAKV_SERVER", "AKKAKV_SERVERS=a,b,c")]
+    [InlineData(null, "AKKAKV_SERVER: invalid server id 'a'", "AKKAKV_SERVERS=a", "AKKAKV_SERVER=a")]
+    [InlineData(null, "environment: akkakv.servers: must list", "AKKAKV_SERVERS=")]
+    public void Incomplete_configuration_is_an_error(int? option, string problem, params string[] variables) => Assert.StartsWith(
+        problem, Assert.Throws<ConfigurationProblemException>(() => Resolve(option, variables)).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("", 0, 0)]
+    [InlineData("", 3000, 1000)]
+    [InlineData("max-memory = 2000", 3000, 2000)]
+    [InlineData("max-memory = 0", 3000, 0)]
+    public void Heap_limit_provides_the_default_of_max_memory(string setting, long heapBytes, long maxMemory) => Assert.Equal(
+        maxMemory, new ProcessLimits(heapBytes, HasServerGc: true).ApplyTo(SettingsReader.Parse(Sample.With(setting), "test")).MaxMemory);
+
+    private static KeyValueStoreOptions Resolve(int? server, params string[] variables) => ServeCommand.ResolveOptions(
+        null, server, null, variables.Select(variable => variable.Split('=', 2)).ToDictionary(parts => parts[0], parts => parts[1]));
+}
