@@ -5,7 +5,6 @@
 # DIRECTORY receives HOST.pem and HOST.key for each server, and on the first run the CA. Give authority.pem to all servers and clients.
 # Keep authority.key private: it is needed only to sign further certificates.
 # To renew a certificate, run the same command again and replace the server's files. Servers reload them automatically.
-# To renew one, say the same again, and put the new files where the old ones were: servers take them up by themselves.
 set -eu
 umask 077
 if [ $# -lt 2 ]; then

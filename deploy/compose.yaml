@@ -1,11 +1,21 @@
 # Runs three servers on this machine, each with its own volume:
-#   dotnet publish -c Release src/AkkaKv.Server --os linux /t:PublishContainer && docker compose -f deploy/compose.yaml up
+#   dotnet publish -c Release src/AkkaKv.Server --os linux /t:PublishContainer && docker compose -f deploy/compose.yaml up --wait
 # Clients connect to 7001, 7002 and 7003, or to the sentinels on 26379, 26380 and 26381.
 x-server: &server
   image: akkakv:latest
   user: root # New Docker volumes belong to root.
   restart: on-failure
   stop_grace_period: 30s
+  healthcheck:
+    # The image has no curl. The server binds its host name, not localhost.
+    test:
+      - CMD
+      - bash
+      - -c
+      - exec 3<>/dev/tcp/$$HOSTNAME/8080 && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3 && read -r _ status _ <&3 && [ "$$status" = 200 ]
+    interval: 5s
+    timeout: 3s
+    start_period: 60s
   configs:
     - source: servers
       target: /etc/akkakv/akkakv.conf

@@ -14,8 +14,7 @@ data:
       ]
       # Safe only if the network plugin enforces the NetworkPolicy below.
       insecure-cluster = on
-      # A third of the pod's memory limit, which is set below.
-      max-memory = 340MiB
+      # max-memory defaults to a quarter of the pod's memory limit: .NET gives 75% of that to its heap, and the data gets a third of it.
     }
 ---
 # Only the servers may reach the cluster and stream ports.
@@ -98,11 +97,15 @@ spec:
       containers:
         - name: akkakv
           image: akkakv:latest
+          # For the tag latest the default is Always, which ignores an image that was built or loaded locally.
+          imagePullPolicy: IfNotPresent
           args: [serve, --config, /etc/akkakv/akkakv.conf, --server, $(SERVER), --data, /data]
           env:
             - name: SERVER
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
+            # With a CPU limit of 1 or less, .NET would drop the server GC, which keeps pauses short. Raise this for a pod with more CPUs.
+            - { name: DOTNET_PROCESSOR_COUNT, value: "2" }
           readinessProbe:
             httpGet: { path: /readyz, port: 8080 }
             periodSeconds: 2
